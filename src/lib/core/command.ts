@@ -279,7 +279,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.lostWildcard = parsed.lostWildcard
     warnings.forEach(this.reporter.report)
 
-    if (command.redundantFlags.length > 0) {
+    if (command.redundantFlags.some((rule) => rule.flags.some((name) => name in flags))) {
       const {dropRedundantFlags} = await import('./flags/redundant.ts')
       dropRedundantFlags(command.redundantFlags, flags, this.reporter)
     }
@@ -362,9 +362,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Adds a hint to the error of a JetStream request. */
   private async addHint(error: unknown): Promise<void> {
-    const {addDomainFlag, explainApiError} = await import('./jetstream/hints/explain.ts')
+    const {addConnectionFlags, explainApiError} = await import('./jetstream/hints/explain.ts')
     await explainApiError(error, this.ctor, this.connections.isMinimal)
-    addDomainFlag(error, this.globals['js-domain'])
+    addConnectionFlags(error, this.globals, this.connections.target !== undefined)
   }
 
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */

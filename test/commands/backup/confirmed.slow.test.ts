@@ -1,9 +1,11 @@
 // What a restore on a healthy or degraded cluster waits for, and what it must not take for a failure.
+
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {RESTORE_END, startPausingProxy} from '../../support/proxies/pause.ts'
+import {startVersionProxy} from '../../support/proxies/version.ts'
 import {connectTo, until} from '../../support/servers/client.ts'
 import {startCluster, startServer} from '../../support/servers/server.ts'
 
@@ -117,6 +119,26 @@ test('--skip-existing refuses the leftover of a drained work queue, and names mi
   expect((await nats(line)).stderr).not.toContain('WARNING')
 })
 
+test.each(['stream saved/@', 'account saved --stream @'])(
+  'restore %s fails if the cluster has an empty stream after its answer',
+  async (words) => {
+    const name = words.split(' ')[0]!.toUpperCase()
+    await lose(name, {})
+    const empty = (text: string) =>
+      text.includes('stream_info_response')
+        ? text.replace(/"(messages|first_seq|last_seq)":\d+/g, '"$1":0')
+        : text
+    const {url} = await startVersionProxy(cluster[0]!, '2.15.1', empty)
+    const {code, stdout, stderr} = await nats(
+      `backup restore ${words.replace('@', name)} -s ${url}`,
+    )
+    expect(stdout + stderr).toMatch(
+      /has created stream "\w+" without it.*same server, add --server/s,
+    )
+    expect(code).toBe(9)
+  },
+)
+
 test('a restore names a replica that is offline', async () => {
   await lose('DEGRADED', {})
   const line = 'backup restore stream saved/DEGRADED --timeout 3s'
@@ -127,7 +149,8 @@ test('a restore names a replica that is offline', async () => {
   const {code, stderr} = await running.done
   const second = await nats('backup restore account saved --stream DEGRADED --skip-existing')
   await victim.restart()
-  expect(second.stderr).toContain(`the replica on ${victim.name} is offline`)
+  // It waits for no stream that it has skipped.
+  expect(second).toMatchObject({code: 0, stderr: expect.not.stringContaining('replica')})
   expect(stderr).toContain(`the replica on ${victim.name} is offline; keep the backup`)
   expect(code).toBe(0)
 })

@@ -22,7 +22,7 @@ import {explainIfLate} from '../../core/wire/wait.ts'
 import {renderStreamInfo} from '../stream/info.ts'
 import {ArchiveSource} from './archive/source.ts'
 import type {BackupDescription} from './folder.ts'
-import {describeRemoval, isReplacedByPeers} from './plan/existing.ts'
+import {describeRemoval, isReplacedByPeers, ReplacedError} from './plan/existing.ts'
 import type {RestorePlan} from './plan/plan.ts'
 import {readHeaderChanges} from './plan/sources.ts'
 import {REPLICAS_HINT} from './plan/target.ts'
@@ -33,9 +33,6 @@ import {startUpload, type Upload} from './upload.ts'
  * Maximum number of consecutive requests without a response after the server has the whole archive.
  */
 const MAX_MISSED = 3
-
-/** The stream exists without the messages of the backup, and others can publish to it. */
-class ReplacedError extends CliError {}
 
 type RestoreOutput = {
   log(text: Text): void
@@ -131,17 +128,14 @@ async function transfer(
     const delayed = ({message}: Error) =>
       reporter.inform(`Cannot delete the partially restored stream "${name}" yet: ${message}`)
 
-    const removal = describeRemoval(backup, true)
-    if (error instanceof ReplacedError) {
-      throw new CliError(error.message, {exitCode: ExitCode.Partial, hint: removal})
-    }
+    if (error instanceof ReplacedError) throw error
 
     const removed = await undoRestore(api, upload, backup, signal, delayed).catch((problem) => {
       const {message} = describeError(error)
       const {message: reason} = describeError(problem)
       throw new CliError(`${message}; stream "${name}" may be partially restored: ${reason}`, {
         exitCode: ExitCode.Partial,
-        hint: `check \`${shellLine`nats stream info ${name}`}\`; ${removal}`,
+        hint: `check \`${shellLine`nats stream info ${name}`}\`; ${describeRemoval(backup, true)}`,
         cause: error,
       })
     })
@@ -194,8 +188,7 @@ async function finish(api: JetStreamApi, upload: Upload, plan: RestorePlan): Pro
     try {
       const info = await streamInfo(api, config.name)
       if (isReplacedByPeers(info, plan)) {
-        const message = `the server that received the backup has failed, and the cluster has created stream "${config.name}" without it`
-        upload.fail(new ReplacedError(message))
+        upload.fail(new ReplacedError(plan.backup))
       } else if (info.state.last_seq >= state.last_seq) {
         // The stream is complete, but the result of the restore may be late or lost.
         setTimeout(resolveFound, api.timeout, info).unref()

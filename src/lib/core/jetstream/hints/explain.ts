@@ -1,6 +1,8 @@
 import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
-import {quoteForShell} from '../../base/text.ts'
+import type {Json} from '../../base/json.ts'
+import {quoteForShell, shellLine} from '../../base/text.ts'
 import {within} from '../../base/timer.ts'
+import {sameConnection} from '../../connection/same-connection.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest, isOffline} from '../api/api.ts'
 import {withDomain} from '../api/domains.ts'
@@ -131,13 +133,29 @@ async function explainRefusal(error: ApiError, failure: Failure): Promise<void> 
 const JETSTREAM_COMMAND =
   /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
 
-/** Without the flag, a command in a hint would act on a stream of the same name in another domain. */
-export function addDomainFlag(error: unknown, domain: string | undefined): void {
-  if (!domain || !(error instanceof CliError)) return
-  error.hint = error.hint?.replace(
-    JETSTREAM_COMMAND,
-    () => `nats --js-domain ${quoteForShell(domain)} `,
-  )
+const OTHER_COMMAND =
+  /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
+
+/**
+ * Without the flags of the failed command, one in its hint would act on another server or domain.
+ *
+ * @param isConnected if not, the flags may be the mistake
+ */
+export function addConnectionFlags(error: unknown, given: Json, isConnected: boolean): void {
+  if (!(error instanceof CliError) || error.hint === undefined) return
+  const {'js-domain': domain, 'minimal-requests': _, ...others} = given
+  const flags = sameConnection(others)
+  const connects = error.hint.search(JETSTREAM_COMMAND) >= 0 || OTHER_COMMAND.test(error.hint)
+
+  if (typeof domain === 'string' && domain) {
+    error.hint = error.hint.replace(
+      JETSTREAM_COMMAND,
+      () => `nats --js-domain ${quoteForShell(domain)} `,
+    )
+  }
+  if (isConnected && connects && flags.length > 0 && !error.hint.includes(flags[0]!)) {
+    error.hint += `\n${shellLine`to reach the same server, add ${flags}`}`
+  }
 }
 
 /** The error of a dry run may have the detail already. */

@@ -5,6 +5,7 @@ import {Args, Flags, filterFlag, repeatable, splitList} from '../../../core/flag
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {streamNames} from '../../../core/jetstream/api/streams.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
+import {addConnectionFlags} from '../../../core/jetstream/hints/explain.ts'
 import {counted, shortList} from '../../../core/output/human.ts'
 import {forwardTo} from '../../../core/output/reporter.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
@@ -15,7 +16,7 @@ import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {backupFolders, readDescription, readDescriptions, tryDescription} from '../folder.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {overrideConfig} from '../override.ts'
-import {findExisting, findMissingConsumers} from '../plan/existing.ts'
+import {findExisting, findMissingConsumers, ReplacedError} from '../plan/existing.ts'
 import {
   checkRestore,
   planRestore,
@@ -58,6 +59,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const lacking = new Set<string>()
     const report = ({stream, reason}: FailedStream, error: unknown) => {
       lacking.add(tryDescription(join(directory, stream))?.config.name ?? stream)
+      addConnectionFlags(error, flags, true)
       const {hint} = error as {hint?: string}
       log(
         `Restore of ${stream} ${flags['dry-run'] ? 'would fail' : 'failed'}: ${reason}${hint ? `; ${hint}` : ''}\n`,
@@ -129,15 +131,10 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     }
 
     if (names.length === 0) this.warnings.clear()
-    // The run that restored the skipped streams may have been stopped while it waited for them.
-    const unconfirmed = (dryRun ? [] : skipped).map((folder) => {
-      const backup = readDescription(join(directory, folder))
-      const config = overrideConfig(backup.config, {replicas})
-      return new RestoredStream({backup: {...backup, config}, consumers: []})
-    })
+    const unconfirmed: RestoredStream[] = []
     const restoreAndFollow = async (name: string) => {
       const info = await restore(name)
-      unconfirmed.push(new RestoredStream(plans.get(name)!))
+      unconfirmed.push(new RestoredStream(plans.get(name)!, info))
       return info
     }
 
@@ -147,7 +144,14 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
 
       const failed = [...planned.failed, ...restored.failed]
       const result = {directory, streams: restored.done, failed, skipped}
-      await waitForCluster(api, unconfirmed, {signal, reporter}, result)
+      for (const backup of await waitForCluster(api, unconfirmed, {signal, reporter}, result)) {
+        const error = new ReplacedError(backup)
+        const failure = {stream: backup.config.name, reason: error.message}
+        restored.done = restored.done.filter(({config}) => config.name !== failure.stream)
+        result.streams = restored.done
+        failed.push(failure)
+        report(failure, error)
+      }
       if (failed.length === 0) {
         this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
         return result

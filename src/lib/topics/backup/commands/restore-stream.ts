@@ -15,7 +15,7 @@ import type {Text} from '../../../core/output/sanitize.ts'
 import {RestoredStream, waitForCluster} from '../confirm.ts'
 import {readDescription, readDescriptions} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
-import {findExisting} from '../plan/existing.ts'
+import {findExisting, ReplacedError} from '../plan/existing.ts'
 import {checkRestore, planRestore, readAccount} from '../plan/plan.ts'
 import {restoreWithProgress} from '../restore.ts'
 import {RestoreCommand, restoreFlags} from './restore.ts'
@@ -77,7 +77,9 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       const output = {log, reporter, signal, progress, announcement}
       const info = await restoreWithProgress(api, plan, output)
       if (advice) reporter.warn(advice)
-      await waitForCluster(api, [new RestoredStream(plan)], {signal, reporter}, info)
+      const restored = [new RestoredStream(plan, info)]
+      const [replaced] = await waitForCluster(api, restored, {signal, reporter}, info)
+      if (replaced) throw new ReplacedError(replaced)
       this.changes.conclude(`Stream ${config.name} was restored`)
       return info
     })

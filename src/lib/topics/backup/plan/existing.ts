@@ -57,9 +57,17 @@ export function describeRemoval({config}: BackupDescription, hasNewer: boolean):
   return `${save}delete it with \`${shellLine`nats stream rm ${config.name}`}\`, and restore again`
 }
 
+/** The stream exists without the messages of the backup, and others can publish to it. */
+export class ReplacedError extends CliError {
+  constructor(backup: BackupDescription) {
+    const message = `the server that received the backup has failed, and the cluster has created stream "${backup.config.name}" without it`
+    super(message, {exitCode: ExitCode.Partial, hint: describeRemoval(backup, true)})
+  }
+}
+
 /**
  * Whether the peers of the server that received a restore have elected a leader for their own, empty
- * stream. Only for a restore that has no answer yet.
+ * stream.
  */
 export function isReplacedByPeers(
   {config, cluster, state}: StreamInfo,
