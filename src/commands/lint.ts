@@ -3,8 +3,8 @@ import {NatsCommand} from '../lib/core/command.ts'
 import {sameConnection} from '../lib/core/connection/same-connection.ts'
 import {Args, durationFlag, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
 import {shortList} from '../lib/core/output/human.ts'
-import type {LintCheckName} from '../lib/topics/diagnosis/lint/rules.ts'
-import {lint, RULE_NAMES, renderLintReport} from '../lib/topics/diagnosis/lint-report.ts'
+import type {LintCheckName} from '../lib/topics/diagnosis/lint/catalog.ts'
+import {lint, RULE_NAMES, renderLintReport} from '../lib/topics/diagnosis/lint/lint-report.ts'
 
 const MONTH_MS = 30 * 86_400_000
 

@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {CHECKS} from '../../src/lib/topics/diagnosis/doctor.ts'
+import {CHECKS} from '../../src/lib/topics/diagnosis/doctor/doctor.ts'
 import {findFirstCommand, leadsWithDeletion} from '../support/program/advice.ts'
 import {commands, ROOT} from '../support/program/build.ts'
 import {findFaultyHints, findUnknownCommands} from '../support/program/suggested.ts'

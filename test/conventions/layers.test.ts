@@ -50,6 +50,9 @@ const BENCH = [
   'commands',
 ]
 
+/** The same for src/lib/topics/diagnosis. */
+const DIAGNOSIS = ['server-facts.ts', 'thresholds', 'lint', 'check', 'system', 'doctor', 'audit']
+
 const TOPIC = CORE.length
 const API_TYPES = TOPIC + 1
 const COMMANDS = API_TYPES + 1
@@ -157,13 +160,15 @@ describe('layers', () => {
     expect(wrong).toEqual([])
   })
 
-  test('each file of the benchmarks is in a stage, and imports from no later one', () => {
-    const isBench = (file: string) => file.startsWith('lib/topics/bench/')
-    const stageOf = (file: string) => BENCH.indexOf(file.split('/')[3]!)
+  test.each([
+    ['bench', BENCH],
+    ['diagnosis', DIAGNOSIS],
+  ])('each file of %s is in a stage, and imports from no later one', (topic, stages) => {
+    const isOwn = (file: string) => file.startsWith(`lib/topics/${topic}/`)
+    const stageOf = (file: string) => stages.indexOf(file.split('/')[3]!)
     const isWrong = (file: string) =>
-      stageOf(file) < 0 ||
-      importsOf(file).some((one) => isBench(one) && stageOf(one) > stageOf(file))
-    expect(files.filter(isBench).filter(isWrong)).toEqual([])
+      stageOf(file) < 0 || importsOf(file).some((one) => isOwn(one) && stageOf(one) > stageOf(file))
+    expect(files.filter(isOwn).filter(isWrong)).toEqual([])
   })
 
   test('the files and subfolders of each folder do not import each other in a cycle', () => {

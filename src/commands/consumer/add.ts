@@ -31,7 +31,7 @@ import {
   toWantedConsumer,
 } from '../../lib/topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
-import {consumerAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
+import {consumerAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
 
 export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -10,7 +10,7 @@ import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
 import {toWantedBucket} from '../../lib/core/jetstream/change/wanted.ts'
 import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import type {Difference} from '../../lib/core/jetstream/config/fields.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
 import {addFlags, kvGroups, newKvConfig, renderKvInfo} from '../../lib/topics/kv/config.ts'
 
 export default class KvAdd extends NatsCommand {

@@ -27,17 +27,17 @@ import {
   type OtherContexts,
   readWholeSystem,
   renderDiagnosis,
-} from '../../lib/topics/diagnosis/doctor.ts'
-import {addLeafConnections} from '../../lib/topics/diagnosis/leaf-nodes.ts'
-import {readOwnAccount} from '../../lib/topics/diagnosis/offline.ts'
-import {addSecondSample} from '../../lib/topics/diagnosis/progress.ts'
-import type {System} from '../../lib/topics/diagnosis/system.ts'
+} from '../../lib/topics/diagnosis/doctor/doctor.ts'
+import {addLeafConnections} from '../../lib/topics/diagnosis/doctor/leaf-nodes.ts'
+import {readOwnAccount} from '../../lib/topics/diagnosis/doctor/offline.ts'
+import {addSecondSample} from '../../lib/topics/diagnosis/doctor/progress.ts'
 import {
   addAddresses,
   addUnchecked,
   omitTooLarge,
   readMonitoredSystem,
-} from '../../lib/topics/diagnosis/unchecked.ts'
+} from '../../lib/topics/diagnosis/doctor/unchecked.ts'
+import type {System} from '../../lib/topics/diagnosis/system/system.ts'
 
 const NAMES = Object.keys(CHECKS) as DoctorCheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000

@@ -24,7 +24,7 @@ import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {writeNamedFile} from '../../lib/core/os/output-file.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
 import {
   addFlags,
   contradictions,

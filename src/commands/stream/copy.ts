@@ -12,7 +12,7 @@ import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {toCopiedConfig} from '../../lib/core/jetstream/config/metadata.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {listOrigins} from '../../lib/core/jetstream/loss/origins.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
 import {
   buildStream,
   contradictions,

@@ -17,7 +17,7 @@ import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
 import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
 import {readEditFile} from '../../lib/topics/apply/read/edit-file.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/rules.ts'
+import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
 import {
   aboutField,
   buildStream,

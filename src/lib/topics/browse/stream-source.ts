@@ -21,7 +21,7 @@ import {createSample, type Observation} from '../../core/jetstream/health/progre
 import {isUnreachable} from '../../core/jetstream/hints/explain.ts'
 import type {Problem} from '../../core/output/layout/findings.ts'
 import {worstFirst} from '../../core/output/layout/findings.ts'
-import {findProblems, URGENT} from '../diagnosis/lint/rules.ts'
+import {findProblems, URGENT} from '../diagnosis/lint/catalog.ts'
 import {createLintSetup} from '../diagnosis/lint/setup.ts'
 import {type Item, type ListSource, matchesFilter, type SortOrders, sortBy} from './list.ts'
 import {trackRates} from './rows.ts'

@@ -1,5 +1,5 @@
 import {expect, test, vi} from 'vitest'
-import type {LintReport} from '../../../../src/lib/topics/diagnosis/lint-report.ts'
+import type {LintReport} from '../../../../src/lib/topics/diagnosis/lint/lint-report.ts'
 import {follow} from '../../../support/run/follow.ts'
 import {Viewer} from '../../../support/run/screen.ts'
 import {type Client, connectTo} from '../../../support/servers/client.ts'

@@ -20,7 +20,7 @@ import {
   meta,
   type ServerLimits,
 } from '../../../../src/lib/topics/diagnosis/check/servers.ts'
-import {readVariables} from '../../../../src/lib/topics/diagnosis/servers.ts'
+import {readVariables} from '../../../../src/lib/topics/diagnosis/server-facts.ts'
 import {
   type CheckStatus,
   type CheckVerdict,
@@ -29,7 +29,7 @@ import {
   readLimits,
   seconds,
   timed,
-} from '../../../../src/lib/topics/diagnosis/status.ts'
+} from '../../../../src/lib/topics/diagnosis/thresholds/status.ts'
 
 const HALF = {defaults: {warn: 500, critical: 1000}, isLow: false}
 

@@ -7,7 +7,7 @@ import {
   findProblems,
   LINT_CHECKS,
   type StreamCheckName,
-} from '../../../../src/lib/topics/diagnosis/lint/rules.ts'
+} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
 import {
   CONSUMER,
   createLintSetup,

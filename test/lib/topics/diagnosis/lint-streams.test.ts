@@ -4,7 +4,7 @@ import {resolveSettings} from '../../../../src/lib/core/connection/settings/sett
 import {createApi} from '../../../../src/lib/core/jetstream/api/api.ts'
 import {streamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {abandonedChunks} from '../../../../src/lib/topics/diagnosis/lint/streams.ts'
+import {abandonedChunks} from '../../../../src/lib/topics/diagnosis/lint/inspect-streams.ts'
 import {atEnd} from '../../../support/lifetime.ts'
 import {connectTo} from '../../../support/servers/client.ts'
 import {startServer} from '../../../support/servers/server.ts'

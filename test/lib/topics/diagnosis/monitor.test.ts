@@ -7,8 +7,12 @@ import {
   monitorConsumer,
   monitorStream,
   type StreamThresholds,
-} from '../../../../src/lib/topics/diagnosis/monitor.ts'
-import {type CheckLimits, judge, type Level} from '../../../../src/lib/topics/diagnosis/status.ts'
+} from '../../../../src/lib/topics/diagnosis/thresholds/monitor.ts'
+import {
+  type CheckLimits,
+  judge,
+  type Level,
+} from '../../../../src/lib/topics/diagnosis/thresholds/status.ts'
 
 test.each<[CheckLimits, [value: Integer, level: Level | undefined][]]>([
   [

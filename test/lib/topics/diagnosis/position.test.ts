@@ -4,7 +4,7 @@ import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {findAhead} from '../../../../src/lib/core/jetstream/health/progress/ahead.ts'
 import {predictDeletion} from '../../../../src/lib/core/jetstream/health/progress/deletion.ts'
 import {planNextPage} from '../../../../src/lib/core/system-api/paging.ts'
-import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/rules.ts'
+import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/system/rules.ts'
 
 const at = (second: number) => new Date(1e12 + 1000 * second).toISOString()
 

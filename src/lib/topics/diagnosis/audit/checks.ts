@@ -1,6 +1,7 @@
 import {largest} from '../../../core/base/integers.ts'
 import {bytes, counted, number} from '../../../core/output/human.ts'
 import type {ObjectProblem} from '../../../core/output/layout/findings.ts'
+import {describeSpace, isNear, type ServerFacts} from '../server-facts.ts'
 import {
   busyServers,
   checkEachServer,
@@ -8,9 +9,8 @@ import {
   nearStorageLimits,
   offline,
   slowConsumers,
-} from '../rules.ts'
-import {describeSpace, isNear, type ServerFacts} from '../servers.ts'
-import {formatStreamTitle} from '../system.ts'
+} from '../system/rules.ts'
+import {formatStreamTitle} from '../system/system.ts'
 import type {AuditFacts, Part} from './facts.ts'
 
 // The checks of the Go client, with its codes, names and descriptions.

@@ -3,8 +3,8 @@ import type {Answer, AnswerFault} from '../../../core/system-api/answer.ts'
 import type {Metadata} from '../../../core/system-api/archive-format.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import type {Question, Servers} from '../../../core/system-api/servers.ts'
-import {type Space, space} from '../servers.ts'
-import {readSystem, type System} from '../system.ts'
+import {type Space, space} from '../server-facts.ts'
+import {readSystem, type System} from '../system/system.ts'
 
 const STORED = ['streams', 'consumers'] as const
 /** The parts of an archive that checks need, by the question that they answer. */

@@ -11,7 +11,7 @@ import {type Reply, Requester} from '../../../core/message/requester.ts'
 import {checkSubject} from '../../../core/message/subject.ts'
 import {dateTime, duration} from '../../../core/output/human.ts'
 import {inboxPrefix} from '../../../core/wire/internals.ts'
-import {alertFlags, criticalUnless, readLimits, seconds, time, timed} from '../status.ts'
+import {alertFlags, criticalUnless, readLimits, seconds, time, timed} from '../thresholds/status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}

@@ -7,8 +7,14 @@ import {DEAD_LETTER_SUBJECTS, findStoreDefect} from '../../../core/jetstream/hea
 import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
 import {overlap} from '../../../core/message/subject.ts'
 import {counted} from '../../../core/output/human.ts'
-import {checkLeader, isUnsettled, readSettled} from '../replicas.ts'
-import {alertFlags, compareWithLimits, countLimit, criticalUnless, readLimits} from '../status.ts'
+import {checkLeader, isUnsettled, readSettled} from '../thresholds/replicas.ts'
+import {
+  alertFlags,
+  compareWithLimits,
+  countLimit,
+  criticalUnless,
+  readLimits,
+} from '../thresholds/status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const deadLetters = defineCheck({

@@ -19,8 +19,13 @@ import {
   stuckMoveWarning,
 } from '../../../core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted, number, serverClock} from '../../../core/output/human.ts'
-import {hasUnsettled, listDownReplicas, REPLICA_SILENCE_MS, readSettled} from '../replicas.ts'
-import type {CheckLimits, CheckVerdict} from '../status.ts'
+import {
+  hasUnsettled,
+  listDownReplicas,
+  REPLICA_SILENCE_MS,
+  readSettled,
+} from '../thresholds/replicas.ts'
+import type {CheckLimits, CheckVerdict} from '../thresholds/status.ts'
 import {
   alertFlags,
   compareWithLimits,
@@ -30,7 +35,7 @@ import {
   merged,
   percentLimit,
   readLimits,
-} from '../status.ts'
+} from '../thresholds/status.ts'
 import {defineCheck, ready} from './run.ts'
 
 const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}

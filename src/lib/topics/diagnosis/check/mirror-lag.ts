@@ -3,7 +3,7 @@
 import {greatest, type Integer, minus, plus} from '../../../core/base/integers.ts'
 import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {readOrigin, type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {readSettled} from '../replicas.ts'
+import {readSettled} from '../thresholds/replicas.ts'
 
 /** The messages of its origin that a mirror lacks; undefined if the two cannot be compared. */
 export async function measureMirrorLag(

@@ -3,7 +3,7 @@ import {toJson} from '../../../core/base/json.ts'
 import {bytes, duration, number} from '../../../core/output/human.ts'
 import {renderTable} from '../../../core/output/layout/table.ts'
 import {join, type Styles, styled, styles, type Text} from '../../../core/output/sanitize.ts'
-import type {Level, Measure} from '../status.ts'
+import type {Level, Measure} from '../thresholds/status.ts'
 import {type CheckFormat, formatStatus, renderNagiosSummary, summarizeResults} from './render.ts'
 import {type CheckResult, findWorstLevel} from './run.ts'
 

@@ -1,6 +1,6 @@
 import type {Integer} from '../../../core/base/integers.ts'
 import {counted, number} from '../../../core/output/human.ts'
-import {type CheckStatus, isInverted, type Level, type Measure} from '../status.ts'
+import {type CheckStatus, isInverted, type Level, type Measure} from '../thresholds/status.ts'
 import {type CheckResult, findWorstLevel, LEVELS} from './run.ts'
 
 export const FORMATS = ['nagios', 'json', 'prometheus', 'text'] as const

@@ -13,7 +13,7 @@ import {createApi, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {waitedTime} from '../../../core/output/human.ts'
 import {SILENT} from '../../../core/output/reporter.ts'
 import type {Servers} from '../../../core/system-api/servers.ts'
-import type {CheckStatus, CheckVerdict, Level} from '../status.ts'
+import type {CheckStatus, CheckVerdict, Level} from '../thresholds/status.ts'
 
 export type CheckResult = CheckVerdict & {
   suite: string

@@ -3,8 +3,8 @@ import {bytesFlag, count, durationFlag, Flags} from '../../../core/flags/flags.t
 import {bytes, counted, duration} from '../../../core/output/human.ts'
 import {readMetaGroup} from '../../../core/system-api/meta.ts'
 import {collectAnswers} from '../../../core/system-api/servers.ts'
-import {isUnsettled, readSettled} from '../replicas.ts'
-import {describeCertificateExpiry, readVariables, type ServerFacts} from '../servers.ts'
+import {describeCertificateExpiry, readVariables, type ServerFacts} from '../server-facts.ts'
+import {isUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {
   alertFlags,
   type CheckLimits,
@@ -20,7 +20,7 @@ import {
   seconds,
   time,
   timed,
-} from '../status.ts'
+} from '../thresholds/status.ts'
 import {defineCheck, ready} from './run.ts'
 
 export const server = defineCheck({

@@ -18,8 +18,8 @@ import {
   monitorConsumer,
   monitorStream,
   streamThresholdFlags,
-} from '../monitor.ts'
-import {checkLeader, checkMove, isUnsettled, readSettled} from '../replicas.ts'
+} from '../thresholds/monitor.ts'
+import {checkLeader, checkMove, isUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
@@ -32,7 +32,7 @@ import {
   seconds,
   time,
   timed,
-} from '../status.ts'
+} from '../thresholds/status.ts'
 import {measureMirrorLag} from './mirror-lag.ts'
 import {defineCheck, ready} from './run.ts'
 

@@ -3,7 +3,7 @@ import {correctFilters, isOutside} from '../../../core/jetstream/change/plausibi
 import {countRedeliveries, isAcknowledging} from '../../../core/jetstream/health/consumer.ts'
 import {adviseOnTimeouts} from '../../../core/jetstream/health/remedies.ts'
 import {counted, duration, isTime, number, serverClock, span} from '../../../core/output/human.ts'
-import {formatNames} from '../status.ts'
+import {formatNames} from '../thresholds/status.ts'
 import {
   type Consumer,
   command,

@@ -10,8 +10,8 @@ import {streamProblems} from '../../../core/jetstream/health/stream.ts'
 import type {CheckText, ObjectProblem, Severity} from '../../../core/output/layout/findings.ts'
 import {pick} from '../../../core/system-api/conform.ts'
 import type {Orphan} from '../../object/contents.ts'
-import {monitorConsumer, monitorStream} from '../monitor.ts'
-import type {CheckVerdict} from '../status.ts'
+import {monitorConsumer, monitorStream} from '../thresholds/monitor.ts'
+import type {CheckVerdict} from '../thresholds/status.ts'
 
 const TRANSFORM = {src: '', dest: ''}
 /** A mirror or source. */

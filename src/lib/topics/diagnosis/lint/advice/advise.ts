@@ -2,7 +2,7 @@ import {type Behaviour, serverHas} from '../../../../core/base/server-versions.t
 import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import type {Finding} from '../../../../core/output/layout/findings.ts'
-import type {LintFinding, StreamCheckName} from '../rules.ts'
+import type {LintFinding, StreamCheckName} from '../catalog.ts'
 import {command, formatFix, type LintSetup, listOwnFilters} from '../setup.ts'
 import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'

@@ -1,25 +1,26 @@
-import {sortVersions} from '../../core/base/server-versions.ts'
-import {joinWithAnd} from '../../core/base/text.ts'
+import {sortVersions} from '../../../core/base/server-versions.ts'
+import {joinWithAnd} from '../../../core/base/text.ts'
 import {
   describeMove,
   isMoveProgressing,
   listPeers,
   MAX_LAG,
-} from '../../core/jetstream/cluster/cluster-info.ts'
-import {listLimited, unrecorded} from '../../core/jetstream/health/unrecorded.ts'
-import {bytes, counted, duration, serverClock} from '../../core/output/human.ts'
-import type {ObjectProblem} from '../../core/output/layout/findings.ts'
-import {type Advice, advise, hasAdviser} from './lint/advice/advise.ts'
-import type {StreamCheckName} from './lint/rules.ts'
-import {createLintSetup} from './lint/setup.ts'
+} from '../../../core/jetstream/cluster/cluster-info.ts'
+import {listLimited, unrecorded} from '../../../core/jetstream/health/unrecorded.ts'
+import {bytes, counted, duration, serverClock} from '../../../core/output/human.ts'
+import type {ObjectProblem} from '../../../core/output/layout/findings.ts'
+import {type Advice, advise, hasAdviser} from '../lint/advice/advise.ts'
+import type {StreamCheckName} from '../lint/catalog.ts'
+import {createLintSetup} from '../lint/setup.ts'
 import {
   describeCertificateExpiry,
+  describeOpenMonitoring,
   describeSpace,
   isNear,
   type ServerFacts,
   type Space,
-} from './servers.ts'
-import {formatNames} from './status.ts'
+} from '../server-facts.ts'
+import {formatNames} from '../thresholds/status.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -114,7 +115,7 @@ export const slowConsumers = (system: Servers): ObjectProblem[] =>
   )
 
 export const openMonitoring = (system: Servers): ObjectProblem[] =>
-  checkEachServer(system, ({openMonitoring: address}) => address && `serves them on ${address}`)
+  checkEachServer(system, describeOpenMonitoring)
 
 export const UNKNOWN_SERVER = 'an unknown server'
 

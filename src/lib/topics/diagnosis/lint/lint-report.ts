@@ -1,28 +1,28 @@
-import {CliError} from '../../core/base/errors.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
-import {ApiError, type JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
-import {accountInfo, jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
-import {listDeadLetterStreams} from '../../core/jetstream/health/dead-letter-streams.ts'
+import {CliError} from '../../../core/base/errors.ts'
+import {getServerInfo} from '../../../core/connection/settings/servers.ts'
+import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
+import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
+import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
 import {
   type LimitedConsumer,
   listLimited,
   unrecorded,
-} from '../../core/jetstream/health/unrecorded.ts'
-import {inTime} from '../../core/jetstream/hints/failure.ts'
-import {counted} from '../../core/output/human.ts'
+} from '../../../core/jetstream/health/unrecorded.ts'
+import {inTime} from '../../../core/jetstream/hints/failure.ts'
+import {counted} from '../../../core/output/human.ts'
 import {
   type Finding,
   type ObjectProblem,
   renderFindings,
   type Severity,
   worstFirst,
-} from '../../core/output/layout/findings.ts'
-import type {Text} from '../../core/output/sanitize.ts'
-import {collectAnswers, describeFaults, type Servers} from '../../core/system-api/servers.ts'
-import {accountWarnings} from '../account/info.ts'
-import {advise, hasAdviser} from './lint/advice/advise.ts'
-import {mergeReplicaProblems} from './lint/replicas.ts'
+} from '../../../core/output/layout/findings.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
+import {accountWarnings} from '../../account/info.ts'
+import {describeOpenMonitoring, readVariables} from '../server-facts.ts'
+import {advise, hasAdviser} from './advice/advise.ts'
 import {
   ACCOUNT_CHECKS,
   type AccountCheckName,
@@ -32,11 +32,10 @@ import {
   type LintFinding,
   SERVER_CHECKS,
   type StreamCheckName,
-} from './lint/rules.ts'
-import {formatFix, type LintProblem, type LintSetup} from './lint/setup.ts'
-import {inspectStreams} from './lint/streams.ts'
-import {openMonitoring} from './rules.ts'
-import {readVariables} from './servers.ts'
+} from './catalog.ts'
+import {inspectStreams} from './inspect-streams.ts'
+import {mergeReplicaProblems} from './merge-replicas.ts'
+import {formatFix, type LintProblem, type LintSetup} from './setup.ts'
 
 const ALL_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
 const ALL = {...ALL_CHECKS, ...SERVER_CHECKS}
@@ -195,7 +194,10 @@ async function findUnrecorded(api: JetStreamApi, limited: LimitedConsumer[], unc
 
 async function lintServers(servers: Servers, options: Options): Promise<Result> {
   const {answers, faults} = await collectAnswers(servers, {kind: 'VARZ'})
-  const problems = openMonitoring({servers: answers.map(readVariables)})
+  const problems = answers.map(readVariables).flatMap((server) => {
+    const evidence = describeOpenMonitoring(server)
+    return evidence ? [{object: server.name, evidence}] : []
+  })
   const findings = problems.map((problem) =>
     toFinding('monitoring', {...problem, fix: [['server', 'info', problem.object]]}, options),
   )

@@ -1,6 +1,6 @@
-import {CliError} from '../../core/base/errors.ts'
-import {quoteForShell} from '../../core/base/text.ts'
-import {counted, number} from '../../core/output/human.ts'
+import {CliError} from '../../../core/base/errors.ts'
+import {quoteForShell} from '../../../core/base/text.ts'
+import {counted, number} from '../../../core/output/human.ts'
 import {
   type Finding,
   type Note,
@@ -8,17 +8,17 @@ import {
   renderFindings,
   type Severity,
   worstFirst,
-} from '../../core/output/layout/findings.ts'
-import type {Text} from '../../core/output/sanitize.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
+} from '../../../core/output/layout/findings.ts'
+import type {Text} from '../../../core/output/sanitize.ts'
+import type {Servers} from '../../../core/system-api/servers.ts'
+import {ACCOUNT_CHECKS, LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
+import * as rules from '../system/rules.ts'
+import {formatMetaTitle, formatStreamTitle, readSystem, type System} from '../system/system.ts'
+import {readSettled} from '../thresholds/replicas.ts'
 import {findCause} from './cause.ts'
 import {CHECK_REMOTES, listUncheckedRemotes, missingRemotes} from './leaf-nodes.ts'
-import {ACCOUNT_CHECKS, LINT_CHECKS, type StreamCheckName} from './lint/rules.ts'
 import {offlineStreams} from './offline.ts'
 import {listUndecided} from './progress.ts'
-import {readSettled} from './replicas.ts'
-import * as rules from './rules.ts'
-import {formatMetaTitle, formatStreamTitle, readSystem, type System} from './system.ts'
 
 const DAY_MS = 86_400_000
 

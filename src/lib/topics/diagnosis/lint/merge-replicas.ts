@@ -1,7 +1,7 @@
 import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
 import {isOneFailureAway} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {formatNames} from '../status.ts'
-import type {LintFinding} from './rules.ts'
+import {formatNames} from '../thresholds/status.ts'
+import type {LintFinding} from './catalog.ts'
 
 const isOfReplicas = ({check}: LintFinding) => check === 'leader' || check === 'lagging-replicas'
 

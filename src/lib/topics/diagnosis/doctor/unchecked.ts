@@ -1,10 +1,15 @@
-import {quoteForShell} from '../../core/base/text.ts'
-import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../core/system-api/answer.ts'
-import {parseAddresses, showAddress} from '../../core/system-api/monitoring/addresses.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
+import {quoteForShell} from '../../../core/base/text.ts'
+import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../../core/system-api/answer.ts'
+import {parseAddresses, showAddress} from '../../../core/system-api/monitoring/addresses.ts'
+import type {Servers} from '../../../core/system-api/servers.ts'
+import type {StreamCheckName} from '../lint/catalog.ts'
+import {
+  formatStreamTitle,
+  type RaftGroup,
+  type System,
+  type SystemStream,
+} from '../system/system.ts'
 import type {Diagnosis} from './doctor.ts'
-import type {StreamCheckName} from './lint/rules.ts'
-import {formatStreamTitle, type RaftGroup, type System, type SystemStream} from './system.ts'
 
 /** Rules that are only right about a stream if all its consumers are known. */
 const NEED_ALL_CONSUMERS: StreamCheckName[] = ['interest', 'work-queue', 'stuck-messages']

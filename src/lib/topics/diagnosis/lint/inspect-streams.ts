@@ -26,8 +26,8 @@ import {serverClock} from '../../../core/output/human.ts'
 import {forwardTo} from '../../../core/output/reporter.ts'
 import {conform} from '../../../core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
-import {hasUnsettled, readSettled} from '../replicas.ts'
-import {PROGRESS_CHECKS} from './rules.ts'
+import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
+import {PROGRESS_CHECKS} from './catalog.ts'
 import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'
 
 type Seen = {

@@ -150,6 +150,9 @@ type JetStreamFacts = {
 }
 
 /** @param answer must have just arrived, because its time is compared with our clock */
+export const describeOpenMonitoring = ({openMonitoring: address}: ServerFacts) =>
+  address && `serves them on ${address}`
+
 export function readVariables({server, data, rtt}: Answer): ServerFacts {
   const variables = conform(data, VARIABLES)
   const {cpu, http_host: host, jetstream, leaf} = variables

@@ -1,20 +1,20 @@
-import {CliError} from '../../core/base/errors.ts'
-import {delay} from '../../core/base/timer.ts'
-import {mayBeBehind} from '../../core/jetstream/health/progress/behind.ts'
-import {findPossiblySkipped} from '../../core/jetstream/health/progress/missed.ts'
-import {needsSecondSample} from '../../core/jetstream/health/progress/problems.ts'
+import {CliError} from '../../../core/base/errors.ts'
+import {delay} from '../../../core/base/timer.ts'
+import {mayBeBehind} from '../../../core/jetstream/health/progress/behind.ts'
+import {findPossiblySkipped} from '../../../core/jetstream/health/progress/missed.ts'
+import {needsSecondSample} from '../../../core/jetstream/health/progress/problems.ts'
 import {
   countBacklog,
   INTERVAL_MS,
   type Sample,
-} from '../../core/jetstream/health/progress/sample.ts'
-import {isQuiet, mayBeStuck} from '../../core/jetstream/health/progress/stuck.ts'
-import {counted} from '../../core/output/human.ts'
-import {NOT_CHECKED, type Note} from '../../core/output/layout/findings.ts'
-import {mayBeTooLarge} from '../../core/system-api/answer.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
-import {findProblems, PROGRESS_CHECKS} from './lint/rules.ts'
-import {command, createLintSetup, formatFix} from './lint/setup.ts'
+} from '../../../core/jetstream/health/progress/sample.ts'
+import {isQuiet, mayBeStuck} from '../../../core/jetstream/health/progress/stuck.ts'
+import {counted} from '../../../core/output/human.ts'
+import {NOT_CHECKED, type Note} from '../../../core/output/layout/findings.ts'
+import {mayBeTooLarge} from '../../../core/system-api/answer.ts'
+import type {Servers} from '../../../core/system-api/servers.ts'
+import {findProblems, PROGRESS_CHECKS} from '../lint/catalog.ts'
+import {command, createLintSetup, formatFix} from '../lint/setup.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -22,7 +22,7 @@ import {
   readSystem,
   type System,
   type SystemStream,
-} from './system.ts'
+} from '../system/system.ts'
 
 type ProgressCheckName = (typeof PROGRESS_CHECKS)[number]
 

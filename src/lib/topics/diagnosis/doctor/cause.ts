@@ -1,10 +1,10 @@
-import {counted, number} from '../../core/output/human.ts'
-import type {Cause, Finding} from '../../core/output/layout/findings.ts'
-import {NO_ANSWER} from '../../core/system-api/answer.ts'
+import {counted, number} from '../../../core/output/human.ts'
+import type {Cause, Finding} from '../../../core/output/layout/findings.ts'
+import {NO_ANSWER} from '../../../core/system-api/answer.ts'
+import {describeSilent, UNKNOWN_SERVER} from '../system/rules.ts'
+import {consumerTitle, formatMetaTitle, formatStreamTitle, type System} from '../system/system.ts'
+import {formatNames} from '../thresholds/status.ts'
 import {CHECK_REMOTES} from './leaf-nodes.ts'
-import {describeSilent, UNKNOWN_SERVER} from './rules.ts'
-import {formatNames} from './status.ts'
-import {consumerTitle, formatMetaTitle, formatStreamTitle, type System} from './system.ts'
 
 /** With two lines for each, the block fits a screen of 24 lines. */
 const MAX_EFFECTS = 6
