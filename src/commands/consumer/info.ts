@@ -3,13 +3,13 @@ import {NatsCommand} from '../../lib/core/command.ts'
 import {examples} from '../../lib/core/flags/flags.ts'
 import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
 import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
+import {LIMIT_BUFFERS, mayBufferTooMuch} from '../../lib/core/jetstream/health/advice.ts'
 import {
   consumerWarnings,
   countExhausted,
   countRedeliveries,
   describeGivingUp,
 } from '../../lib/core/jetstream/health/consumer.ts'
-import {LIMIT_BUFFERS, mayBufferTooMuch} from '../../lib/core/jetstream/health/remedies.ts'
 import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
 
 export default class ConsumerInfo extends NatsCommand {

@@ -1,7 +1,6 @@
 import {beforeAll, expect, test} from 'vitest'
 import {LINT_CHECKS} from '../../../src/lib/topics/diagnosis/lint/catalog.ts'
 import type {LintReport} from '../../../src/lib/topics/diagnosis/lint/lint-report.ts'
-import {STATE_CHECKS} from '../../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import {leadsWithDeletion} from '../../support/program/advice.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
 import {startCluster, startLeafNode} from '../../support/servers/server.ts'
@@ -151,7 +150,7 @@ test('finds each problem, and its commands fix it', async () => {
   const rules = Object.keys(LINT_CHECKS).filter(
     (name) =>
       !['orphans', 'single-server', 'source-start', 'restart-loss', 'work-queue'].includes(name) &&
-      !(name in STATE_CHECKS),
+      !LINT_CHECKS[name as keyof typeof LINT_CHECKS].isAboutState,
   )
   rules.push('no-dead-letters')
   expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(

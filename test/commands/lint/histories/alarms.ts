@@ -1,4 +1,4 @@
-import {STATE_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
+import {LINT_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
 import type {Nats} from '../../../support/run/cli.ts'
 import {Viewer} from '../../../support/run/screen.ts'
 import type {StreamRecord} from './record.ts'
@@ -15,7 +15,12 @@ export type Alarm = {
 type Finding = {check: string; object: string; evidence: string}
 
 /** The other checks are advice about configurations. */
-const ALARMS = [...Object.keys(STATE_CHECKS), 'interest']
+const ALARMS = [
+  ...Object.entries(LINT_CHECKS)
+    .filter(([, check]) => check.isAboutState)
+    .map(([name]) => name),
+  'interest',
+]
 const STREAM = /\b(KV_)?[HO]\d+\b/
 const CONSUMER = /\bC\d+\b/
 

@@ -2,7 +2,6 @@ import {afterEach, beforeAll, beforeEach, describe, expect, test} from 'vitest'
 import {CHECKS, type Diagnosis} from '../../../../src/lib/topics/diagnosis/doctor/doctor.ts'
 import {LINT_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
 import {type LintReport, RULE_NAMES} from '../../../../src/lib/topics/diagnosis/lint/lint-report.ts'
-import {STATE_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/state-rules.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {leadsWithDeletion} from '../../../support/program/advice.ts'
 import {follow} from '../../../support/run/follow.ts'
@@ -21,9 +20,10 @@ const OUTSIDE = ['stuck-moves', 'account', 'monitoring']
 test('each rule has advice that a test follows, or says what to do outside', () => {
   // test/commands/lint/lint.slow.test.ts follows the rules about configurations.
   const isConfiguration = (name: string) =>
-    name === 'no-dead-letters' || (name in LINT_CHECKS && !(name in STATE_CHECKS))
+    name === 'no-dead-letters' ||
+    (name in LINT_CHECKS && !LINT_CHECKS[name as keyof typeof LINT_CHECKS].isAboutState)
   const hasAction = (name: string) =>
-    name in LINT_CHECKS && LINT_CHECKS[name as keyof typeof LINT_CHECKS].action
+    name in LINT_CHECKS && LINT_CHECKS[name as keyof typeof LINT_CHECKS].generalAdvice
   const rest = RULE_NAMES.filter(
     (name) => !isConfiguration(name) && !hasAction(name) && !CASES.some(({rule}) => rule === name),
   )

@@ -2,16 +2,16 @@ import {expect, test} from 'vitest'
 import {sameConnection} from '../../../../src/lib/core/connection/same-connection.ts'
 import type {StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
 import {pick} from '../../../../src/lib/core/system-api/conform.ts'
-import {advise} from '../../../../src/lib/topics/diagnosis/lint/advice/advise.ts'
+import {completeAdvice} from '../../../../src/lib/topics/diagnosis/lint/advice/complete.ts'
 import {
   findProblems,
   LINT_CHECKS,
   type StreamCheckName,
 } from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
+import type {LintProblem} from '../../../../src/lib/topics/diagnosis/lint/checks/check.ts'
 import {
   CONSUMER,
   createLintSetup,
-  type LintProblem,
   type LintSetup,
   STREAM,
 } from '../../../../src/lib/topics/diagnosis/lint/setup.ts'
@@ -151,7 +151,7 @@ const problems = (rule: StreamCheckName, change: Change): LintProblem[] =>
 
 function adviceOf(rule: StreamCheckName, change: Change, version = '2.15.0') {
   const setup = toSetup(change)
-  return advise(findProblems(setup, [rule], IDLE)[0]!, setup, version)
+  return completeAdvice(findProblems(setup, [rule], IDLE)[0]!, setup, version)
 }
 
 /** Problems of each rule, with the evidence and the commands that fix them. */
@@ -437,14 +437,16 @@ test.each(FOUND)('%s finds case %#', (rule, change, evidence, ...fix) => {
   const [flaw, ...more] = problems(rule, change)
   expect(more).toEqual([])
   expect(flaw?.evidence).toBe(evidence)
-  expect(flaw?.fix?.map((words) => words.join(' ')) ?? []).toEqual(fix)
+  if (fix.length === 0) expect(flaw?.commands).toBeUndefined()
+  else if (flaw?.commands) expect(flaw.commands.map((words) => words.join(' '))).toEqual(fix)
+  else expect(adviceOf(rule, change).command).toBe(`nats ${fix[0]}`)
   expect(leadsWithDeletion(`nats ${fix[0]}`)).toBe(false)
 })
 
 test.each(FOUND)('%s has advice for case %#, with commands of each server', (rule, change) => {
   const {command, ways = []} = adviceOf(rule, change)
   const isSolved = !/^nats \w+ (info|cat|subjects|ls)\b[^&]*$|--dry-run/.test(command)
-  expect(isSolved || ways.length > 0 || LINT_CHECKS[rule].action !== undefined).toBe(true)
+  expect(isSolved || ways.length > 0 || LINT_CHECKS[rule].generalAdvice !== undefined).toBe(true)
   expect(leadsWithDeletion(command)).toBe(false)
   const commands = [command, ...ways.map((way) => way.command)].join('\n')
   expect(commands).not.toMatch(/ (purge|drop|del) |--(max-deliver|history|dupe-window|discard)/)

@@ -17,7 +17,7 @@ export type Finding = {
   evidence: string
   /** A command line that shows more, or solves the problem. */
   command?: string
-  /** If `command` does not solve the problem: the ways to choose from. */
+  /** If `command` does not solve the problem: the advice to choose from. */
   ways?: {
     /** What `command` does and costs. Without one: what a person has to do. */
     text: string
@@ -45,11 +45,11 @@ export type CheckText = {
   title: string
   why?: string
   /** What to do where no command solves the problem. The text shows it instead of commands. */
-  action?: string
+  generalAdvice?: {text: string}
 }
 
 /** A problem with the findings that follow from it, which are shown below it. */
-export type Cause = {title: string; action: string; findings: Finding[]; lines: string[]}
+export type Cause = {title: string; advice: string; findings: Finding[]; lines: string[]}
 
 export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =>
   SEVERITIES.flatMap((wanted) => findings.filter(({severity}) => severity === wanted))
@@ -103,7 +103,7 @@ export async function renderFindings(
   if (unchecked.length > 0) parts.push(renderUnchecked(unchecked))
 
   const first = cause
-    ? `${cause.title}: ${cause.action}`
+    ? `${cause.title}: ${cause.advice}`
     : describeFirst(critical.length > 0 ? critical : warnings, checks)
   const isLong = parts.length > 1 || String(parts[0]).split('\n').length > MAX_BLOCK_LINES
   if (first && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, first))
@@ -120,17 +120,19 @@ export async function renderFindings(
   return join([...parts, isComplete ? sum : `${sum}; the rest was not checked`], '\n')
 }
 
-const toCauseBlock = (label: Text, {title, lines, action}: Cause): Block => ({
+const toCauseBlock = (label: Text, {title, lines, advice}: Cause): Block => ({
   label,
   title,
-  lines: [...lines, `→ ${action}`],
+  lines: [...lines, `→ ${advice}`],
 })
 
 const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText}): Block[] =>
-  Object.entries(checks).flatMap(([check, {title, why, action}]) => {
+  Object.entries(checks).flatMap(([check, {title, why, generalAdvice}]) => {
     const same = items.filter((item) => item.check === check)
     if (same.length === 0) return []
-    return [{label, title, lines: [...(why ? [why] : []), ...formatLines(same, action)]}]
+    return [
+      {label, title, lines: [...(why ? [why] : []), ...formatLines(same, generalAdvice?.text)]},
+    ]
   })
 
 /** The finding at the top of the first block. Checks for causes come before those for effects. */
@@ -162,7 +164,7 @@ const describeWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
  * Consecutive findings with the same command share one line for it. Of those with the same ways,
  * only the first shows them.
  */
-function formatLines(findings: Note[], action?: string): string[] {
+function formatLines(findings: Note[], advice?: string): string[] {
   const items = findings.slice(0, MAX_SHOWN).map((finding, i) => {
     const isFirst = findings.findIndex((one) => describeWays(one) === describeWays(finding)) === i
     const {object, evidence, command} = finding
@@ -179,7 +181,7 @@ function formatLines(findings: Note[], action?: string): string[] {
     })
   }
 
-  if (action) return [...items.map(({text}) => text), `→ ${action}`]
+  if (advice) return [...items.map(({text}) => text), `→ ${advice}`]
   return items.flatMap(({text, command, ways}, i) => {
     const isShared = ways.length === 0 && command === items[i + 1]?.command
     return command && !isShared ? [text, `→ ${command}`, ...ways] : [text, ...ways]

@@ -1,13 +1,13 @@
 import {type Integer, plus} from '../../../core/base/integers.ts'
 import {shellLine} from '../../../core/base/text.ts'
 import {type ConsumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
+import {type Advice, advise, adviseOnLateAnswers} from '../../../core/jetstream/health/advice.ts'
 import {
   consumerProblems,
   countRedeliveries,
   SILENCE_MS,
 } from '../../../core/jetstream/health/consumer.ts'
 import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
-import {adviseOnLateAnswers} from '../../../core/jetstream/health/remedies.ts'
 import {counted, goDuration, number} from '../../../core/output/human.ts'
 import {breakLines} from '../../../core/output/paragraph.ts'
 import {toWarning} from '../../../core/output/reporter.ts'
@@ -129,9 +129,9 @@ export function summarize(observation: Observation, connection: string[]): Watch
     .sort((a, b) => counts[b] - counts[a])
 
   const advice = causes.map((cause) => {
-    const {evidence, action, words} = ADVICE[cause](observation)
-    const command = words && shellLine`nats ${[...words, ...connection]}`
-    return {cause, evidence, action: command ? `${action}: ${command}` : action, command}
+    const {evidence, advice} = EXPLANATIONS[cause](observation)
+    const command = advice.commands && formatCommand(advice.commands[0]!, connection)
+    return {cause, evidence, action: command ? `${advice.text}: ${command}` : advice.text, command}
   })
 
   const silence = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
@@ -159,9 +159,13 @@ export function summarize(observation: Observation, connection: string[]): Watch
 /** Fewer unacknowledged messages are more likely one for each worker than a buffer. */
 const MANY_HELD = 10
 
-type Advice = {evidence: string; action: string; words?: string[]}
+/** The connection flags come last, but before `--`. */
+function formatCommand(words: string[], connection: string[]): string {
+  const end = words.includes('--') ? words.indexOf('--') : words.length
+  return shellLine`nats ${words.toSpliced(end, 0, ...connection)}`
+}
 
-const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
+const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advice: Advice}> = {
   late({info, answers, load}) {
     const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
     // With only a few late answers, the workers are not at the limit of their speed.
@@ -169,20 +173,22 @@ const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
       load.peak >= MANY_HELD &&
       4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
     const busy = isBusy ? {held: load.peak, rate: total(answers.all) / load.time} : undefined
-    const {text, flags} = adviseOnLateAnswers(info.config, {slowest, isMinimum, load: busy})
     const doubt = isMinimum ? ' That is only a minimum: it began before the watch.' : ''
     return {
       evidence: `Workers answer after the ack wait, so messages are processed twice. The wait is ${goDuration(wait)}, and a delivery took at least ${formatLowerBound(slowest)}.${doubt}`,
-      action: text,
-      words: flags && ['consumer', 'edit', info.stream_name, info.name, ...flags],
+      advice: adviseOnLateAnswers(info, {slowest, isMinimum, load: busy}),
     }
   },
   rejected({info, answers}) {
     const sequences = [...answers.rejected]
     return {
       evidence: `Workers reject messages, most recently #${sequences.join(', #')}.`,
-      action: "Read the workers' log, and show such a message",
-      words: ['stream', 'get', info.stream_name, String(sequences.at(-1))],
+      advice: advise("Read the workers' log, and show such a message", [
+        'stream',
+        'get',
+        info.stream_name,
+        String(sequences.at(-1)),
+      ]),
     }
   },
   unanswered(observation) {
@@ -190,13 +196,16 @@ const ADVICE: Record<Cause, (seen: Observation) => Advice> = {
     const doubt = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
     return {
       evidence: `${countDeliveries(unanswered)} got no answer.${nameWaiting(observation)}${doubt}`,
-      action: `A worker may still be working, or have them in its buffer. ${adviseDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
+      advice: advise(
+        `A worker may still be working, or have them in its buffer. ${adviseDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
+      ),
     }
   },
   repeated: ({answers}) => ({
     evidence: `${countDeliveries(answers.repeated)} got a second acknowledgement, so messages may be processed twice.`,
-    action:
+    advice: advise(
       'Each subscriber outside of a queue group gets every message. Let the workers share a deliver group or a pull consumer',
+    ),
   }),
 }
 

@@ -49,7 +49,7 @@ export function findCause(findings: Finding[], system: System): Cause | undefine
   const isOne = names.length === 1
   return {
     title: describeSilent(names),
-    action: `start ${isOne ? 'it, or check its log' : 'them, or check their logs'} and network; restart no other server meanwhile`,
+    advice: `start ${isOne ? 'it, or check its log' : 'them, or check their logs'} and network; restart no other server meanwhile`,
     findings: [...down, ...effects, ...repeated],
     lines,
   }
@@ -76,7 +76,7 @@ function describeCutOff(cutOff: Finding[], down: Finding[]): Cause {
     names.length > 1 ? `leaf nodes ${formatNames(names)} are` : `leaf node ${names[0]} is`
   return {
     title: `${subject} not connected to the hub`,
-    action: CHECK_REMOTES,
+    advice: CHECK_REMOTES,
     findings: [...cutOff, ...down],
     lines: [...cutOff.map(formatLine), ...listSilent(down)],
   }

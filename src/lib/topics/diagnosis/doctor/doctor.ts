@@ -1,5 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {quoteForShell} from '../../../core/base/text.ts'
+import {type Advice, advise} from '../../../core/jetstream/health/advice.ts'
 import {counted, number} from '../../../core/output/human.ts'
 import {
   type Finding,
@@ -34,7 +35,7 @@ type DoctorCheck = {
   title: string
   /** The effect of the problem, if the title does not say it. */
   why?: string
-  action?: string
+  generalAdvice?: Advice
   more: string
   find: (system: System, thresholds: Thresholds) => ObjectProblem[]
 }
@@ -47,12 +48,12 @@ const warning = check('warning')
 
 /** A check of `lint`, for the streams of all accounts. */
 function fromLintRule(check: StreamCheckName): DoctorCheck {
-  const {severity, title, why, action} = LINT_CHECKS[check]
+  const {severity, title, why, generalAdvice} = LINT_CHECKS[check]
   return {
     severity,
     title,
     why,
-    action,
+    generalAdvice,
     more: 'nats lint',
     find: (system) => rules.problemsOfStreams(system, check),
   }
@@ -77,7 +78,7 @@ export const CHECKS = {
       missingRemotes,
     ),
     why: 'No messages pass between them. A remote that is disabled on purpose looks the same.',
-    action: CHECK_REMOTES,
+    generalAdvice: advise(CHECK_REMOTES),
   },
   meta: critical(
     'JetStream without a leader: streams and consumers cannot be created or changed',
@@ -196,23 +197,25 @@ const ELECTION =
   'an election ends within seconds, so run this again; otherwise check the logs of the members'
 
 /** What to check outside, for the problems of servers. The JSON has a command that shows details. */
-const ACTIONS: {[check in DoctorCheckName]?: string} = {
-  routes: 'check `routes` in their configurations, and the firewall for the cluster port',
-  gateways: 'check `gateways` in its configuration, and the firewall for the gateway port',
-  meta: ELECTION,
-  streams: ELECTION,
-  health: 'read the log of the server',
-  members: 'check the disk, CPU and network of the server',
-  replicas: 'check the disk, CPU and network of the server',
-  storage: 'raise max_file_store or max_memory_store; lower limits of streams delete messages',
-  accounts: 'raise the limits of the account; lower limits of its streams delete messages',
-  connections: 'raise max_connections, or find the clients that do not close theirs',
-  certificates: 'renew them, then run `nats server config reload`',
-  api: 'find the clients that create or list streams and consumers in a loop',
-  clocks: 'check NTP on these machines',
-  folders: 'give each server a store_dir of its own, and move old data away',
-  versions: 'finish the upgrade, one server at a time',
-  monitoring: 'set `http` to an address like 127.0.0.1:8222, or block the port',
+const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
+  routes: advise('check `routes` in their configurations, and the firewall for the cluster port'),
+  gateways: advise('check `gateways` in its configuration, and the firewall for the gateway port'),
+  meta: advise(ELECTION),
+  streams: advise(ELECTION),
+  health: advise('read the log of the server'),
+  members: advise('check the disk, CPU and network of the server'),
+  replicas: advise('check the disk, CPU and network of the server'),
+  storage: advise(
+    'raise max_file_store or max_memory_store; lower limits of streams delete messages',
+  ),
+  accounts: advise('raise the limits of the account; lower limits of its streams delete messages'),
+  connections: advise('raise max_connections, or find the clients that do not close theirs'),
+  certificates: advise('renew them, then run `nats server config reload`'),
+  api: advise('find the clients that create or list streams and consumers in a loop'),
+  clocks: advise('check NTP on these machines'),
+  folders: advise('give each server a store_dir of its own, and move old data away'),
+  versions: advise('finish the upgrade, one server at a time'),
+  monitoring: advise('set `http` to an address like 127.0.0.1:8222, or block the port'),
 }
 
 /**
@@ -330,7 +333,7 @@ export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<T
   ]
   const texts = Object.entries<DoctorCheck>(CHECKS).map(([name, check]) => [
     name,
-    {...check, action: check.action ?? ACTIONS[name as DoctorCheckName]},
+    {...check, generalAdvice: check.generalAdvice ?? GENERAL_ADVICE[name as DoctorCheckName]},
   ])
   const more = {notes, unchecked: not_checked, cause: findCause(findings, system)}
   return renderFindings(findings, Object.fromEntries(texts), scope.join(', '), more)

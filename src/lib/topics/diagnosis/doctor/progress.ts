@@ -1,5 +1,6 @@
 import {CliError} from '../../../core/base/errors.ts'
 import {delay} from '../../../core/base/timer.ts'
+import {command, formatCommands} from '../../../core/jetstream/health/advice.ts'
 import {mayBeBehind} from '../../../core/jetstream/health/progress/behind.ts'
 import {findPossiblySkipped} from '../../../core/jetstream/health/progress/missed.ts'
 import {needsSecondSample} from '../../../core/jetstream/health/progress/problems.ts'
@@ -14,7 +15,7 @@ import {NOT_CHECKED, type Note} from '../../../core/output/layout/findings.ts'
 import {mayBeTooLarge} from '../../../core/system-api/answer.ts'
 import type {Servers} from '../../../core/system-api/servers.ts'
 import {findProblems, PROGRESS_CHECKS} from '../lint/catalog.ts'
-import {command, createLintSetup, formatFix} from '../lint/setup.ts'
+import {createLintSetup} from '../lint/setup.ts'
 import {
   consumerTitle,
   formatStreamTitle,
@@ -88,7 +89,7 @@ function listPossibleLosses(stream: SystemStream) {
     check: 'skipped' as const,
     object: consumerTitle(stream, consumer),
     evidence,
-    command: formatFix(
+    command: formatCommands(
       [command('consumer', 'info', [stream.name, consumer])],
       listDomainFlags(stream),
     ),

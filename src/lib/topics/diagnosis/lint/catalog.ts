@@ -1,19 +1,77 @@
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '../../../core/jetstream/api/streams.ts'
 import type {Severity} from '../../../core/output/layout/findings.ts'
-import {CONSUMER_CHECKS} from './consumer-rules.ts'
-import {createLintSetup, type LintCheck, type LintProblem, type LintSetup} from './setup.ts'
-import {STATE_CHECKS} from './state-rules.ts'
-import {STREAM_CHECKS} from './stream-rules.ts'
-import {UNLIKELY_CHECK} from './unlikely-rule.ts'
+import type {LintCheck, LintProblem} from './checks/check.ts'
+import {COPY_CHECKS} from './checks/copies.ts'
+import {DELIVERY_CHECKS} from './checks/delivery.ts'
+import {POSITION_CHECKS} from './checks/position.ts'
+import {QUEUE_CHECKS} from './checks/queues.ts'
+import {REPLICATION_CHECKS} from './checks/replication.ts'
+import {SETTING_CHECKS} from './checks/settings.ts'
+import {STORAGE_CHECKS} from './checks/storage.ts'
+import {createLintSetup, type LintSetup} from './setup.ts'
+
+const CHECKS = {
+  ...COPY_CHECKS,
+  ...DELIVERY_CHECKS,
+  ...POSITION_CHECKS,
+  ...QUEUE_CHECKS,
+  ...REPLICATION_CHECKS,
+  ...SETTING_CHECKS,
+  ...STORAGE_CHECKS,
+}
+export type StreamCheckName = keyof typeof CHECKS
+
+/** The order of findings: causes come before their effects. Other checks follow. */
+const ORDER: StreamCheckName[] = [
+  'leader',
+  'blocked',
+  'lost',
+  'skipped',
+  'ahead',
+  'origin',
+  'full',
+  'mirrors',
+  'lagging-replicas',
+  'stuck-moves',
+  'no-client',
+  'behind',
+  'stuck-messages',
+  'redelivered',
+  'paused',
+  'thresholds',
+  'dead-letters',
+  'interest',
+  'work-queue',
+  'copies',
+  'source-start',
+  'restart-loss',
+  'single-server',
+  'limits',
+  'replicas',
+  'even-replicas',
+  'ephemerals',
+  'duplicate-window',
+  'tokens',
+  'history',
+  'orphans',
+  'filters',
+  'max-deliver',
+  'ack-wait',
+  'ack-pending',
+  'push',
+  'unused',
+  'unlikely',
+]
 
 /** Checks for streams and consumers, by the names that `--check` accepts. */
-export const LINT_CHECKS = {
-  ...STATE_CHECKS,
-  ...STREAM_CHECKS,
-  ...CONSUMER_CHECKS,
-  unlikely: UNLIKELY_CHECK,
+export const LINT_CHECKS: Record<StreamCheckName, LintCheck> = {
+  ...Object.fromEntries(ORDER.map((name) => [name, CHECKS[name]])),
+  ...CHECKS,
 }
+
+const listChecks = (isWanted: (check: LintCheck) => boolean | undefined) =>
+  (Object.keys(LINT_CHECKS) as StreamCheckName[]).filter((name) => isWanted(LINT_CHECKS[name]))
 
 /** Checks for the account as a whole. */
 export const ACCOUNT_CHECKS = {
@@ -38,7 +96,6 @@ export const SERVER_CHECKS = {
   },
 } satisfies Record<string, Omit<LintCheck, 'find'>>
 
-export type StreamCheckName = keyof typeof LINT_CHECKS
 export type AccountCheckName = StreamCheckName | keyof typeof ACCOUNT_CHECKS
 export type LintCheckName = AccountCheckName | keyof typeof SERVER_CHECKS
 
@@ -46,8 +103,8 @@ export type LintCheckName = AccountCheckName | keyof typeof SERVER_CHECKS
  * Checks whose problems need attention now: the present state, and mistakes that lose messages or
  * process them twice. `browse` and `server doctor` show them, too.
  */
-export const URGENT = (Object.keys(LINT_CHECKS) as StreamCheckName[]).filter(
-  (check) => check in STATE_CHECKS || LINT_CHECKS[check].severity === 'critical',
+export const URGENT = listChecks(
+  ({isAboutState, severity}) => isAboutState || severity === 'critical',
 )
 
 /** Checks that compare two samples if one is not enough. */
@@ -56,14 +113,6 @@ export const PROGRESS_CHECKS = [
   'behind',
   'stuck-messages',
 ] as const satisfies StreamCheckName[]
-
-/** For each check: another one that describes the same problem better. */
-const BETTER: {[check in StreamCheckName]?: StreamCheckName} = {
-  blocked: 'ack-pending',
-  // An expired ack wait cannot be observed.
-  'ack-wait': 'redelivered',
-  'no-client': 'unused',
-}
 
 export type LintFinding = LintProblem & {check: StreamCheckName; severity: Severity}
 
@@ -79,19 +128,20 @@ export function findProblems(
 ): LintFinding[] {
   // The configuration of a sealed stream is final, except for its replicas.
   const useful = setup.stream.config.sealed
-    ? checks.filter((check) => check in STATE_CHECKS || check === 'single-server')
+    ? checks.filter((check) => LINT_CHECKS[check].isAboutState || check === 'single-server')
     : checks
   const found = useful.flatMap((check) => {
     const {find, severity} = LINT_CHECKS[check]
     return find(setup, {idle}).map((problem) => ({check, severity, ...problem}))
   })
   const isExplained = ({check, consumer}: LintFinding) =>
-    found.some((other) => other.check === BETTER[check] && other.consumer === consumer)
+    found.some(
+      (other) => other.check === LINT_CHECKS[check].explainedBy && other.consumer === consumer,
+    )
   return found.filter((problem) => problem.severity === 'critical' || !isExplained(problem))
 }
 
-/** Checks about configurations that are never useful. */
-const ALWAYS_WRONG: StreamCheckName[] = ['even-replicas', 'tokens', 'ack-pending']
+const ALWAYS_WRONG = listChecks(({isAlwaysWrong}) => isAlwaysWrong)
 
 /**
  * Warnings about the configuration of a stream. With `before`, only those that the change caused.

@@ -3,6 +3,7 @@ import {getServerInfo} from '../../../core/connection/settings/servers.ts'
 import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
 import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
+import {formatCommands} from '../../../core/jetstream/health/advice.ts'
 import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
 import {
   type LimitedConsumer,
@@ -22,7 +23,7 @@ import type {Text} from '../../../core/output/sanitize.ts'
 import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
 import {accountWarnings} from '../../account/info.ts'
 import {describeOpenMonitoring, readVariables} from '../server-facts.ts'
-import {advise, hasAdviser} from './advice/advise.ts'
+import {completeAdvice} from './advice/complete.ts'
 import {
   ACCOUNT_CHECKS,
   type AccountCheckName,
@@ -33,9 +34,10 @@ import {
   SERVER_CHECKS,
   type StreamCheckName,
 } from './catalog.ts'
+import type {LintProblem} from './checks/check.ts'
 import {inspectStreams} from './inspect-streams.ts'
 import {mergeReplicaProblems} from './merge-replicas.ts'
-import {formatFix, type LintProblem, type LintSetup} from './setup.ts'
+import type {LintSetup} from './setup.ts'
 
 const ALL_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
 const ALL = {...ALL_CHECKS, ...SERVER_CHECKS}
@@ -117,7 +119,7 @@ async function lintStreams(
     },
   )
 
-  const needsVersion = found.some(({problem}) => hasAdviser(problem.check))
+  const needsVersion = found.some(({problem}) => LINT_CHECKS[problem.check].advice)
   const version = needsVersion ? await readVersion(api) : ''
   let account = checks.includes('account') ? await api.optional(accountInfo) : undefined
   // Advice can do without the limits, as it must during an outage.
@@ -128,7 +130,7 @@ async function lintStreams(
     const object = consumer ? `${name} > ${consumer}` : name
     return {
       ...toFinding(check, {object, ...rest}, options),
-      ...advise(problem, setup, version, options.flags, account),
+      ...completeAdvice(problem, setup, version, options.flags, account),
     }
   })
 
@@ -137,7 +139,7 @@ async function lintStreams(
       findings.push(
         isUnsupported(problem)
           ? {...toFinding('leader', problem, options), ...UNSUPPORTED}
-          : toFinding('leader', {...problem, fix: [['server', 'doctor']]}, options),
+          : toFinding('leader', {...problem, commands: [['server', 'doctor']]}, options),
       )
     }
   }
@@ -145,14 +147,14 @@ async function lintStreams(
   if (checks.includes('account')) {
     if (!account) unchecked.push('cannot check the limits of the account without its information')
     for (const evidence of accountWarnings(account ?? {})) {
-      const problem = {object: 'the account', evidence, fix: [['account', 'info']]}
+      const problem = {object: 'the account', evidence, commands: [['account', 'info']]}
       findings.push({...toFinding('account', problem, options), ways: [{text: FREE_ACCOUNT}]})
     }
   }
 
   if (checks.includes('no-dead-letters') && limited.length > 0) {
     const evidence = await findUnrecorded(api, limited, unchecked)
-    const problem = {object: 'the account', fix: [['dead-letters', 'setup']]}
+    const problem = {object: 'the account', commands: [['dead-letters', 'setup']]}
     if (evidence) findings.push(toFinding('no-dead-letters', {...problem, evidence}, options))
   }
 
@@ -199,7 +201,7 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
     return evidence ? [{object: server.name, evidence}] : []
   })
   const findings = problems.map((problem) =>
-    toFinding('monitoring', {...problem, fix: [['server', 'info', problem.object]]}, options),
+    toFinding('monitoring', {...problem, commands: [['server', 'info', problem.object]]}, options),
   )
   const checks = options.checks.filter((check) => check in SERVER_CHECKS)
   const seen = {streams: 0, consumers: 0, servers: answers.length}
@@ -211,11 +213,18 @@ async function lintServers(servers: Servers, options: Options): Promise<Result> 
 
 function toFinding(
   check: LintCheckName,
-  {fix, ...problem}: ObjectProblem & Pick<LintProblem, 'fix'>,
+  {commands, ...problem}: ObjectProblem & Pick<LintProblem, 'commands'>,
   {flags}: Options,
 ) {
   const {title, why, severity} = ALL[check]
-  return {check, severity, ...problem, title, why, command: fix && formatFix(fix, flags)}
+  return {
+    check,
+    severity,
+    ...problem,
+    title,
+    why,
+    command: commands && formatCommands(commands, flags),
+  }
 }
 
 /** Sorts findings by severity, check and name. */

@@ -1,5 +1,4 @@
 import type {Integer} from '../../../core/base/integers.ts'
-import {shellLine} from '../../../core/base/text.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import type {StreamInfo, StreamSource} from '../../../core/jetstream/api/streams.ts'
 import {consumerProblems} from '../../../core/jetstream/health/consumer.ts'
@@ -7,7 +6,6 @@ import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
 import {findProgressProblems} from '../../../core/jetstream/health/progress/problems.ts'
 import type {Observation} from '../../../core/jetstream/health/progress/sample.ts'
 import {streamProblems} from '../../../core/jetstream/health/stream.ts'
-import type {CheckText, ObjectProblem, Severity} from '../../../core/output/layout/findings.ts'
 import {pick} from '../../../core/system-api/conform.ts'
 import type {Orphan} from '../../object/contents.ts'
 import {monitorConsumer, monitorStream} from '../thresholds/monitor.ts'
@@ -178,49 +176,7 @@ export function createLintSetup(
   }
 }
 
-export type LintProblem = Omit<ObjectProblem, 'object' | 'command'> & {
-  consumer?: string
-  /** Commands that solve it, each as a list of words without `nats`. */
-  fix?: string[][]
-}
-
-/** @param idle milliseconds after which an unused consumer is a problem */
-export type Find = (setup: LintSetup, options: {idle: number}) => LintProblem[]
-
-/**
- * A check, with the problem that it finds and its effect. Critical problems lose messages or process
- * them twice.
- */
-export type LintCheck = CheckText & {why: string; severity: Severity; find: Find}
-
-export const lintCheck = (
-  severity: Severity,
-  title: string,
-  why: string,
-  find: Find,
-): LintCheck => ({
-  severity,
-  title,
-  why,
-  find,
-})
-
 /** The subject filters of a consumer; empty if it receives everything. */
 export const listOwnFilters = ({
   config: {filter_subject: one, filter_subjects: many},
 }: Pick<Consumer, 'config'>) => (one ? [one] : many)
-
-/** Creates the words of a command. Names with a leading dash follow `--`. */
-export const command = (
-  topic: string,
-  verb: string,
-  names: string[],
-  ...flags: string[]
-): string[] =>
-  names.some((name) => name.startsWith('-'))
-    ? [topic, verb, ...flags, '--', ...names]
-    : [topic, verb, ...names, ...flags]
-
-/** @param flags connection flags for each command */
-export const formatFix = (fix: string[][], flags: string[] = []): string =>
-  fix.map((words) => shellLine`nats ${[...flags, ...words]}`).join(' && ')

@@ -8,9 +8,9 @@ import {
 } from '../../../core/jetstream/cluster/cluster-info.ts'
 import {listLimited, unrecorded} from '../../../core/jetstream/health/unrecorded.ts'
 import {bytes, counted, duration, serverClock} from '../../../core/output/human.ts'
-import type {ObjectProblem} from '../../../core/output/layout/findings.ts'
-import {type Advice, advise, hasAdviser} from '../lint/advice/advise.ts'
-import type {StreamCheckName} from '../lint/catalog.ts'
+import type {Finding, ObjectProblem} from '../../../core/output/layout/findings.ts'
+import {completeAdvice} from '../lint/advice/complete.ts'
+import {LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
 import {createLintSetup} from '../lint/setup.ts'
 import {
   describeCertificateExpiry,
@@ -367,16 +367,16 @@ function problemsOfStream(
   system: Servers,
   stream: SystemStream,
   check: StreamCheckName,
-): (ObjectProblem & Advice)[] {
+): (ObjectProblem & Pick<Finding, 'ways'>)[] {
   const problems = stream.problems.filter((problem) => problem.check === check)
   if (problems.length === 0 || !stream.info) return []
 
   const setup = createLintSetup(stream.info, [...stream.consumers.values()])
   const version = findVersion(system, stream)
   return problems.map((problem) => {
-    const {consumer, evidence, severity, fix} = problem
-    const {command, ...ways} = advise(problem, setup, version, listDomainFlags(stream))
-    const hasCommand = fix !== undefined || hasAdviser(check)
+    const {consumer, evidence, severity, commands} = problem
+    const {command, ...ways} = completeAdvice(problem, setup, version, listDomainFlags(stream))
+    const hasCommand = commands ?? LINT_CHECKS[check].command ?? LINT_CHECKS[check].advice
     return {
       command: hasCommand ? `${command} # as a user of account ${stream.account}` : undefined,
       object: consumer ? consumerTitle(stream, consumer) : formatStreamTitle(stream),

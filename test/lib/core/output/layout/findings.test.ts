@@ -59,7 +59,7 @@ Fix first: N1: is wrong
 
 test('a cause counts once, and is repeated below other problems', async () => {
   const effects = [finding('bad', 1), finding('same', 2)]
-  const cause = {title: 'N1 is down', action: 'start it', findings: effects, lines: ['N1: silent']}
+  const cause = {title: 'N1 is down', advice: 'start it', findings: effects, lines: ['N1: silent']}
   const render = async (findings: Finding[]) =>
     String(await renderFindings(findings, {same: {title: 'Same'}}, '2 servers', {cause}))
 

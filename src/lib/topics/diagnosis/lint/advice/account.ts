@@ -5,7 +5,7 @@ import {
   findTier,
   lacksTier,
 } from '../../../../core/jetstream/api/account-limits.ts'
-import type {Situation} from './way.ts'
+import type {Situation} from '../checks/check.ts'
 
 /** A higher limit takes at most half of what is free, so that other streams still find room. */
 function fitSize(wanted: number, {account, stream: {config, state}}: Situation) {
@@ -35,8 +35,8 @@ function fitValue(flag: string | undefined, value: string, situation: Situation)
 }
 
 /** Adapts the replicas and sizes in commands to the account; undefined if that is impossible. */
-export function fitToAccount(fix: string[][], situation: Situation): string[][] | undefined {
-  const fitted = fix.map((words) =>
+export function fitToAccount(commands: string[][], situation: Situation): string[][] | undefined {
+  const fitted = commands.map((words) =>
     words[0] === 'stream' ? words.map((word, i) => fitValue(words[i - 1], word, situation)) : words,
   )
   return fitted.flat().includes(undefined) ? undefined : (fitted as string[][])

@@ -1,19 +1,47 @@
-// What ends the trouble of a consumer, for `consumer watch`, `consumer info`, `lint` and
+// The type of all advice, and that about a consumer for `consumer watch`, `consumer info`, `lint` and
 // `server doctor`. test/commands/consumer/advice.slow.test.ts follows each command with real workers.
 import {largest} from '../../base/integers.ts'
+import {shellLine} from '../../base/text.ts'
 import {formatNanoseconds} from '../../base/units.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {countRedeliveries, type Deliveries, isAcknowledging} from './consumer.ts'
 
-/** What to do and what that costs, with the flags of `consumer edit` if they are known. */
-export type Remedy = {text: string; flags?: string[]}
+/** One thing that can end a problem. */
+export type Advice = {
+  /** What the commands do and cost. Without commands: what a person has to do. */
+  text: string
+  /** Each as a list of words without `nats`. */
+  commands?: string[][]
+}
 
-type State = Deliveries & Pick<ConsumerInfo, 'num_waiting' | 'ts'>
+/** @param text has no values, so that findings with the same advice can share their lines */
+export const advise = (text: string, ...commands: string[][]): Advice =>
+  commands.length > 0 ? {text, commands} : {text}
+
+/** Creates the words of a command. Names with a leading dash follow `--`. */
+export const command = (
+  topic: string,
+  verb: string,
+  names: string[],
+  ...flags: string[]
+): string[] =>
+  names.some((name) => name.startsWith('-'))
+    ? [topic, verb, ...flags, '--', ...names]
+    : [topic, verb, ...names, ...flags]
+
+/** @param flags connection flags for each command */
+export const formatCommands = (commands: string[][], flags: string[] = []): string =>
+  commands.map((words) => shellLine`nats ${[...flags, ...words]}`).join(' && ')
+
+const edit = (stream: string, {name}: {name: string}, ...flags: string[]) =>
+  command('consumer', 'edit', [stream, name], ...flags)
+
+type State = Deliveries & Pick<ConsumerInfo, 'name' | 'num_waiting' | 'ts'>
 
 /** The default ack wait of the server, in milliseconds. */
 const ACK_WAIT_MS = 30_000
 
-export const LIMIT_BUFFERS: Remedy = {
+export const LIMIT_BUFFERS: Advice = {
   text: 'if clients buffer more than they finish within the ack wait, a lower --max-pending helps, but limits the throughput; `nats consumer watch` measures the value',
 }
 
@@ -32,10 +60,13 @@ function toWaitFlags({backoff}: ConsumerConfig, milliseconds: number): string[] 
 }
 
 /** For redeliveries that may be timeouts, if nothing was measured. */
-export function adviseOnTimeouts(info: State): Remedy {
+export function adviseOnTimeouts(stream: string, info: State): Advice {
   if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
   const wait = Math.max(ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
-  return {text: 'if clients need longer; retries come later', flags: toWaitFlags(info.config, wait)}
+  return advise(
+    'if clients need longer; retries come later',
+    edit(stream, info, ...toWaitFlags(info.config, wait)),
+  )
 }
 
 /**
@@ -43,7 +74,7 @@ export function adviseOnTimeouts(info: State): Remedy {
  *
  * @param allowed the highest limit that its stream allows
  */
-export function adviseOnLimit(info: State, allowed: number): Remedy {
+export function adviseOnLimit(stream: string, info: State, allowed: number): Advice {
   if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
   if (!isAcknowledging(info) || countRedeliveries(info) > 0) {
     return {text: 'fix or restart its clients: they get the messages again after the ack wait'}
@@ -59,7 +90,10 @@ export function adviseOnLimit(info: State, allowed: number): Remedy {
       text: `make the clients faster: more clients get nothing at max ack pending, and ${cost}`,
     }
   }
-  return {text: `feeds the waiting clients; ${cost}`, flags: ['--max-pending', String(higher)]}
+  return advise(
+    `feeds the waiting clients; ${cost}`,
+    edit(stream, info, '--max-pending', String(higher)),
+  )
 }
 
 export const describeHigherLimit = ({max_ack_pending: limit}: ConsumerConfig): string =>
@@ -81,9 +115,10 @@ export type LateAnswers = {
  * an answer have a buffer, and get a limit that keeps their rate.
  */
 export function adviseOnLateAnswers(
-  config: ConsumerConfig,
+  info: ConsumerInfo,
   {slowest, isMinimum, load}: LateAnswers,
-): Remedy {
+): Advice {
+  const {config, stream_name: stream} = info
   // Messages that are unacknowledged already are redelivered whatever the limit is.
   const flags = toWaitFlags(
     config,
@@ -93,13 +128,16 @@ export function adviseOnLateAnswers(
   const limit = load && Math.ceil(load.rate * slowest)
   if (limit && limit < load.held / 2) {
     const text = `Limit the messages that workers hold, raise the ${name}, and restart the workers to empty their buffers. Retries then come later, and the limit caps the throughput: raise it with the traffic`
-    return {text, flags: ['--max-pending', String(limit), ...flags]}
+    return advise(text, edit(stream, info, '--max-pending', String(limit), ...flags))
   }
   if (isMinimum && !load) {
     return {text: `Watch for longer, to measure the ${name} that the workers need`}
   }
   const buffers = load ? 'If workers buffer messages, let them fetch fewer. ' : ''
-  return {text: `${buffers}Raise the ${name}. Retries then come later`, flags}
+  return advise(
+    `${buffers}Raise the ${name}. Retries then come later`,
+    edit(stream, info, ...flags),
+  )
 }
 
 /** Rounds milliseconds up to a wait that a person would choose. */

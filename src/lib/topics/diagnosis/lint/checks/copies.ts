@@ -1,0 +1,93 @@
+// Checks of mirrors and sources.
+
+import {plus} from '../../../../core/base/integers.ts'
+import {formatOrigin} from '../../../../core/jetstream/api/domains.ts'
+import {advise} from '../../../../core/jetstream/health/advice.ts'
+import {covers, overlap} from '../../../../core/message/subject.ts'
+import {conform} from '../../../../core/system-api/conform.ts'
+import {type LintedStream, type LintSetup, ORIGIN} from '../setup.ts'
+import {adviseWithGuide, inState, type LintCheck, type LintProblem} from './check.ts'
+
+/**
+ * Finds two sources that copy the same messages from a stream. The server only refuses equal
+ * filters.
+ */
+function doubled({config: {sources}}: LintedStream): LintProblem[] {
+  const read = sources.map((source) => conform(source as unknown, ORIGIN))
+  for (const [i, one] of read.entries()) {
+    for (const [j, other] of read.entries()) {
+      const a = one.filter_subject || '>'
+      const b = other.filter_subject || '>'
+      const isSame = one.name === other.name && one.external.api === other.external.api
+
+      // With transforms, the copies have other subjects, which may be intended.
+      const isPlain = one.subject_transforms.length + other.subject_transforms.length === 0
+      if (j <= i || !isSame || !isPlain || !overlap(a, b)) continue
+
+      const subject = covers(a, b) ? b : a
+      return [{evidence: `has two sources that copy ${subject} from ${formatOrigin(one)}`}]
+    }
+  }
+  return []
+}
+
+/**
+ * Finds messages that the stream copies from another domain, although a stream of its own domain
+ * stores them, too.
+ */
+const twice = ({twins}: LintSetup): LintProblem[] =>
+  twins.map(({subject, origin, domain, store}) => ({
+    severity: 'warning',
+    evidence: `copies ${subject} from ${origin} of domain ${domain}, but ${store} stores it here, too`,
+  }))
+
+export const COPY_CHECKS = {
+  origin: {
+    severity: 'critical',
+    title: 'Mirrors that skip messages of their origin',
+    why: 'The origin was created again or restored, and a mirror copies each sequence only once.',
+    isAboutState: true,
+    find: inState('origin'),
+    generalAdvice: advise(
+      'a new mirror gets them, but lacks what only this one has; see `nats help troubleshooting`',
+    ),
+  },
+
+  mirrors: {
+    severity: 'warning',
+    title: 'Mirrors and sources that do not receive messages',
+    why: 'The copies are incomplete until the stream that they copy can be reached.',
+    isAboutState: true,
+    find: inState('mirrors'),
+    generalAdvice: advise(
+      'check the name, domain and API prefix of the origin, and the leaf node or import that leads to it',
+    ),
+  },
+
+  copies: {
+    severity: 'critical',
+    title: 'Streams that store the same messages twice',
+    why: 'They are processed twice. Each subject should reach a stream in only one way.',
+    find: (setup) => [...doubled(setup.stream), ...twice(setup)],
+    advice: () => [
+      adviseWithGuide(
+        'let each subject reach it in one way: a source or subject that you remove is no longer stored',
+      ),
+    ],
+  },
+
+  'source-start': {
+    severity: 'warning',
+    title: 'Sources that start beyond the end of their origin',
+    why: 'They skip its messages up to that sequence. A restore with nats 0.7.0 left such a setting.',
+    find: ({starts}) =>
+      starts
+        .filter(({source, last}) => (source.opt_start_seq ?? 0) > plus(last, 1))
+        .map(({source, last}) => ({
+          evidence: `starts its source ${formatOrigin(source)} at sequence ${source.opt_start_seq} (opt_start_seq), but that stream ends at ${last}`,
+        })),
+    generalAdvice: advise(
+      'remove opt_start_seq with `nats stream edit -i`; then restart the server, or step down the leader of the stream',
+    ),
+  },
+} satisfies Record<string, LintCheck>

@@ -1,0 +1,144 @@
+// Checks of where a consumer is in its stream.
+
+import {largest} from '../../../../core/base/integers.ts'
+import {formatNanoseconds} from '../../../../core/base/units.ts'
+import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
+import {advise, command} from '../../../../core/jetstream/health/advice.ts'
+import {type Consumer, listOwnFilters} from '../setup.ts'
+import {
+  type AdviceList,
+  adviseWithGuide,
+  type ConsumerSituation,
+  forConsumer,
+  inState,
+  type LintCheck,
+  onConsumer,
+  showWaiting,
+} from './check.ts'
+import {endLimit} from './delivery.ts'
+import {keepLonger} from './storage.ts'
+
+const RAISE_PULL_LIMITS = advise(
+  'if it refuses the requests of its clients, raise --max-pull-batch, --max-pull-bytes or --max-pull-expire',
+)
+
+/** The messages that were stored after its last delivery are new to the consumer. */
+const findLastDelivery = ({consumer}: ConsumerSituation) =>
+  consumer.delivered.last_active || consumer.created
+
+/** With another deliver policy, the server refuses a position before the start, or any position. */
+const canRewind = ({consumer, has}: ConsumerSituation) =>
+  has('consumerReset') && consumer.config.deliver_policy === 'all'
+
+const rewind = (situation: ConsumerSituation, ...flags: string[]) =>
+  onConsumer(situation, 'reset', '--from', findLastDelivery(situation), ...flags)
+
+/** Returns the flags that create a consumer with the same filters, ack wait and limits. */
+function toFlags({config}: Consumer): string[] {
+  const wanted = listOwnFilters({config})
+  return [
+    ...(wanted.length > 0 ? ['--filter', wanted.join(',')] : []),
+    ...(config.backoff.length > 0 ? [] : ['--wait', formatNanoseconds(config.ack_wait)]),
+    '--max-deliver',
+    String(config.max_deliver),
+    '--max-pending',
+    String(config.max_ack_pending),
+  ]
+}
+
+function adviseOnAhead(situation: ConsumerSituation): AdviceList {
+  const {stream, consumer} = situation
+  const cost = 'some messages may be processed twice'
+  if (canRewind(situation)) return [advise(cost, rewind(situation))]
+  if (!consumer.config.durable_name) return [advise('restart its client, which creates it again')]
+
+  const remove = onConsumer(situation, 'rm')
+  // A work queue allows no second consumer for the same messages, but keeps them for the new one.
+  if (stream.config.retention === 'workqueue') {
+    const {deliver_subject: subject, deliver_group: group} = consumer.config
+    const mode = subject
+      ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
+      : ['--pull']
+    const add = onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults')
+    return [advise(`creates it again, with defaults for other settings; ${cost}`, remove, add)]
+  }
+
+  // The copy has all settings, and makes an interest stream keep its messages.
+  const at = stream.config.name
+  const copy = `${consumer.name}_COPY`
+  const start = findLastDelivery(situation)
+  // The copy of a push consumer must not deliver to its clients.
+  const {deliver_subject: target} = consumer.config
+  const toTarget = (subject: string) => (target ? ['--target', subject] : [])
+  return [
+    advise(
+      `creates it again; ${cost}`,
+      command(
+        'consumer',
+        'copy',
+        [at, consumer.name, copy],
+        '--deliver',
+        start,
+        ...toTarget(`_INBOX.${copy}`),
+      ),
+      remove,
+      command('consumer', 'copy', [at, copy, consumer.name], ...toTarget(target)),
+      command('consumer', 'rm', [at, copy]),
+    ),
+  ]
+}
+
+export const POSITION_CHECKS = {
+  skipped: {
+    severity: 'critical',
+    title: 'Consumers that missed messages',
+    why: 'A limit or a TTL deleted them unread. This disappears once the consumer receives a message.',
+    isAboutState: true,
+    find: inState('skipped'),
+    advice: forConsumer(({stream}) => {
+      const kind = findBucketKind(stream.config.name)
+      if (kind) {
+        const content = kind === KV ? 'values' : 'objects'
+        return [advise(`restart its client, so that it reads the current ${content}`)]
+      }
+      return [
+        advise('start or add clients; publish the missed messages again if they are needed'),
+        ...keepLonger(stream),
+      ]
+    }),
+  },
+
+  ahead: {
+    severity: 'critical',
+    title: 'Consumers that are ahead of their stream',
+    why: 'They skip new messages, as after a power cut or a restore.',
+    isAboutState: true,
+    find: inState('ahead'),
+    command: forConsumer((situation) =>
+      canRewind(situation) ? rewind(situation, '--dry-run') : undefined,
+    ),
+    advice: forConsumer(adviseOnAhead),
+  },
+
+  behind: {
+    severity: 'warning',
+    title: 'Consumers that are behind',
+    why: 'Their messages are processed late, or deleted unread.',
+    isAboutState: true,
+    find: inState('behind'),
+    command: showWaiting,
+    advice: forConsumer((situation) => {
+      const {stream, consumer, problem} = situation
+      const limit = consumer.config.max_ack_pending
+      const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
+      const {max_batch: batch, max_bytes: bytes, max_expires: expires} = consumer.config
+      const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
+      return [
+        isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
+        isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
+        ...(problem.severity === 'critical' ? keepLonger(stream) : []),
+        adviseWithGuide('a consumer that starts at a later sequence never processes the backlog'),
+      ]
+    }),
+  },
+} satisfies Record<string, LintCheck>
