@@ -4,7 +4,7 @@ import {CliError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.t
 import {toJson} from '../../lib/core/base/json.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, count, examples, Flags, filterFlag, force} from '../../lib/core/flags/flags.ts'
-import {readNamedFile} from '../../lib/core/os/files.ts'
+import {isStdout, readNamedFile} from '../../lib/core/os/files.ts'
 import {writeReport} from '../../lib/core/os/output-file.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {Archive} from '../../lib/core/system-api/archive.ts'
@@ -73,11 +73,13 @@ export default class AuditAnalyze extends NatsCommand {
       : await this.examine(file, flags)
 
     if (save) {
-      if (existsSync(save)) await this.changes.confirm(`Replace ${save}?`, flags)
+      if (!isStdout(save) && existsSync(save)) await this.changes.confirm(`Replace ${save}?`, flags)
       writeReport(save, `${toJson(analysis, 2)}\n`, 0o600)
     }
 
-    this.log(markdown ? renderMarkdown(analysis) : await renderAnalysis(file, analysis))
+    if (!isStdout(save)) {
+      this.log(markdown ? renderMarkdown(analysis) : await renderAnalysis(file, analysis))
+    }
     if (analysis.outcomes.FAIL > 0) throw new Exit(ExitCode.Different, analysis)
 
     const {complete, problems} = analysis.metadata

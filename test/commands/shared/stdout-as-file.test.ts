@@ -1,7 +1,9 @@
 // In a pipe, /dev/stdout gets the data and no status line, like `-`.
 import {expect, test} from 'vitest'
 import {place} from '../../support/fixtures/auth-store.ts'
+import {temporaryFolder} from '../../support/lifetime.ts'
 import {startServer} from '../../support/servers/server.ts'
+import {ACCOUNTS} from '../../support/servers/system.ts'
 
 const {nats} = await startServer({jetstream: true})
 const {options, run} = place()
@@ -38,4 +40,12 @@ test('object get takes --continue and --json with that name', async () => {
   const {stdout, code} = await nats('object get FILES f --output /dev/stdout --continue --json')
   expect(code).toBe(0)
   expect(JSON.parse(stdout.replace(/^content/, ''))).toMatchObject({size: 7, file: '/dev/stdout'})
+})
+
+test('an audit archive goes to a redirected /dev/stdout, and its report into a pipe', async () => {
+  const {url} = await startServer({config: ACCOUNTS})
+  const options = {cwd: temporaryFolder(), env: {NATS_URL: url.replace('://', '://sys:p@')}}
+  await nats.shell('nats audit gather --no-server-profiles --output /dev/stdout > a.zip', options)
+  const {stdout} = await nats.shell('nats audit analyze a.zip --save /dev/stdout | cat', options)
+  expect(JSON.parse(stdout)).toHaveProperty('outcomes')
 })

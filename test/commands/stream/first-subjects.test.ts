@@ -20,6 +20,8 @@ describe.each([
     await createStream(name, {subjects, sources: [{name: 'OLD'}]})
     const cwd = temporaryFolder()
     writeFileSync(join(cwd, 'edit.json'), JSON.stringify({subjects: [name]}))
+    const {config: whole} = await api(`STREAM.INFO.${name}`)
+    writeFileSync(join(cwd, 'whole.json'), JSON.stringify({...whole, subjects: [name]}))
     writeFileSync(join(cwd, 'apply.yaml'), `streams: [{name: ${name}, subjects: [${name}]}]`)
     return (line: string) => nats(line.replaceAll('@', name), {cwd})
   }
@@ -27,6 +29,7 @@ describe.each([
   test.each([
     ['FLAG', 'stream edit @ --subjects @ --force'],
     ['FILE', 'stream edit @ --config edit.json --force'],
+    ['WHOLE', 'stream edit @ --config whole.json --force'],
     ['APPLY', 'apply -f apply.yaml --force'],
   ])('%s sets the default, shows it, and can be repeated', async (name, line) => {
     const run = await prepare(name)

@@ -73,7 +73,7 @@ export function replaceWithDraft(draft: string, target: string): void {
     return
   }
 
-  if (stats?.size === 0 && stats.nlink === 1 && isWritable(target)) {
+  if (stats?.size === 0 && stats.nlink === 1 && isWritable(target) && !isOwnOutput(stats)) {
     try {
       copyContent(draft, target)
       rmSync(draft)
@@ -93,6 +93,10 @@ export function replaceWithDraft(draft: string, target: string): void {
     copyInto(draft, target)
   }
 }
+
+/** With `--output /dev/stdout > FILE`, status lines would overwrite the content. */
+const isOwnOutput = ({dev, ino}: Stats): boolean =>
+  [1, 2].map((output) => fstatSync(output)).some((own) => own.dev === dev && own.ino === ino)
 
 function copyAccess({uid, gid, mode}: Stats, path: string): void {
   // Only root may give a file away, and some file systems have neither owners nor modes.

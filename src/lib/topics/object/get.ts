@@ -155,7 +155,9 @@ async function download(
       const write = (bytes: Uint8Array) => {
         const start = position
         while (position < start + bytes.length) {
-          position += writeSync(file.fd, bytes, position - start, undefined, position)
+          const rest = bytes.subarray(position - start)
+          // Bun ignores a position without a length.
+          position += writeSync(file.fd, rest, 0, rest.length, position)
         }
       }
       await readObject(api, stored, {write}, {resumed, ignoreDigest}, hooks)

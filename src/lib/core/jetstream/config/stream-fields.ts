@@ -228,9 +228,12 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
   }
 
   // A stream with sources gets the usual window from this program, or from a server before 2.14.
-  const hasUsualWindow = before?.duplicate_window === defaultWindow(config)
-  if (hasUsualWindow && !isZero(config.sources) && !('duplicate_window' in config)) {
-    derived.duplicate_window = defaultWindow(config)
+  // The limit of a server can have shortened it.
+  const {duplicate_window: window = 0} = before ?? {}
+  const usual = defaultWindow(config)
+  const mayBeUsual = window === usual || (window < usual && !isZero(config.subjects))
+  if (window > 0 && mayBeUsual && !isZero(config.sources) && !('duplicate_window' in config)) {
+    derived.duplicate_window = window
   }
   return derived
 }

@@ -154,7 +154,8 @@ export function addConnectionFlags(error: unknown, given: Json, isConnected: boo
     )
   }
   if (isConnected && connects && flags.length > 0 && !error.hint.includes(flags[0]!)) {
-    error.hint += `\n${shellLine`to reach the same server, add ${flags}`}`
+    const login = given.user || given.token ? ', and the same login' : ''
+    error.hint += `\n            ${shellLine`to reach the same server, add ${flags}`}${login}`
   }
 }
 

@@ -1,4 +1,4 @@
-import {createWriteStream, lstatSync, openSync, rmSync, statSync} from 'node:fs'
+import {createWriteStream, openSync, rmSync, statSync} from 'node:fs'
 import {Readable} from 'node:stream'
 import {finished, pipeline} from 'node:stream/promises'
 import {ZipFile} from 'yazl'
@@ -45,7 +45,7 @@ export class ArchiveFile {
   /** @throws CliError when no file can be written there */
   constructor(path: string) {
     this.path = followLink(path)
-    if (lstatSync(this.path, {throwIfNoEntry: false})?.isFile() === false) {
+    if (statSync(path, {throwIfNoEntry: false})?.isFile() === false) {
       throw new CliError(`cannot write ${quote(path)}: it exists and is not a file`)
     }
 
