@@ -1,5 +1,4 @@
 import {beforeAll, expect, test} from 'vitest'
-import {LINT_CHECKS} from '../../../src/lib/topics/diagnosis/lint/catalog.ts'
 import type {LintReport} from '../../../src/lib/topics/diagnosis/lint/lint-report.ts'
 import {leadsWithDeletion} from '../../support/program/advice.ts'
 import {type Client, connectTo} from '../../support/servers/client.ts'
@@ -143,19 +142,6 @@ test('finds each problem, and its commands fix it', async () => {
 
   const commands = await found()
   expect([...commands.keys()]).toEqual(MISTAKES)
-  // Chunks are orphans only after a day: see test/lib/topics/diagnosis/lint-streams.test.ts.
-  // Single servers are tested in older-servers.slow.test.ts, and the start of sources with backups.
-  // Work queues are tested below.
-  // Rules about the current state are tested in test/commands/lint/scenarios/advice.slow.test.ts.
-  const rules = Object.keys(LINT_CHECKS).filter(
-    (name) =>
-      !['orphans', 'single-server', 'source-start', 'restart-loss', 'work-queue'].includes(name) &&
-      !LINT_CHECKS[name as keyof typeof LINT_CHECKS].isAboutState,
-  )
-  rules.push('no-dead-letters')
-  expect([...new Set(MISTAKES.map((mistake) => mistake.split(':')[0]))].sort()).toEqual(
-    rules.sort(),
-  )
 
   for (const command of commands.values()) {
     expect(leadsWithDeletion(command ?? ''), command).toBe(false)

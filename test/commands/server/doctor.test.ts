@@ -78,6 +78,13 @@ test('finds slow consumers and busy cores', async () => {
     '--usage-warn 1',
   )
   clearInterval(flood)
+
+  // Its command shows the slow connection, and none of the others that were closed.
+  const {stdout} = await system.nats('server doctor --check slow-consumers --json')
+  const {command} = JSON.parse(stdout).findings[0]
+  const listReasons = async () =>
+    (await system.nats.shell(`${command} --json`)).stdout.match(/"reason": .*/g)
+  await expect.poll(listReasons).toEqual([expect.stringContaining('Slow Consumer')])
 })
 
 test('finds rare problems in modified answers', async () => {

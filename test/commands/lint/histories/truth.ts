@@ -44,7 +44,7 @@ function findConsumerReasons(record: StreamRecord, consumer: ConsumerRecord) {
     skipped: lost.length > 0 || record.hasRace || looksLikeLoss(record, consumer),
     redelivered: isRedelivering || consumer.hasStaleCount,
     blocked: open.length >= (plan.maxPending ?? Infinity) && (waiting.size > 0 || isRedelivering),
-    'no-client': waiting.size > 0 && Date.now() - record.began >= SILENCE_MS,
+    'no-client': waiting.size + open.length > 0 && Date.now() - record.began >= SILENCE_MS,
   }
 }
 

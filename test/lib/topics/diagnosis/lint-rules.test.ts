@@ -217,7 +217,7 @@ const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
   [
     'skipped',
     {config: {max_msgs: 100}, consumers: [{delivered: {stream_seq: 800}}]},
-    'has missed 100 messages that the stream deleted before their delivery; the stream is at its limit of 100 messages',
+    'has missed 100 messages since its last delivery, because the stream deleted them; the stream is at its limit of 100 messages',
   ],
   [
     'ahead',
@@ -653,6 +653,26 @@ test('a blocked consumer is critical unless its clients still acknowledge messag
   ).toBe('warning')
   expect(severity({ack_floor: {}, delivered: {}, num_pending: 0})).toBe('critical')
 })
+
+test.each([
+  ['nothing was acknowledged after the floor', 'limits', 20, 20, true],
+  ['only redeliveries followed the floor', 'limits', 20, 90, true],
+  ['a filter has skipped messages', 'limits', 90, 20, true],
+  ['finished work follows the floor', 'limits', 90, 90, false],
+  ['a work queue has deleted that work', 'workqueue', 90, 90, true],
+])(
+  'whether a blocked consumer is advised a reset if %s',
+  (_, retention, sequences, deliveries, isOffered) => {
+    const consumer = {
+      config: {max_ack_pending: 20},
+      num_ack_pending: 20,
+      ack_floor: {stream_seq: 5000, consumer_seq: 5000},
+      delivered: {stream_seq: 5000 + sequences, consumer_seq: 5000 + deliveries},
+    }
+    const {ways} = adviceOf('blocked', {config: {retention}, consumers: [consumer]})
+    expect(JSON.stringify(ways).includes('consumer reset')).toBe(isOffered)
+  },
+)
 
 test('a problem is left out if another check describes it better, but never a critical one', () => {
   const found = (consumer: object) => {

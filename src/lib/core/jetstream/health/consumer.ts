@@ -23,6 +23,7 @@ export const consumerProblems = (info: ConsumerInfo, silence = SILENCE_MS): Heal
   ...blocked(info),
   ...redelivered(info),
   ...withoutClient(info, silence),
+  ...withoutWorker(info),
 ]
 
 /** Describes problems of a consumer: `ORDERS > DISPATCH is paused …`. */
@@ -110,6 +111,20 @@ function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
 
   const evidence = `has ${counted(pending, 'message')} waiting, no active client`
   return [warning('no-client', evidence + describePullLimits(config))]
+}
+
+/** Finds unacknowledged messages of a pull consumer whose clients have not come back for them. */
+function withoutWorker(info: ConsumerInfo): HealthProblem[] {
+  const {config, created, delivered, ack_floor, num_ack_pending: unacknowledged = 0} = info
+  if (isPush(config) || unacknowledged === 0 || (info.num_waiting ?? 0) > 0) return []
+  if (info.paused || blocked(info).length > 0 || !isTime(created)) return []
+
+  const longestWait = largest([config.ack_wait ?? 0, ...(config.backoff ?? [])].map(Number)) / 1e6
+  const silence = measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active])
+  if (silence < Math.max(SILENCE_MS, 2 * longestWait)) return []
+
+  const evidence = `has ${counted(unacknowledged, 'unacknowledged message')}, no active client${describePullLimits(config)}`
+  return [warning('no-client', `${evidence}; a delayed nak or a long job looks the same`)]
 }
 
 /** The server refuses a request above these at once, so that it never counts as waiting. */

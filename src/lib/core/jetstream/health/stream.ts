@@ -14,6 +14,9 @@ import {mirrorProblems} from './mirror.ts'
 const STALLED_MS = 30_000
 /** The time in which a new stream reaches its origins. */
 const CONNECT_MS = 3000
+/** Below this share of its byte limit, a stream may have room for its usual messages. */
+const FULL_SHARE = 0.95
+const BACK_PRESSURE_MS = 60_000
 
 /**
  * Finds present and imminent problems of a stream.
@@ -51,20 +54,41 @@ export function effectOfLimits(config: StreamConfig): string | undefined {
   return isWork ? 'unprocessed messages are dropped at the limit' : undefined
 }
 
-export function nearLimits({config, state}: StreamInfo): HealthProblem[] {
+/** The bytes almost never equal their limit, so this asks whether an average message still fits. */
+function isOutOfRoom(info: StreamInfo): boolean {
+  const {config, state} = info
+  const [used, limit] = [Number(state.bytes), Number(config.max_bytes)]
+  // A queue that refuses messages, and stores others, slows its publishers down as intended.
+  const isBackPressure =
+    config.retention !== 'limits' &&
+    config.discard === 'new' &&
+    serverClock(info) - Date.parse(state.last_ts ?? '') < BACK_PRESSURE_MS
+  if (config.sealed || isBackPressure) return false
+  return used >= FULL_SHARE * limit && used + used / Number(state.messages) > limit
+}
+
+export function nearLimits(info: StreamInfo): HealthProblem[] {
+  const {config, state} = info
   const effect = effectOfLimits(config)
   const problems: HealthProblem[] = []
-  const add = (used: Integer, max: Integer | undefined, show: (max: Integer) => string) => {
+  const add = (
+    used: Integer,
+    max: Integer | undefined,
+    show: (max: Integer) => string,
+    isFull = false,
+  ) => {
     if (!effect) return
     const share = Math.floor((Number(used) / Number(max)) * 100)
     const evidence = `has ${share}% of its ${show(max!)}; ${effect}`
-    problems.push(used >= max! ? critical('full', evidence) : warning('full', evidence))
+    problems.push(isFull || used >= max! ? critical('full', evidence) : warning('full', evidence))
   }
 
   if (isNearLimit(state.messages, config.max_msgs)) {
     add(state.messages, config.max_msgs, (max) => counted(max, 'message'))
   }
-  if (isNearMaxBytes(state, config.max_bytes)) add(state.bytes, config.max_bytes, bytes)
+  if (isNearMaxBytes(state, config.max_bytes)) {
+    add(state.bytes, config.max_bytes, bytes, isOutOfRoom(info))
+  }
 
   const {max_consumers: consumers = 0} = config
   if (consumers > 0 && state.consumer_count >= consumers) {

@@ -174,7 +174,7 @@ export const CHECKS = {
   ),
   'slow-consumers': warning(
     'Servers that disconnected slow consumers',
-    'report connections --state closed',
+    `report connections --state closed --filter 'reason contains "Slow"'`,
     rules.slowConsumers,
   ),
   clocks: warning('Clocks that are not synchronized', 'request variables', rules.wrongClocks),

@@ -20,7 +20,7 @@ export const findSkipped = (sample: Sample): HealthProblem[] =>
     if (!limit) return []
 
     const messages = `${isCountExact(gap) ? '' : 'up to '}${counted(gap.size, 'message')}`
-    const evidence = `has missed ${messages} that the stream deleted before their delivery; ${limit}`
+    const evidence = `has missed ${messages} since its last delivery, because the stream deleted them; ${limit}`
     return [{...critical('skipped', evidence), consumer: gap.consumer.name}]
   })
 

@@ -1,6 +1,6 @@
 // Checks of how consumers deliver messages, and clients acknowledge them.
 
-import {largest} from '../../../../core/base/integers.ts'
+import {greatest, largest, minus} from '../../../../core/base/integers.ts'
 import {
   advise,
   adviseOnLimit,
@@ -45,8 +45,21 @@ function mayHaveTimedOut(consumer: Consumer, stream: LintSetup['stream']): boole
 
 const LIMIT_DELIVERIES = adviseWithGuide(
   '--max-deliver gives up on messages that fail, and during an outage on all of them',
-  'dead-letters',
+  'poison-messages',
 )
+
+/** A reset delivers everything after the ack floor again. Only a work queue deletes finished work. */
+function repeatsFinishedWork({stream: {config, state}, consumer}: ConsumerSituation): boolean {
+  const {delivered, ack_floor: floor, num_ack_pending: unacknowledged} = consumer
+  const sequences = minus(
+    delivered.stream_seq,
+    greatest(floor.stream_seq, minus(state.first_seq, 1)),
+  )
+  const deliveries = minus(delivered.consumer_seq, floor.consumer_seq)
+  return (
+    config.retention !== 'workqueue' && sequences > unacknowledged && deliveries > unacknowledged
+  )
+}
 
 export function endLimit({stream: {config}, consumer}: ConsumerSituation) {
   const allowed = config.consumer_limits.max_ack_pending
@@ -68,6 +81,7 @@ export const DELIVERY_CHECKS = {
         endLimit(situation),
         has('consumerReset') &&
           !isAcknowledging(consumer) &&
+          !repeatsFinishedWork(situation) &&
           advise(
             'delivers them again now; some may be processed twice',
             onConsumer(situation, 'reset'),

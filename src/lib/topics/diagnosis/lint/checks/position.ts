@@ -7,7 +7,6 @@ import {advise, command} from '../../../../core/jetstream/health/advice.ts'
 import {type Consumer, listOwnFilters} from '../setup.ts'
 import {
   type AdviceList,
-  adviseWithGuide,
   type ConsumerSituation,
   forConsumer,
   inState,
@@ -137,7 +136,6 @@ export const POSITION_CHECKS = {
         isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
         isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
         ...(problem.severity === 'critical' ? keepLonger(stream) : []),
-        adviseWithGuide('a consumer that starts at a later sequence never processes the backlog'),
       ]
     }),
   },

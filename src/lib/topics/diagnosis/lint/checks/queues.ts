@@ -119,7 +119,7 @@ export const QUEUE_CHECKS = {
       const replay = ['dead-letters', 'replay', '--all', '--store', stream.config.name]
       return [
         advise('all consumers of their subjects get them', replay),
-        adviseWithGuide('dead letters that you drop are never processed', 'dead-letters'),
+        adviseWithGuide('dead letters that you drop are never processed', 'poison-messages'),
       ]
     },
   },

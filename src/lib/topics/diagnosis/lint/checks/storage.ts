@@ -2,7 +2,7 @@
 
 import {greatest, type Integer, times} from '../../../../core/base/integers.ts'
 import {formatBytes, formatNanoseconds} from '../../../../core/base/units.ts'
-import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
+import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '../../../../core/jetstream/config/stream-fields.ts'
 import {advise, command} from '../../../../core/jetstream/health/advice.ts'
 import {hasOnlyDeadLetters} from '../../../../core/jetstream/health/dead-letters.ts'
@@ -56,7 +56,11 @@ export function keepLonger(stream: LintedStream): AdviceList {
 function makeRoom({config}: LintedStream): AdviceList {
   if (config.sealed) return [advise('it is sealed: store new messages in another stream')]
   // Deleting a key or an object stores a marker, for which a full bucket has no room.
-  if (findBucketKind(config.name)) return []
+  const kind = findBucketKind(config.name)
+  if (kind) {
+    const compact = '`nats kv compact` frees the room of deleted keys, and deletes their history'
+    return [kind === KV && advise(compact)]
+  }
   if (hasOnlyDeadLetters(config)) {
     return [advise('replay or drop what `nats dead-letters ls` lists')]
   }
