@@ -17,7 +17,7 @@ import {
   listFlags,
   refuseStream,
 } from '../../lib/topics/consumer/list.ts'
-import {renderConsumerCsv, renderConsumerReport} from '../../lib/topics/consumer/table.ts'
+import {renderConsumerCsv, renderConsumerReport} from '../../lib/topics/consumer/report.ts'
 
 export default class ConsumerReport extends NatsCommand {
   readonly impact = 'reads'

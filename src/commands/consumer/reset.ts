@@ -19,7 +19,7 @@ export default class ConsumerReset extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Reset a consumer to a sequence or time'
   static override description =
-    'Without --sequence or --from, delivery continues after the ack floor, which is the last message before the oldest unacknowledged one. Acknowledged messages after the floor are repeated too, and pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
+    'Without --sequence or --from, delivery continues after the ack floor, which is the last message before the oldest unacknowledged one. Acknowledged messages after the floor are repeated too, unless the stream has deleted them. Pending acknowledgements are dropped. Interest streams and work queues delete the messages before the new position.'
   static override examples = examples(
     'ORDERS DISPATCH --force',
     'ORDERS DISPATCH --sequence 5 --force',

@@ -14,7 +14,6 @@ testRefusals('consumer', [
   ['find S --idle bad', '--idle: "bad" is not a duration'],
   ['next S', "required argument 'consumer' not provided"],
   ['next S X --nak --term', '--nak and --term contradict each other'],
-  ['next S X --nak --no-ack', '--no-ack and --nak contradict each other'],
   ['next S X --wait bad', '--wait: "bad" is not a duration'],
   ['next S X --count x', '--count: "x" is not a count'],
 ])

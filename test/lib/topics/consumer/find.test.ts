@@ -4,7 +4,8 @@ import {consumerWarnings} from '../../../../src/lib/core/jetstream/health/consum
 import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
 import {consumerFilter, type FindConsumerOptions} from '../../../../src/lib/topics/consumer/find.ts'
 import {renderConsumerInfo} from '../../../../src/lib/topics/consumer/info.ts'
-import {renderConsumerReport, renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'
+import {renderConsumerReport} from '../../../../src/lib/topics/consumer/report.ts'
+import {renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'
 
 const NOW = Date.parse('2026-11-21T12:00:00Z')
 const info = (name: string, fields: object = {}) =>

@@ -124,7 +124,12 @@ function withoutWorker(info: ConsumerInfo): HealthProblem[] {
   if (silence < Math.max(SILENCE_MS, 2 * longestWait)) return []
 
   const evidence = `has ${counted(unacknowledged, 'unacknowledged message')}, no active client${describePullLimits(config)}`
-  return [warning('no-client', `${evidence}; a delayed nak or a long job looks the same`)]
+  return [
+    warning(
+      'no-client',
+      `${evidence}; this is harmless if a client has delayed a nak, or works on a long job`,
+    ),
+  ]
 }
 
 /** The server refuses a request above these at once, so that it never counts as waiting. */

@@ -58,7 +58,8 @@ function makeRoom({config}: LintedStream): AdviceList {
   // Deleting a key or an object stores a marker, for which a full bucket has no room.
   const kind = findBucketKind(config.name)
   if (kind) {
-    const compact = '`nats kv compact` frees the room of deleted keys, and deletes their history'
+    const compact =
+      'if it has many deleted keys, remove their history: `nats kv compact --older-than 0s --dry-run` shows what that deletes'
     return [kind === KV && advise(compact)]
   }
   if (hasOnlyDeadLetters(config)) {
