@@ -59,7 +59,7 @@ test('the pages contain only commands, flags and values that exist', () => {
     const blocks = [...text.matchAll(/^```\w*\n(.*?)^```|^(?: {4}.*\n)+/gms)].flatMap(([block]) =>
       block.split('\n'),
     )
-    // A comment can follow a command after some spaces.
+    // Output has columns.
     const commands = blocks.map((line) => line.trim().replace(/ {3}.*/, ''))
     return [...commands, ...spansIn(text)].map((line) => ({place, line}))
   })
@@ -76,6 +76,28 @@ test('blocks of commands can be pasted: only those that also show output have pr
   expect(blocks.filter((block) => block.split('\n').every((line) => /^\s*\$ /.test(line)))).toEqual(
     [],
   )
+})
+
+/** The lines of blocks of commands, and of indented blocks, that have a comment. */
+function findComments(page: string): string[] {
+  const blocks = page.matchAll(/^```(\w*)\n([\s\S]*?)^```|^ {4}.*/gm)
+  return [...blocks]
+    .filter(([, language = '']) => ['', 'bash', 'sh', 'console'].includes(language))
+    .flatMap(([block, language, inner = block]) =>
+      inner.split('\n').filter((line) => language !== 'console' || line.startsWith('$ ')),
+    )
+    .filter((line) => /(^|\s)#\s/.test(line.replace(/'[^']*'|"[^"]*"/g, '')))
+}
+
+// The default shell of macOS passes a pasted comment on as arguments.
+test('commands have no comments', () => {
+  expect(findComments('```bash\nnpm test  # all\n```\n\n    npm ci # first\n')).toHaveLength(2)
+  expect(findComments("```yaml\na: 1 # one\n```\n\n    nats pub a ' # '\n")).toEqual([])
+
+  const generated = readdirSync(join(ROOT, 'docs', 'commands')).map(
+    (name) => `docs/commands/${name}`,
+  )
+  expect([...PAGES, ...generated].flatMap((name) => findComments(read(name)))).toEqual([])
 })
 
 test('help texts contain only commands, flags and values that exist', () => {

@@ -83,7 +83,6 @@ test('the commands of docs/guides/backups.md copy and recover messages', async (
     .filter((line) => !line.includes('backup lookup'))
     .flatMap((line) => {
       if (line.endsWith('restore stream orders-backup')) return [remove, line]
-      if (line.endsWith('--dry-run')) return [remove, line, line.replace(' --dry-run', '')]
       if (line.includes('restore account')) {
         return ['nats backup account backups/2026-12-01 --force', remove, line]
       }
