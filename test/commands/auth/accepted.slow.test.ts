@@ -57,9 +57,9 @@ test('users get credentials only from keys that their account still has', async 
   tool.change(userFile, {issuer_account: account.sub}, signer)
 
   const [listed = ''] = await run('auth account keys ls A')
-  const [roles, plain] = listed.split('\n\n')
-  expect(roles).not.toContain(signer.getPublicKey())
-  expect(plain).toContain(signer.getPublicKey())
+  const rows = listed.split('\n')
+  expect(rows.find((row) => row.includes('reader'))).not.toContain(signer.getPublicKey())
+  expect(rows.filter((row) => row.includes(signer.getPublicKey()))).toHaveLength(1)
 
   await run('auth user credential u.creds u A')
   expect(issuerOf(readFileSync(join(home, 'u.creds'), 'utf8'))).toBe(signer.getPublicKey())
