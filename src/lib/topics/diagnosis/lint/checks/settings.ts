@@ -50,7 +50,7 @@ function checkConsumer(consumer: Consumer, stream: LintedStream): LintProblem[] 
     .map(({field, text, correction}) => ({
       consumer: consumer.name,
       evidence: text,
-      fix:
+      commands:
         correction && !NOT_EDITABLE.includes(field)
           ? [command('consumer', 'edit', names, ...correction)]
           : undefined,
