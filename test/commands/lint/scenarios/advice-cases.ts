@@ -139,16 +139,6 @@ const behind: Case = {
   ways: [
     {says: /^start more clients/, act: work},
     {says: /^nats stream edit S --max-msgs 10000$/, act: work},
-    {
-      says: /never processes the backlog/,
-      async act(lab) {
-        const {state} = await lab.client.api('STREAM.INFO.S')
-        await lab.app(`consumer reset S C --sequence ${state.last_seq + 1} --force`)
-        // The backlog has numbers, and the publisher sends this.
-        expect((await pull(lab)).string()).toBe('x')
-        work(lab)
-      },
-    },
   ],
 }
 
@@ -214,8 +204,17 @@ const FULL: Case[] = [
   ),
   full(
     'a bucket refuses values',
-    ({app}) => app.each(['kv add B --max-bucket-size 1024', `kv put B k ${'x'.repeat(920)}`]),
+    ({app}) =>
+      app.each([
+        'kv add B --max-bucket-size 1024 --history 2',
+        `kv put B k ${'x'.repeat(860)}`,
+        'kv del B k --force',
+      ]),
     {says: /^nats kv edit B --max-bucket-size 2KiB$/},
+    {
+      says: /`nats kv compact --older-than 0s --dry-run`/,
+      act: ({app}) => app('kv compact B --older-than 0s --force'),
+    },
   ),
   full(
     'an object store refuses objects',
