@@ -387,9 +387,6 @@ export const port = valueFlag(
 )
 
 /**
- * Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately.
- */
-/**
  * Splits the values of a repeatable flag at commas and spaces, and omits empty names.
  *
  * @throws UsageError if nothing is left: the server would use all names, or create one

@@ -1,5 +1,6 @@
 import {UsageError} from '../base/errors.ts'
 
+/** Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately. */
 const SETTINGS = /^\(\?([ims]+)\)/
 
 /**
