@@ -94,6 +94,7 @@ describe('the lag of a mirror', () => {
     await createStream('PART', {subjects: [], mirror: {name: 'S', filter_subject: 's.b'}})
     await storeNumbers('s.a', 500)
     await until(async () => (await api('STREAM.INFO.COPY')).state.messages === 500)
+    await until(async () => (await api('STREAM.INFO.PART')).mirror.active >= 0)
 
     let isDone = false
     const checked = nats(check('COPY')).finally(() => {
