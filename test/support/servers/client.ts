@@ -79,6 +79,9 @@ type Answer = {error?: {description: string}; cluster?: {leader?: string; replic
 /** During an election, a follower can answer for a stream or consumer. */
 const hasLeader = ({cluster}: Answer) => !cluster?.replicas || Boolean(cluster.leader)
 
+const isReconnecting = (nc: NatsConnection): boolean =>
+  !nc.isClosed() && !(nc as unknown as {protocol: {connected: boolean}}).protocol.connected
+
 /** Requests that change nothing, so they can be repeated. */
 const READING = /^(INFO|\w+\.(INFO|NAMES|LIST|MSG\.GET))\b/
 
@@ -124,6 +127,8 @@ export class Client {
   // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
   readonly api = async (subject: string, payload?: object): Promise<any> => {
     const send = async (timeout: number) => {
+      // nats.js discards what was sent during an outage when it tries to reconnect.
+      if (isReconnecting(this.nc)) await until(() => !isReconnecting(this.nc))
       const body = payload ? JSON.stringify(payload) : ''
       const reply = await this.nc.request(`$JS.API.${subject}`, body, {timeout})
       const answer = reply.json<Answer>()
