@@ -214,9 +214,9 @@ describe('server cluster', () => {
     await system.nats.fails('server cluster peer-remove N --force', 3, 'its servers are ')
     await system.nats.fails('server cluster peer-remove N3', 2, 'WARNING: N3 is running')
     await system.servers[2]!.stop()
-    await until(
-      async () =>
-        !(await system.nats('server cluster peer-remove N3')).stderr.includes('is running'),
+    // If N3 was the meta leader, the command fails until another one is elected.
+    await until(async () =>
+      (await system.nats('server cluster peer-remove N3')).stderr.includes('N3: it is down'),
     )
 
     const {stdout, code} = await system.nats('server stream-check --stream EVENTS --csv')
