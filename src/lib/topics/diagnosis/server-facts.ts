@@ -149,10 +149,10 @@ type JetStreamFacts = {
   meta?: typeof GROUP
 }
 
-/** @param answer must have just arrived, because its time is compared with our clock */
 export const describeOpenMonitoring = ({openMonitoring: address}: ServerFacts) =>
   address && `serves them on ${address}`
 
+/** @param answer must have just arrived, because its time is compared with our clock */
 export function readVariables({server, data, rtt}: Answer): ServerFacts {
   const variables = conform(data, VARIABLES)
   const {cpu, http_host: host, jetstream, leaf} = variables
