@@ -2,11 +2,11 @@
 // interleaved runs against one server.
 //
 //   npm run bench -- compare /path/to/other/nats       ROUNDS=7 npm run bench -- compare ../before/bin/nats.js
-import {execFileSync, spawn, spawnSync} from 'node:child_process'
-import {once} from 'node:events'
+import {execFile, execFileSync, spawnSync} from 'node:child_process'
 import {closeSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
+import {promisify} from 'node:util'
 import {
   BIN,
   compileExecutable,
@@ -31,13 +31,13 @@ const programs = new Map([
   ['executable', [compileExecutable()]],
 ])
 
-/** Kinds of `nats bench` with their number of messages; `peer` runs at the same time. */
+/** Kinds of `nats bench` with their number of messages. A `sender` or `responder` runs beside them. */
 const BENCHMARKS = [
   {args: ['pub', 'b', '--size', '16'], msgs: 5_000_000},
   {args: ['pub', 'b'], msgs: 5_000_000},
   {args: ['pub', 'b', '--size', '1024'], msgs: 2_000_000},
-  {args: ['sub', 'b'], msgs: 2_000_000, peer: ['pub', 'b']},
-  {args: ['service', 'request', 's'], msgs: 20_000, peer: ['service', 'serve', 's'], endless: true},
+  {args: ['sub', 'b'], msgs: 2_000_000, sender: ['pub', 'b']},
+  {args: ['service', 'request', 's'], msgs: 20_000, responder: ['service', 'serve', 's']},
   {args: ['js', 'pub', 'sync', 'j', '--purge'], msgs: 20_000},
   {args: ['js', 'pub', 'atomic', 'j', '--purge'], msgs: 300_000},
   {args: ['js', 'pub', 'fast', 'j', '--purge'], msgs: 300_000},
@@ -51,14 +51,23 @@ const BENCHMARKS = [
   {args: ['kv', 'get'], msgs: 20_000},
 ]
 
+/** Short commands vary more than long ones. */
+const MANY_ROUNDS = 25 * ROUNDS
+
 /** Whole commands, including their start. */
 const COMMANDS = [
-  {args: ['--version']},
-  {args: ['pub', 'orders', 'hello']},
-  {args: ['stream', 'info', 'ORDERS']},
-  {args: ['kv', 'get', 'CONFIG', 'k1', '--raw']},
+  {args: ['--version'], rounds: MANY_ROUNDS},
+  {args: ['pub', 'other', 'hello'], rounds: MANY_ROUNDS},
+  {args: ['kv', 'get', 'CONFIG', 'k1', '--raw'], rounds: MANY_ROUNDS},
+  {args: ['kv', 'put', 'CONFIG', 'k1', 'v'], rounds: MANY_ROUNDS},
+  {args: ['stream', 'info', 'ORDERS'], rounds: MANY_ROUNDS},
+  {args: ['stream', 'ls'], rounds: MANY_ROUNDS},
   {args: ['pub', 'other', 'hello', '--count', '100000']},
   {args: ['pub', 'orders', '--jetstream', '--send-on', 'newline'], input: 'lines'},
+  {
+    args: ['consumer', 'next', 'ORDERS', 'NEXT', '--count', '2000'],
+    before: () => nats('consumer', 'reset', 'ORDERS', 'NEXT', '--sequence', '1', '--force'),
+  },
   {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
   {
     args: ['stream', 'backup', 'ORDERS', 'backup'],
@@ -70,33 +79,49 @@ const COMMANDS = [
 ]
 
 const OBJECT_BYTES = 300 * 1024 * 1024
-const run = ([program, ...first], args, options) =>
-  spawnSync(program, [...first, ...args], {env, cwd: folder, ...options})
+const execute = promisify(execFile)
 
 /** The rate that a benchmark prints, in messages per second. */
-async function measureRate(program, {args, msgs, peer, endless}) {
-  const count = ['--msgs', String(msgs), '--no-progress']
-  const [name, ...first] = program
-  const helper =
-    peer && spawn(name, [...first, 'bench', ...peer, ...count], {env, cwd: folder, stdio: 'ignore'})
-  const {stdout, stderr} = run(program, ['bench', ...args, ...count], {encoding: 'utf8'})
-  if (endless) helper.kill('SIGINT')
-  if (helper && helper.exitCode === null) await once(helper, 'exit')
+async function measureRate([name, ...first], {args, msgs, sender, responder}) {
+  const start = (words) =>
+    execute(name, [...first, 'bench', ...words, '--msgs', String(msgs), '--no-progress'], {
+      env,
+      cwd: folder,
+    })
+
+  const service = responder && start(responder)
+  if (service) await subscribed(responder.at(-1))
+  const benchmark = start(args)
+  if (sender) {
+    await subscribed(args.at(-1))
+    await start(sender)
+  }
+
+  const {stdout, stderr} = await benchmark
+  service?.child.kill('SIGINT')
+  // The exit code of an interrupted program differs between clients.
+  await service?.catch(() => {})
+
   const [, rate] = /stats: ([\d,]+) msgs\/sec/.exec(stdout) ?? []
   if (!rate) throw new Error(`${name} bench ${args.join(' ')} printed no rate: ${stdout}${stderr}`)
   return Number(rate.replaceAll(',', ''))
 }
 
 /** Milliseconds of a whole command. */
-function measureTime(program, {args, input, before}) {
+function measureTime([name, ...first], {args, input, before}) {
   before?.()
   const stdin = input ? openSync(join(folder, input), 'r') : 'ignore'
   const start = performance.now()
-  const {status, stderr} = run(program, args, {stdio: [stdin, 'ignore', 'pipe'], encoding: 'utf8'})
+  const {status, stderr} = spawnSync(name, [...first, ...args], {
+    env,
+    cwd: folder,
+    stdio: [stdin, 'ignore', 'pipe'],
+    encoding: 'utf8',
+  })
   const time = performance.now() - start
   if (input) closeSync(stdin)
   if (status !== 0) {
-    throw new Error(`${program[0]} ${args.join(' ')} ended with exit code ${status}: ${stderr}`)
+    throw new Error(`${name} ${args.join(' ')} ended with exit code ${status}: ${stderr}`)
   }
 
   return time
@@ -111,7 +136,7 @@ async function table(title, cases, measure, ratio) {
 
   for (const each of cases) {
     const results = [...programs.values()].map((program) => ({program, values: []}))
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < (each.rounds ?? ROUNDS); round++) {
       for (const {program, values} of results) values.push(await measure(program, each))
     }
     const [theirs, ...ours] = results.map(({values}) => median(values))
@@ -120,12 +145,12 @@ async function table(title, cases, measure, ratio) {
   }
 }
 
-const {close} = await startServer()
+const {close, subscribed} = await startServer()
 const nats = (...args) =>
   execFileSync(process.execPath, [BIN, ...args], {
     env,
     cwd: folder,
-    stdio: ['ignore', 'ignore', 'inherit'],
+    stdio: ['ignore', 'ignore', 'pipe'],
   })
 nats('stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults')
 nats(
@@ -140,8 +165,8 @@ nats(
   '--defaults',
 )
 nats('pub', 'orders', '--jetstream', '--quiet', '--count', '100000', 'x'.repeat(128))
+nats('consumer', 'add', 'ORDERS', 'NEXT', '--pull', '--defaults')
 nats('kv', 'add', 'CONFIG')
-nats('kv', 'add', 'benchbucket')
 nats('object', 'add', 'FILES')
 writeFileSync(join(folder, 'lines'), 'hello\n'.repeat(5000))
 writeFileSync(join(folder, 'object'), Buffer.alloc(OBJECT_BYTES, 'object'))
@@ -152,7 +177,7 @@ const entries = Array.from(
 writeFileSync(join(folder, 'entries'), entries.join(''))
 nats('kv', 'import', 'CONFIG', 'entries')
 
-console.log(`${machine}, medians of ${ROUNDS} interleaved runs`)
+console.log(`${machine}, medians of ${ROUNDS} interleaved runs, ${MANY_ROUNDS} for short commands`)
 await table(
   '`nats bench`, messages per second',
   BENCHMARKS,
