@@ -40,11 +40,26 @@ describe.each(['2.10', 'newest'] as const)('on server %s', async (version) => {
       })
       expect([stdout.replaceAll('\n', ''), code], stderr).toEqual([bodies, 0])
     })
+
+    test.each([
+      ['--all', [4, 3, 2, 1, 0]],
+      ['--start-sequence 3', [2, 1, 0]],
+      ['--last', [0]],
+      ['--last-per-subject', [2, 1, 0]],
+    ])('with %s, only matching messages are pending', async (start, pending) => {
+      const line = `sub --stream S a 'a.>' ${start} --count ${pending.length} --json`
+      const {stdout} = await server.nats(line, {env: {NATS_URL: urlOf(user)}})
+      expect(stdout.match(/(?<="pending":)\d+/g)?.map(Number)).toEqual(pending)
+    })
   })
 
   test('a message that two filters match counts once', async () => {
     const {stdout} = await admin("stream cat S --subject 'a.x.*' --subject 'a.*.y' --last 3 --raw")
     expect(stdout).toBe('1\n2\n5\n')
+  })
+
+  test('an invalid subject is refused', async () => {
+    await admin.fails('stream cat S --subject a..b --subject a', 1, 'invalid subject')
   })
 
   test('only a newer server gets the filters', async () => {

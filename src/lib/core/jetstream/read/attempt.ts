@@ -12,7 +12,7 @@ import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
-import {isFilteredHere, mayEndWithGap, searchNewestSequence} from './last.ts'
+import {countEachSubject, isFilteredHere, mayEndWithGap, searchNewestSequence} from './last.ts'
 import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
 import {OversizedMessageError, refuseOversized} from './oversized.ts'
 import type {Start} from './position.ts'
@@ -184,6 +184,13 @@ function createFilter({api, state}: ReadSession, {subjects}: Slice): Plan['isWan
   return ({subject}) => subjects.some((filter) => covers(filter, subject))
 }
 
+/**
+ * A consumer without the filters counts other subjects as pending. Counting each filter also lets
+ * the server refuse an invalid one. Server 2.9 can do neither.
+ */
+const needsOwnCount = ({api, state}: ReadSession, {subjects}: Slice): boolean =>
+  isFilteredHere(api, subjects, state) && streamServerHas(api, state!, 'severalFilters')
+
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
 function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
   if ('lastPerSubject' in start || (position === 0 && !('time' in start))) return true
@@ -213,6 +220,7 @@ class Attempt implements OrderedReader {
   private readonly receiver: Receiver
   private readonly plan: Plan
   private readonly api: JetStreamApi
+  private readonly start: Start
   private readonly consumer: OrderedConsumer
   private readonly ended = new AbortController()
   private resolve: (outcome: Outcome) => void = () => {}
@@ -224,6 +232,8 @@ class Attempt implements OrderedReader {
   private disagreements = 0
   /** How many of the messages that a consumer on the leader had at first have not arrived. */
   private outstanding = Infinity
+  /** The same for the messages that match, if the consumer delivers all subjects. */
+  private matching: number | undefined
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
     this.session = session
@@ -236,6 +246,7 @@ class Attempt implements OrderedReader {
     // that were read already are skipped.
     const continues = session.position > 0 && !('lastPerSubject' in plan.start)
     const start = continues ? {sequence: plus(session.position, 1)} : plan.start
+    this.start = start
     const mayStay = plan.mode !== 'push' && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
     const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
@@ -277,6 +288,10 @@ class Attempt implements OrderedReader {
 
   private async open(): Promise<void> {
     const {api, session, slice, plan, consumer} = this
+    if (needsOwnCount(session, slice)) {
+      this.matching = await countEachSubject(api, slice, this.start)
+    }
+
     const creating = consumer.create()
     const firstCheck = session.isFollowing && !session.hasBegun && session.checkStream(api)
     // An error of the consumer comes first.
@@ -337,18 +352,24 @@ class Attempt implements OrderedReader {
 
   message(frame: Frame, delivery: Delivery): void {
     const {session, slice, plan} = this
-    const {sequence} = delivery
+    const {sequence, pending} = delivery
     plan.lostEarly = 0
     this.outstanding--
+
+    const isWanted = plan.isWanted(frame)
+    if (isWanted && this.matching !== undefined) {
+      this.matching = Math.max(0, this.matching - 1)
+      delivery.pending = Math.min(pending, this.matching)
+    }
 
     let isDone = isAfterEnd(slice, delivery)
     if (!isDone && sequence > session.position) {
       plan.left--
-      isDone = session.deliver(plan.isWanted(frame) ? this.receiver : DISCARD, frame, delivery)
+      isDone = session.deliver(isWanted ? this.receiver : DISCARD, frame, delivery)
     }
 
     if (isDone || sequence === slice.end) this.end({kind: 'done'})
-    else if (delivery.pending === 0 || plan.left <= 0) this.idle()
+    else if (pending === 0 || plan.left <= 0) this.idle()
   }
 
   chunk(): void {

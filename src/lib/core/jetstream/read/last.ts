@@ -7,6 +7,7 @@ import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-stat
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
+import type {Start} from './position.ts'
 import {countPending} from './temporary.ts'
 
 /**
@@ -84,12 +85,21 @@ const hasOverlap = (subjects: string[]): boolean =>
   subjects.some((one, i) => subjects.slice(0, i).some((other) => overlap(one, other)))
 
 /** The number of messages from a sequence on. */
-async function count(api: JetStreamApi, source: Source, from: Integer, state: SequenceRange) {
-  if (!isFilteredHere(api, source.subjects, state)) return countPending(api, source, from)
+function count(api: JetStreamApi, source: Source, sequence: Integer, state: SequenceRange) {
+  return isFilteredHere(api, source.subjects, state)
+    ? countEachSubject(api, source, {sequence})
+    : countPending(api, source, {sequence})
+}
 
+/** A message counts once for each filter that matches it. */
+export async function countEachSubject(
+  api: JetStreamApi,
+  {stream, subjects}: Source,
+  start: Start,
+): Promise<number> {
   let sum = 0
-  for (const subject of source.subjects) {
-    sum += await countPending(api, {...source, subjects: [subject], isList: true}, from)
+  for (const subject of subjects) {
+    sum += await countPending(api, {stream, subjects: [subject], isList: true}, start)
   }
   return sum
 }

@@ -103,7 +103,9 @@ async function countByReading(api: JetStreamApi, info: StreamInfo, filter: strin
   const {name: stream, retention} = info.config
   if (retention === 'limits') {
     const {countPending, ifConsumerAllowed} = await import('./temporary.ts')
-    return ifConsumerAllowed(api, (api) => countPending(api, {stream, subjects: [filter]}, 1))
+    return ifConsumerAllowed(api, (api) =>
+      countPending(api, {stream, subjects: [filter]}, {sequence: 1}),
+    )
   }
 
   const subjects = isCheapToRead(info) ? await readSubjects(api, info, filter) : undefined

@@ -160,13 +160,13 @@ export async function ifConsumerAllowed<T>(
   }
 }
 
-/** The number of messages from a sequence on. */
+/** The number of messages from a start on. */
 export async function countPending(
   api: JetStreamApi,
   source: Pick<ReadOptions, 'stream' | 'subjects' | 'isList'>,
-  sequence: Integer,
+  start: Start,
 ): Promise<number> {
-  const {name, pending} = await createConsumer(api, {...source, start: {sequence}})
+  const {name, pending} = await createConsumer(api, {...source, start})
   await removeConsumer(api, source.stream, name)
   return pending
 }
