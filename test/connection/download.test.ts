@@ -1,9 +1,11 @@
+import {randomUUID} from 'node:crypto'
 import {readFileSync} from 'node:fs'
 import {createServer as createPlain, type Server} from 'node:http'
 import {createServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {dirname} from 'node:path'
 import {expect, test} from 'vitest'
+import {findServer} from '../../src/lib/topics/server-run/find.ts'
 import {certificateAuthority} from '../support/fixtures/certs.ts'
 import {atEnd, temporaryFolder} from '../support/lifetime.ts'
 import {startHttpProxy} from '../support/proxies/http.ts'
@@ -21,12 +23,13 @@ const {cert, key} = await authority.issue('mirror', {hosts: ['localhost', 'mirro
 const port = await listen(
   createServer({cert: readFileSync(cert), key: readFileSync(key)}, ({url}, response) => {
     if (url === '/stored') response.end('')
+    else if (url === '/latest') response.writeHead(302, {location: '/tag/v0.0.1'}).end()
     else response.writeHead(302, {location: '/stored'}).end()
   }),
 )
 
-const install = (releases: string, variables = {}, flags = '') =>
-  nats(`server install --version 0.0.1 ${flags}`, {
+const run = (words: string, releases: string, variables = {}) =>
+  nats(words, {
     env: {
       ...Object.fromEntries(['http', 'https', 'no'].map((name) => [`${name}_proxy`, ''])),
       ...Object.fromEntries(['HTTP', 'HTTPS', 'NO'].map((name) => [`${name}_PROXY`, ''])),
@@ -37,6 +40,9 @@ const install = (releases: string, variables = {}, flags = '') =>
       ...variables,
     },
   })
+
+const install = (releases: string, variables = {}, flags = '') =>
+  run(`server install --version 0.0.1 ${flags}`, releases, variables)
 
 const REACHED = {code: 3, stderr: expect.stringContaining('has no nats-server-v0.0.1')}
 const LOCAL = `https://localhost:${port}`
@@ -86,3 +92,46 @@ test('server install sends a request without TLS to HTTP_PROXY', async () => {
   expect(await install('http://mirror.test', {HTTP_PROXY})).toMatchObject(REACHED)
   expect(asked).toEqual(['http://mirror.test/download/v0.0.1/SHA256SUMS'])
 })
+
+test.for(['server run --install FLAGS', 'server exec --install FLAGS -- true'])(
+  '%s downloads with --tlsca and --http-proxy',
+  async (line, {skip}) => {
+    const installed = await findServer(undefined, {NATS_SERVER_CACHE: temporaryFolder()})
+    skip(installed !== undefined, 'this system has a nats-server')
+
+    const {address} = await startHttpProxy({port})
+    const proxied = line.replace('FLAGS', `${TRUST} --http-proxy http://${address}`)
+    expect(await run(proxied, 'https://mirror.test')).toMatchObject(REACHED)
+
+    // This authority is for the server, and not for the download.
+    const other = line.replace('FLAGS', `--tlsca ${(await certificateAuthority()).ca}`)
+    expect(await run(other, LOCAL, {SSL_CERT_FILE: authority.ca})).toMatchObject(REACHED)
+    expect(await run(other, LOCAL)).toMatchObject({code: 5})
+  },
+)
+
+test.each([
+  [403, 1],
+  [429, 1],
+  [503, 3],
+])(
+  'server install names the status %i after %i attempts, and no password',
+  async (status, count) => {
+    const logins: string[] = []
+    const mirror = createPlain(({headers}, response) => {
+      logins.push(atob(headers.authorization!.replace('Basic ', '')))
+      response.writeHead(status).end()
+    })
+    const secret = randomUUID()
+    const login = `build:${secret}, ${secret}`
+    const url = `http://${login}@127.0.0.1:${await listen(mirror)}`
+
+    for (const flags of ['--trace', '--version 0.0.1']) {
+      const {code, stderr} = await run(`server install ${flags}`, url)
+      expect(code).toBe(5)
+      expect(stderr).toContain(` answers ${status} `)
+      expect(stderr).not.toContain(secret)
+      expect(logins.splice(0)).toEqual(Array(count).fill(login))
+    }
+  },
+)

@@ -2,6 +2,7 @@ import {existsSync} from 'node:fs'
 import {readdir, symlink} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
 import {serverVersion} from '../../../src/lib/topics/server-run/find.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
@@ -9,6 +10,7 @@ import {packRelease, serveRelease} from '../../support/servers/releases.ts'
 import {freePorts} from '../../support/servers/server.ts'
 
 const release = await packRelease()
+const isDebian = (await debianSource()) !== undefined
 const path = temporaryFolder()
 for (const name of ['tar', 'gzip', 'sh', 'bash', 'stty']) {
   const found = ['/usr/bin', '/bin'].map((folder) => join(folder, name)).find(existsSync)!
@@ -81,6 +83,21 @@ describe('the release', () => {
     expect(await left()).toEqual([])
   })
 
+  test('is downloaded again after a 502 and a broken transfer', async () => {
+    let attempts = 0
+    const {url} = await serveRelease(release, (response) => {
+      attempts++
+      if (attempts === 1) response.writeHead(502).end()
+      else if (attempts === 2) response.write('a beginning', () => response.destroy())
+      else response.end(release.archive)
+    })
+    const {env, left} = await target(url)
+    const {stderr, code} = await nats(install, {env})
+    expect(stderr).toMatch(/502 Bad Gateway; trying again\n.*connection was lost; trying again\n$/)
+    expect(code).toBe(0)
+    expect(await left()).toEqual([release.version])
+  })
+
   test('is abandoned if no data arrives within --timeout', async () => {
     const {url} = await serveRelease(release, (response) => response.write('a beginning'))
     const {env, left} = await target(url)
@@ -136,9 +153,12 @@ test('lists all unavailable sources', async () => {
   const {stdout, stderr, code} = await nats(install, {env})
   expect(stdout).toBe('')
   expect(stderr).toMatch(
-    /error: no nats-server could be installed\n {2}http:\S+: .*ECONNREFUSED.*\n {2}apt-get: not on this machine\nnats: hint: /,
+    /error: no nats-server could be installed\n {2}http:\S+: .*ECONNREFUSED.*\n {2}apt.*\nnats: hint: /,
   )
-  expect(stderr).toContain('--binary or NATS_SERVER_BIN')
+  expect(stderr).toContain(isDebian ? 'apt-get: not on this machine' : 'apt has no source')
+  expect(stderr).not.toContain('trying again')
+  // Neither this command nor the demo has --binary.
+  expect(stderr).toContain('put it in PATH or set NATS_SERVER_BIN')
   expect(code).toBe(5)
   expect(await left()).toEqual([])
 })
@@ -149,7 +169,8 @@ test('rejects an invalid version', async () => {
   expect(code).toBe(2)
 })
 
-test("installs Debian's package with apt", async () => {
+test("installs Debian's package with apt", async ({skip}) => {
+  skip(!isDebian, "no source of Debian's packages on this machine")
   const {cache, env, left} = await target('')
   const {stdout, stderr, code} = await nats(
     [...install, '--suite', 'trixie', '--timeout', '30s', '--json'],

@@ -6,7 +6,7 @@ import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {onTestFinished} from 'vitest'
 import {BINARY, serverVersion} from '../../../src/lib/topics/server-run/find.ts'
-import {system} from '../../../src/lib/topics/server-run/install.ts'
+import {system} from '../../../src/lib/topics/server-run/release.ts'
 import {temporaryFolder} from '../lifetime.ts'
 import {installedServer} from './versions.ts'
 
@@ -14,8 +14,7 @@ import {installedServer} from './versions.ts'
 export type Release = {version: string; name: string; archive: Buffer; sums: string}
 
 /** Packs an installed server as a release. */
-export async function packRelease(): Promise<Release> {
-  const binary = installedServer('newest')
+export async function packRelease(binary = installedServer('newest')): Promise<Release> {
   const version = (await serverVersion(binary))!
   const name = `nats-server-v${version}-${system()}`
   const folder = temporaryFolder()
@@ -47,18 +46,21 @@ export type ReleaseServer = {
   requests: string[]
 }
 
-/** Serves a release over HTTP. `send` may replace the archive. */
+/** Serves releases over HTTP, the first as the latest. `send` may replace the archive. */
 export async function serveRelease(
-  {version, name, archive, sums}: Release,
-  send: (response: ServerResponse) => void = (response) => response.end(archive),
+  served: Release | Release[],
+  send = (response: ServerResponse, archive: Buffer): unknown => response.end(archive),
 ): Promise<ReleaseServer> {
+  const releases = [served].flat()
   const requests: string[] = []
   const server: Server = createServer((request, response) => {
     const path = request.url!
     requests.push(path)
+    const {version, name, archive, sums} =
+      releases.find((release) => path.includes(`/v${release.version}/`)) ?? releases[0]!
     if (path === '/latest') response.writeHead(302, {location: `/tag/v${version}`}).end()
     else if (path === `/download/v${version}/SHA256SUMS`) response.end(sums)
-    else if (path === `/download/v${version}/${name}`) send(response)
+    else if (path === `/download/v${version}/${name}`) send(response, archive)
     else response.writeHead(404).end()
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -111,22 +111,27 @@ type AptSource = {
   signedBy?: string
 }
 
-/** Debian's suites by release and role, without updates, backports and security. */
-const DEBIAN_SUITE =
-  /^(bullseye|bookworm|trixie|forky|sid|oldoldstable|oldstable|stable|testing|unstable)$/
+/** Debian's suites by release and by role, without updates, backports and security. */
+const RELEASE = /^(bullseye|bookworm|trixie|forky|sid)$/
+const ROLE = /^(oldoldstable|oldstable|stable|testing|unstable)$/
 
 /**
- * Finds the machine's source of Debian packages. Other projects use the same names of suites, so a
- * source with Debian's keys or the path `debian` takes precedence.
+ * Finds the machine's source of Debian packages. Editors and browsers call their suite `stable`
+ * too, so that name counts only with Debian's keys, or with the path `debian` and no other keys.
  */
 export async function debianSource(folder = '/etc/apt'): Promise<AptSource | undefined> {
-  const candidates = (await readSources(folder)).filter(
-    ({suites, components}) =>
-      components.includes('main') && suites.some((suite) => DEBIAN_SUITE.test(suite)),
+  const hasSuite = ({suites}: AptSource, name: RegExp) => suites.some((suite) => name.test(suite))
+  const hasPath = ({uris}: AptSource) => uris.some((uri) => /\/debian\/?$/.test(uri))
+  const sources = (await readSources(folder)).filter(({components}) => components.includes('main'))
+  const byRelease = sources.filter((source) => hasSuite(source, RELEASE))
+  const candidates = [...byRelease, ...sources.filter((source) => hasSuite(source, ROLE))]
+
+  return (
+    candidates.find(({signedBy}) => signedBy?.includes('debian-archive')) ??
+    candidates.find((source) => !source.signedBy && hasPath(source)) ??
+    byRelease.find(hasPath) ??
+    byRelease[0]
   )
-  const own = ({uris, signedBy}: AptSource) =>
-    /debian-archive/.test(signedBy ?? '') || uris.some((uri) => /\/debian\/?$/.test(uri))
-  return candidates.find(own) ?? candidates[0]
 }
 
 async function readSources(folder: string): Promise<AptSource[]> {

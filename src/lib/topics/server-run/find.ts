@@ -74,17 +74,32 @@ function isProgram(path: string): boolean {
   }
 }
 
+/** `rc.1` of `2.14.3-RC.1`, or '' for a release. The revision in Debian's `2.10.27-1` is none. */
+const readPrerelease = (version: string): string =>
+  /^[v\d.]+[-~]([a-z][a-z\d.]*)/.exec(version.toLowerCase())?.[1] ?? ''
+
 /**
  * Whether a version matches a version or series: 2.10.27 matches `2.10`, 2.1.0 and 2.100.0 do not.
+ * A release candidate matches its series, but not its release.
  */
 export function matchesVersion(wanted: string, version: string): boolean {
-  const series = parseVersion(wanted)
+  const numbers = parseVersion(wanted)
   const given = parseVersion(version)
-  return series.every((number, i) => number === given[i])
+  const isSeries = numbers.length < 3
+  if (!isSeries && readPrerelease(wanted) !== readPrerelease(version)) return false
+  return numbers.every((number, i) => number === given[i])
+}
+
+/** A release comes after its release candidates. */
+function comparePrereleases(a: string, b: string): number {
+  const left = readPrerelease(a)
+  const right = readPrerelease(b)
+  if (!left || !right) return right.length - left.length
+  return left.localeCompare(right, 'en', {numeric: true})
 }
 
 export const newestVersion = (versions: string[], wanted?: string): string | undefined =>
   versions
     .filter((version) => wanted === undefined || matchesVersion(wanted, version))
-    .sort(compareVersions)
+    .sort((a, b) => compareVersions(a, b) || comparePrereleases(a, b))
     .at(-1)

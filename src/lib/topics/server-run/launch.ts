@@ -122,6 +122,8 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     config?: string
     install?: boolean
     timeout?: string
+    tlsca?: string
+    'http-proxy'?: string
   }): Promise<string> {
     const {config} = flags
     if (config !== undefined) await checkAccess('--config', () => access(config, constants.R_OK))
@@ -143,8 +145,13 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
     }
 
     const {installServer} = await import('./install.ts')
-    const timeout = resolveTimeout(flags, process.env).value
-    const {path, version} = await installServer({timeout, reporter: this.reporter})
+    const {path, version} = await installServer({
+      timeout: resolveTimeout(flags, process.env).value,
+      // --tlsca may be meant for the server of --config, and not for the download.
+      fallbackTlsca: flags.tlsca,
+      proxy: flags['http-proxy'],
+      reporter: this.reporter,
+    })
     this.notice(`installed nats-server ${version} in ${path}`)
     return path
   }

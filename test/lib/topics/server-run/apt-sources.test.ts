@@ -152,6 +152,15 @@ describe("the source of Debian's packages", () => {
     ).toBeUndefined()
   })
 
+  test.each([
+    ['http://editor.example/repos/code stable main', false],
+    ['[signed-by=/keys/editor.gpg] http://editor.example/debian stable main', false],
+    ['http://mirror.example/debian stable main', true],
+    ['http://mirror.example/apt-proxy bookworm main', true],
+  ])('is %s: %s', async (line, isDebian) => {
+    expect((await sources({'sources.list': `deb ${line}\n`})) !== undefined).toBe(isDebian)
+  })
+
   test('is undefined without apt', async () => {
     expect(await debianSource('/nowhere')).toBeUndefined()
   })

@@ -10,7 +10,7 @@ import {
   newestVersion,
   serverVersion,
 } from '../../../../src/lib/topics/server-run/find.ts'
-import {parseChecksums, system} from '../../../../src/lib/topics/server-run/install.ts'
+import {parseChecksums, system} from '../../../../src/lib/topics/server-run/release.ts'
 import {temporaryFolder} from '../../../support/lifetime.ts'
 import {installedServer} from '../../../support/servers/versions.ts'
 
@@ -24,6 +24,11 @@ describe('versions', () => {
     ['2.10', '2.10.27', true],
     ['2.10', '2.10.27-1+b2', true],
     ['2.10.27', '2.10.27-1+b2', true],
+    ['2.14', '2.14.3-RC.1', true],
+    ['2.14.3-RC.1', '2.14.3-RC.1', true],
+    ['2.14.3', '2.14.3-RC.1', false],
+    ['2.14.3-RC.1', '2.14.3', false],
+    ['2.14.3-RC.2', '2.14.3-RC.1', false],
     ['2.1', '2.10.27', false],
     ['2.10', '2.1.0', false],
     ['2.10.2', '2.10.27', false],
@@ -36,6 +41,8 @@ describe('versions', () => {
     expect(newestVersion(versions)).toBe('2.15.1')
     expect(newestVersion(versions, '2.10')).toBe('2.10.27')
     expect(newestVersion(versions, '2.11')).toBeUndefined()
+    expect(newestVersion(['2.14.3', '2.14.3-RC.1'])).toBe('2.14.3')
+    expect(newestVersion(['2.14.3-RC.10', '2.14.3-RC.9', '2.14.2'])).toBe('2.14.3-RC.10')
     expect(newestVersion([])).toBeUndefined()
   })
 })
