@@ -30,12 +30,12 @@ jobs:
           - { os: windows-2025, node: "20.19.0", run: npm ci && npm test }
           - { os: windows-2025, node: "24.24.0", run: npm ci && npm test }
     steps:
-      - uses: actions/checkout@v4.2.2
-      - uses: actions/setup-node@v4.4.0
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
       # The nats-servers that the tests run, and the newest Node.
-      - uses: actions/cache@v4.2.3
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/nats
           key: servers-${{ runner.os }}-${{ hashFiles('test/support/servers/obtain.ts') }}
@@ -47,31 +47,48 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4.2.2
-      - uses: actions/setup-node@v4.4.0
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
           node-version: "24.24.0"
       - run: npm ci && npm run install:executable -- --dir "$RUNNER_TEMP/bin"
       - run: NATS_PROGRAM="$RUNNER_TEMP/bin/nats" npm run test:all -- .md
 
-  # The series that Debian lacks, and the latest release. 2.12.4 is the last release with API level 2.
+  # The series that the other jobs do not use. 2.12.4 is the last release with API level 2.
   servers:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     strategy:
       fail-fast: false
       matrix:
-        server: ["2.11.17", "2.12.4", "2.12.15", "2.14.5", "2.15.4"]
+        server: ["2.11.17", "2.12.4", "2.12.15", "2.14.5"]
     steps:
-      - uses: actions/checkout@v4.2.2
-      - uses: actions/setup-node@v4.4.0
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
           node-version: "24.24.0"
-      - run: npm ci && npm run build
+      - run: npm ci
       - run: |
           NATS_SERVER_BIN=$(node bin/nats.js server install --version ${{ matrix.server }} --json | jq -er .path)
           export NATS_SERVER_BIN
           npm run test:all -- test/commands/shared/main-commands. test/commands/auth/
+        shell: bash
+
+  # The other jobs use a fixed release. A new one may fail here without blocking a change.
+  latest-server:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "24.24.0"
+      - run: npm ci
+      - run: |
+          NATS_SERVER_BIN=$(node bin/nats.js server install --json | jq -er .path)
+          export NATS_SERVER_BIN
+          npm test
         shell: bash
 
   # Known vulnerabilities in the bundled packages.
@@ -79,8 +96,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v4.2.2
-      - uses: actions/setup-node@v4.4.0
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
           node-version: "24.24.0"
       - run: npm audit --omit=dev
