@@ -7,6 +7,9 @@ import {setEnvironment} from './test/support/environment.ts'
 setEnvironment()
 
 const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
+const GLOBALS = {VERSION: version, EXECUTABLE: process.versions.bun ? 'bun' : ''}
+// `define` reaches only the tests. The global set-up runs in this process.
+Object.assign(globalThis, GLOBALS)
 
 // The name of a file selects its project. docs/contributing/development.md has the rule.
 const ALL = ['test/**/*.test.ts', 'test/commands/**/*.md']
@@ -68,7 +71,10 @@ type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
 
 const project = (name: string, options: TestOptions): TestProjectInlineConfiguration => ({
   plugins: [sessions],
-  define: {VERSION: JSON.stringify(version), EXECUTABLE: process.versions.bun ? "'bun'" : "''"},
+  define: {
+    VERSION: JSON.stringify(GLOBALS.VERSION),
+    EXECUTABLE: JSON.stringify(GLOBALS.EXECUTABLE),
+  },
   test: {
     name,
     runner: 'test/support/runner.ts',

@@ -1,6 +1,6 @@
 // Compiles the executable, and installs a copy of it that does not need this folder.
 import {execFileSync} from 'node:child_process'
-import {existsSync, mkdtempSync, readFileSync, rmSync} from 'node:fs'
+import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
@@ -61,9 +61,7 @@ await runScript(async () => {
   const {dir, help} = readFlags()
   if (help) return console.log(USAGE)
   if (dir === '') exitWithUsage('--dir is empty')
-  if (!existsSync(join(root, 'node_modules'))) {
-    throw new Error('the dependencies are missing: run `npm ci` first')
-  }
+  await import('./check-dependencies.mjs')
 
   // npm runs scripts in the root of the project, and has the folder of the user in INIT_CWD.
   const folder = resolve(

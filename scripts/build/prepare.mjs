@@ -44,5 +44,6 @@ if (isGlobal && !existsSync(join(root, 'node_modules'))) {
   unlinkSync(globalFolder)
   mkdirSync(globalFolder)
 } else {
+  await import('./check-dependencies.mjs')
   runNode(join(root, 'scripts', 'build', 'build.mjs'))
 }

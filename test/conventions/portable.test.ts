@@ -2,24 +2,25 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 
-/** What the programs of macOS and its bash 3.2 lack or do differently. */
+/** What a minimal Linux, or macOS and its bash 3.2, lack or do differently. */
 const NOT_PORTABLE: [pattern: RegExp, example: string, instead: string][] = [
   [/\bsed -i(?!\.)/, 'sed -i s/a/b/', 'sed -i.old s/a/b/'],
-  [/\bsed .*'s\/[^']*\/[^']*\\n/, "sed 's/a/\\n/'", 'perl -pe'],
+  [/\bsed .*'s\/[^']*\/[^']*\\n/, "sed 's/a/\\n/'", 'awk'],
   [/\bsed .*[{;][pqd]}/, 'sed -n "2{p;q}"', 'sed -n "2{p;q;}"'],
   [/\bstat -c/, 'stat -c %a', 'ls -ld'],
   [/\bwc -[clw]\b(?![^|]*\| xargs)/, 'wc -l', 'wc -l | xargs, because macOS pads the number'],
-  [/\bod -/, 'od -An', 'hex, which the tests put on the PATH'],
+  [/\bod -(?![^|]*\| xargs)/, 'od -An', 'hex, which the tests put on the PATH'],
   [/\bscript(', \['| (\/dev\/null )?)-q/, 'script -qefc', 'wrapInTerminal'],
-  [/\bhead -[cn] ?(-|0\b|\d+[kKMG])/, 'head -c -3', 'head -c 3 with a positive number, or perl'],
+  [/\bhead -[cn] ?(-|0\b|\d+[kKMG])/, 'head -c -3', 'head -c 3 with a positive number, or node -e'],
   [/(?<!-)\bseq -s/, 'seq -s, 3', 'seq 3 | paste -s -d , -'],
   [/\bpaste -s(?![^|)]* -(?!\w))/, 'paste -s -d ,', 'paste -s -d , -'],
   [/\btouch -d (?!\d{4}-)/, 'touch -d yesterday', 'touch -d 2023-11-14T22:13:20Z'],
   [/\| (head|tail|cut|tr|wc|sed|cat) --\w/, 'ls | head --lines 1', 'ls | head -n 1'],
-  [/\b(readlink -f|date -d|grep -o?P|base64 -w|xargs -[rd])/, 'grep -oP a', 'perl'],
-  [/\b(mktemp -p|truncate -s|du -s?b|sed -z|find .* -printf)/, 'du -sb', 'perl'],
-  [/\| (tac|shuf|sha256sum|md5sum)\b|\b(nproc|stdbuf)\b/, 'ls | tac', 'perl'],
+  [/\b(readlink -f|date -d|grep -o?P|base64 -w|xargs -[rd])/, 'grep -oP a', 'node -e'],
+  [/\b(mktemp -p|truncate -s|du -s?b|sed -z|find .* -printf)/, 'du -sb', 'node -e'],
+  [/\| (tac|shuf|sha256sum|md5sum)\b|\b(nproc|stdbuf)\b/, 'ls | tac', 'node -e'],
   [/(?<![-\w] ?)\btimeout \d+ \w/, 'timeout 5 nats', 'the flag --timeout 5 of nats'],
+  [/\b(perl|python3?) -/, 'perl -pe', 'sed, awk or node -e'],
   [/\bsleep inf/, 'sleep infinity', 'sleep 1000'],
   [/\/bin\/(true|false)\b(?<!\/usr\/bin\/\w+)/, '/bin/true', '/usr/bin/true'],
   [/\b(mapfile|readarray|coproc|wait -n|(declare|local) -[An])\b/, 'wait -n', 'a loop'],

@@ -74,7 +74,7 @@ test.each([EDIT, APPLY])('null ends a pause in %s', async (line) => {
 test('deleting the line in the editor ends a pause', async () => {
   const {nats, info} = await prepare()
   await nats(PAUSE)
-  const env = {EDITOR: "perl -ni -e 'print unless /^pause_until/'"}
+  const env = {EDITOR: "sed -i.old '/^pause_until/d'"}
   expect((await nats('consumer edit S C --interactive --force', {env})).code).toBe(0)
   expect((await info()).paused).toBeFalsy()
 })

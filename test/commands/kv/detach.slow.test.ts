@@ -115,7 +115,7 @@ test('edits keep the old prefix, and exports and copies omit it', async () => {
 
   writeFileSync(join(cwd, 'part.json'), '{"metadata": {"b": "2"}}')
   writeFileSync(join(cwd, 'new.yaml'), 'buckets: [{name: SPARE, metadata: {c: "3"}}]')
-  const env = {EDITOR: "perl -pi -e 's/c: /d: /'"}
+  const env = {EDITOR: "sed -i.old 's/c: /d: /'"}
   for (const line of [
     'kv edit SPARE --metadata a=1',
     'stream edit KV_SPARE --config part.json --force',

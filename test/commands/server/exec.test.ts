@@ -77,12 +77,16 @@ test('passes signals to the command, and waits for it', async () => {
 test('Ctrl+C in a terminal reaches the command once', async () => {
   // nats passes on signals in order, so a second SIGINT would arrive before this SIGTERM.
   const count = `
-    $SIG{INT} = sub { $count++; kill 'TERM', getppid };
-    $SIG{TERM} = sub { exit $count };
-    print "ready\\n";
-    sleep 1 while 1
+    let count = 0
+    process.on('SIGINT', () => {
+      count++
+      process.kill(process.ppid, 'SIGTERM')
+    })
+    process.on('SIGTERM', () => process.exit(count))
+    console.log('ready')
+    setInterval(() => {}, 1000)
   `
-  const terminal = nats.inTerminal(exec('perl', '-e', count), {env})
+  const terminal = nats.inTerminal(exec(process.execPath, '-e', count), {env})
   await terminal.waitFor('stdout', /ready/)
   terminal.write('\u0003')
   expect((await terminal.done).code).toBe(1)

@@ -100,7 +100,7 @@ test('--translate handles many large bodies at once', async () => {
     '30',
     '--raw',
     '--translate',
-    'perl -0777 -nE "say length"',
+    'sh -c "wc -c | xargs"',
   ])
   await client.publish(
     ...Array.from({length: 30}, () => ({subject: 'tr-many', data: new Uint8Array(900_000)})),

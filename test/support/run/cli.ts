@@ -14,7 +14,7 @@ const BIN = join(ROOT, 'bin', 'nats.js')
 const JQ = join(import.meta.dirname, '..', 'tools', 'jq.cjs')
 const TOOLS = {
   jq: [process.execPath, JQ].map(quote).join(' '),
-  hex: `perl -0777 -nE 'say join " ", unpack "(H2)*"'`,
+  hex: `sh -c 'od -An -v -tx1 | xargs'`,
   'in-terminal': IN_TERMINAL,
 }
 /** Another program to test, such as the executable. */

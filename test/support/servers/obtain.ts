@@ -1,4 +1,5 @@
 import {resolve} from 'node:path'
+import {maskSecrets} from '../../../src/lib/core/base/secrets.ts'
 import {compareVersions} from '../../../src/lib/core/base/versions.ts'
 import {SILENT} from '../../../src/lib/core/output/reporter.ts'
 import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
@@ -13,12 +14,13 @@ import {findProgram} from '../tools/programs.ts'
 
 /**
  * The server versions for tests: the series, the Debian suite that contains it, and a release for
- * machines without Debian packages. The newest is the default.
+ * machines without Debian packages. The newest is the default. Its release is fixed, so that a new
+ * one cannot make the tests of an unchanged clone fail.
  */
 export const SERVERS = {
   '2.9': {series: '2.9', suite: 'bookworm', release: '2.9.25'},
   '2.10': {series: '2.10', suite: 'trixie', release: '2.10.27'},
-  newest: {series: undefined, suite: 'sid', release: undefined},
+  newest: {series: undefined, suite: 'sid', release: '2.15.4'},
 } as const
 
 /** Tests expect the features of this version from the newest server. */
@@ -51,7 +53,8 @@ export async function obtainServers(
     try {
       return (await findInstalled(wanted)) ?? (await download(wanted))
     } catch (error) {
-      failures.push(`${wanted}: ${(error as Error).message.split('\n')[1]?.trim() ?? error}`)
+      const reason = (error as Error).message.split('\n')[1]?.trim() ?? String(error)
+      failures.push(`${wanted}: ${maskSecrets(reason)}`)
       return undefined
     }
   }
@@ -93,20 +96,28 @@ async function inspect(path?: string): Promise<Server | undefined> {
 }
 
 async function findInstalled(wanted: ServerVersion): Promise<Server | undefined> {
+  const {series, release} = SERVERS[wanted]
   const paths = [
-    await findCached(SERVERS[wanted].series),
+    await findCached(release),
+    await findCached(series),
     await findServer(),
     findProgram(`nats-server-${wanted}`),
   ]
-  const fits = (server: Server) =>
-    wanted === 'newest' ? isRecent(server) : classify(server) === wanted
+  // The demo installs the latest release, which may be later than the fixed one. So may Debian's.
+  const acceptsLater = (await debianSource()) !== undefined
+  const fits = (server: Server) => {
+    if (wanted !== 'newest') return classify(server) === wanted
+    return isRecent(server) && (acceptsLater || compareVersions(server.version, release) <= 0)
+  }
   return (await Promise.all(paths.map(inspect))).find((server) => server && fits(server))
 }
 
 async function download(wanted: ServerVersion): Promise<Server> {
   const {suite, release} = SERVERS[wanted]
-  const source = (await debianSource()) ? {suite} : {version: release}
-  const server = await installServer({...source, timeout: 100_000, reporter: SILENT})
+  const options = {timeout: 100_000, reporter: SILENT}
+  const server = await installServer({...options, suite}).catch(() =>
+    installServer({...options, version: release}),
+  )
   console.error(`Downloaded nats-server ${server.version} for the tests: ${server.path}`)
   return server
 }

@@ -176,6 +176,12 @@ function withLoginTime(config: string): string {
   return longer === config ? `authorization {timeout: 100}\n${config}` : longer
 }
 
+/**
+ * By default, the limits depend on the machine, and a benchmark reserves 1 GiB for each stream. A
+ * `jetstream` block of the test comes later, and replaces this one.
+ */
+const STORAGE = 'jetstream {max_file_store: 32GB, max_memory_store: 32GB}\n'
+
 async function toStartOptions(
   options: TestServerOptions,
 ): Promise<start.ServerOptions & {name: string}> {
@@ -186,8 +192,10 @@ async function toStartOptions(
   // the other.
   const name = options.name ?? `t${process.pid}-${++count}`
   const folder = temporaryFolder(`${name}-`)
-  const config = options.config === undefined ? undefined : join(folder, 'server.conf')
-  if (config) await writeFile(config, withLoginTime(options.config!))
+  const own = options.config === undefined ? '' : withLoginTime(options.config)
+  const text = jetstream ? STORAGE + own : own
+  const config = text ? join(folder, 'server.conf') : undefined
+  if (config) await writeFile(config, text)
 
   return {
     binary,
