@@ -20,7 +20,8 @@ END
 }
 
 fail() {
-  echo "install.sh: $*" >&2
+  # The address of a mirror may have a password.
+  echo "install.sh: $*" | sed 's|://.*@|://***@|' >&2
   exit 1
 }
 

@@ -1,5 +1,5 @@
 import {execFileSync} from 'node:child_process'
-import {createHash} from 'node:crypto'
+import {createHash, randomUUID} from 'node:crypto'
 import {
   existsSync,
   mkdirSync,
@@ -21,6 +21,7 @@ import {atEnd, temporaryFolder} from '../support/lifetime.ts'
 import {ROOT} from '../support/program/build.ts'
 import {nats, startProgram} from '../support/run/cli.ts'
 import {installedServer} from '../support/servers/versions.ts'
+import {needProgram} from '../support/tools/needs.ts'
 
 const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' '${join(ROOT, 'bin', 'nats.js')}' "$@"\n`
 const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`
@@ -31,6 +32,7 @@ const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process
  * @returns their URL
  */
 async function serveReleases({damaged = false} = {}): Promise<string> {
+  needProgram('curl', 'wget')
   const files = new Map<string, Buffer>()
   for (const version of ['1.0.0', '1.1.0']) {
     const folder = temporaryFolder()
@@ -162,6 +164,14 @@ test.each([
   const {stdout, stderr, code, path} = await install(await serveReleases(options), env)
   expect(stderr).toMatch(message)
   expect({stdout, code, exists: existsSync(path)}).toEqual({stdout: '', code: 1, exists: false})
+})
+
+test('install.sh does not print the password of a mirror', async () => {
+  const password = randomUUID()
+  const url = (await serveReleases()).replace('://', `://build:${password}@`)
+  const {stderr} = await install(url, {NATS_VERSION: '9.9.9'})
+  expect(stderr).toContain('cannot download http://***@127.0.0.1')
+  expect(stderr).not.toContain(password)
 })
 
 test.each(['nats', 'tls'])(

@@ -2,15 +2,14 @@ import {existsSync} from 'node:fs'
 import {readdir, symlink} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
 import {serverVersion} from '../../../src/lib/topics/server-run/find.ts'
 import {temporaryFolder} from '../../support/lifetime.ts'
 import {nats} from '../../support/run/cli.ts'
 import {packRelease, serveRelease} from '../../support/servers/releases.ts'
 import {freePorts} from '../../support/servers/server.ts'
+import {isDebian, needDebian} from '../../support/tools/needs.ts'
 
 const release = await packRelease()
-const isDebian = (await debianSource()) !== undefined
 const path = temporaryFolder()
 for (const name of ['tar', 'gzip', 'sh', 'bash', 'stty']) {
   const found = ['/usr/bin', '/bin'].map((folder) => join(folder, name)).find(existsSync)!
@@ -169,8 +168,8 @@ test('rejects an invalid version', async () => {
   expect(code).toBe(2)
 })
 
-test("installs Debian's package with apt", async ({skip}) => {
-  skip(!isDebian, "no source of Debian's packages on this machine")
+test("installs Debian's package with apt", async () => {
+  needDebian()
   const {cache, env, left} = await target('')
   const {stdout, stderr, code} = await nats(
     [...install, '--suite', 'trixie', '--timeout', '30s', '--json'],

@@ -7,7 +7,7 @@ import {ACCOUNTS} from '../../support/servers/system.ts'
 const server = await startServer({
   name: 'old',
   version: '2.10',
-  jetstream: true,
+  args: ['--jetstream'],
   config: `server_name: old ${ACCOUNTS}`,
 })
 const system = nats.on(() => server.url.replace('://', '://sys:p@'))

@@ -5,6 +5,7 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {testOnLinux} from '../../support/linux.ts'
 import {plain, stopTimer, typist} from '../../support/run/typing.ts'
 import {startServer} from '../../support/servers/server.ts'
+import {needProgram} from '../../support/tools/needs.ts'
 
 const {nats} = await startServer({jetstream: true})
 
@@ -200,6 +201,7 @@ describe('with stderr in a file', () => {
   })
 
   testOnLinux('setsid', 'a question needs no controlling terminal', async () => {
+    needProgram('setsid')
     const terminal = (await prepare([STREAM])).start('setsid -w nats stream rm @ >log 2>&1')
     await terminal.waitFor('stdout', /y\/N/)
     terminal.write('y\r')

@@ -8,6 +8,7 @@ import {temporaryFolder} from '../../support/lifetime.ts'
 import {screenAfter} from '../../support/run/screen.ts'
 import {typist} from '../../support/run/typing.ts'
 import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {needProgram} from '../../support/tools/needs.ts'
 
 let server: TestServer
 
@@ -118,6 +119,7 @@ describe('a line of a script', () => {
 
 describe('secrets', () => {
   test('are not in the process list', async () => {
+    needProgram('ps')
     const secret = randomUUID()
     const cwd = temporaryFolder()
     writeFileSync(join(cwd, 'list'), '!ps -eo args\n')
@@ -390,6 +392,7 @@ test('a command in a script has the same exit code as on its own after the serve
 })
 
 test('memory does not grow with the number of commands', async () => {
+  needProgram('ps')
   // The input stays open, so that the shell still runs when its memory is measured.
   const running = server.nats.start('shell', {
     stdin: 'kv get CONFIG theme --raw\n'.repeat(3000),

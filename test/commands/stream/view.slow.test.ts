@@ -39,7 +39,7 @@ test('view ends when no further page is wanted', async () => {
 
 test('view accepts a subject, a start time and a translate program, and pages have at most 25 messages', async () => {
   const {stdout} = await nats.inTerminal(
-    'stream view ORDERS --subject orders.old --since 1h --translate rev',
+    'stream view ORDERS --subject orders.old --since 1h --translate "tr od do"',
     {
       cols: 100,
     },

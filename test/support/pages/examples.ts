@@ -24,6 +24,7 @@ import {
 } from '../servers/server.ts'
 import {SYSTEM, startSystem} from '../servers/system.ts'
 import {installedServer} from '../servers/versions.ts'
+import {needDebian} from '../tools/needs.ts'
 
 // Runs every example of every --help, in a HOME with the files and contexts it mentions and an
 // account with traffic. Only the names of hosts are changed, so that none is looked up. The files
@@ -217,6 +218,7 @@ async function run(
   example: string,
   {url, isDone, like}: {url: string; isDone?: () => Promise<boolean>; like?: string},
 ): Promise<void> {
+  if (example.includes('install --suite')) needDebian()
   const home = temporaryFolder()
   if (like) cpSync(like, home, {recursive: true})
   else writeExampleFiles(home, url)

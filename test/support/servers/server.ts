@@ -178,9 +178,14 @@ function withLoginTime(config: string): string {
 
 /**
  * By default, the limits depend on the machine, and a benchmark reserves 1 GiB for each stream. A
- * `jetstream` block of the test comes later, and replaces this one.
+ * `jetstream` block of the test comes later and replaces the first, so it gets the limits too.
  */
-const STORAGE = 'jetstream {max_file_store: 32GB, max_memory_store: 32GB}\n'
+function withStorage(config: string): string {
+  const limits = 'max_file_store: 32GB, max_memory_store: 32GB'
+  // Accounts also have such a block, but not these settings.
+  const block = /\bjetstream:? *\{(?= *(domain|limits)\b)/
+  return `jetstream {${limits}}\n${config.replace(block, `$&${limits}, `)}`
+}
 
 async function toStartOptions(
   options: TestServerOptions,
@@ -193,7 +198,7 @@ async function toStartOptions(
   const name = options.name ?? `t${process.pid}-${++count}`
   const folder = temporaryFolder(`${name}-`)
   const own = options.config === undefined ? '' : withLoginTime(options.config)
-  const text = jetstream ? STORAGE + own : own
+  const text = jetstream ? withStorage(own) : own
   const config = text ? join(folder, 'server.conf') : undefined
   if (config) await writeFile(config, text)
 
