@@ -1,6 +1,7 @@
 // Servers before 2.11.17, 2.12.15 and 2.14.0 omit messages for some combinations of filters.
 import {describe, expect, test} from 'vitest'
 import {passwordAuth} from '../../support/fixtures/auth.ts'
+import {startProxy} from '../../support/proxies/proxy.ts'
 import {connectTo} from '../../support/servers/client.ts'
 import {startServer} from '../../support/servers/server.ts'
 
@@ -65,6 +66,33 @@ describe.each(['2.10', 'newest'] as const)('on server %s', async (version) => {
   test('only a newer server gets the filters', async () => {
     const {stderr} = await admin("stream cat S --subject a --subject 'a.>' --trace")
     expect(stderr.includes('"filter_subjects":["a","a.>"]')).toBe(version === 'newest')
+  })
+
+  // Server 2.10 needs milliseconds for each message that it matches with a list of filters.
+  test('an older server gets no list of filters for a stream', async () => {
+    const {stderr} = await admin('stream cat S --subject a --subject other --trace')
+    const creation = stderr.split('\n').find((line) => line.includes('"deliver_subject"'))!
+    expect(creation.includes('filter_subject')).toBe(version === 'newest')
+  })
+
+  test.each(['--history', ''])('kv export %s of two keys receives no others', async (flag) => {
+    await admin('kv add LARGE')
+    const keys = [...Array.from({length: 500}, (_, i) => `u${i}`), 'u7.a']
+    await store(keys.map((key) => ({subject: `$KV.LARGE.${key}`, body: 'x'.repeat(1000)})))
+    let received = 0
+    const {url} = await startProxy(server, (client, upstream) => {
+      client.pipe(upstream).pipe(client)
+      upstream.on('data', ({length}) => (received += length))
+    })
+    const exportKeys = async (names: string) => {
+      const env = {NATS_URL: url.replace('://', '://admin:p@')}
+      const {stdout} = await server.nats(`kv export LARGE ${names} ${flag}`, {env})
+      return stdout.match(/(?<="key":")[^"]+/g)
+    }
+
+    expect(await exportKeys('u7 u70')).toEqual(['u7', 'u70'])
+    expect(received).toBeLessThan(50_000)
+    expect(await exportKeys('u7 u7.a u70')).toEqual(['u7', 'u70', 'u7.a'])
   })
 
   test.each(['--history', ''])('kv export %s has the keys of each pattern', async (flag) => {

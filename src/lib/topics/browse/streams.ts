@@ -3,6 +3,7 @@ import type {Decoder} from '../../core/codecs/decoder.ts'
 import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
 import {isSystemStream} from '../../core/jetstream/api/name.ts'
 import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
+import type {Subject} from '../../core/jetstream/api/subject-list.ts'
 import {hasOnlyDeadLetters} from '../../core/jetstream/health/dead-letters.ts'
 import {listSubjects} from '../../core/jetstream/read/subjects.ts'
 import {number, bytes as size} from '../../core/output/human.ts'
@@ -125,12 +126,28 @@ const streamPage = (
   },
 })
 
+/** A list is kept for this many times as long as it took. */
+const KEEP_FACTOR = 10
+
+/** Each update and each key would otherwise make the server sort all subjects again. */
+function throttleRead<T>(read: () => Promise<T>): () => Promise<T> {
+  let last: {result: T; expires: number} | undefined
+  return async () => {
+    const start = performance.now()
+    if (last && start < last.expires) return last.result
+
+    const result = await read()
+    last = {result, expires: start + KEEP_FACTOR * (performance.now() - start)}
+    return result
+  }
+}
+
 const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): ListSource =>
-  completeList({
+  completeList<Subject>({
     head: ['Subject', 'Messages'],
     orders: {name: undefined, messages: ({messages}) => messages},
     name: ({name}) => name,
-    read: () => listSubjects(api, stream),
+    read: throttleRead(() => listSubjects(api, stream)),
     item: ({name, messages}) => ({
       cells: [name, number(messages)],
       open: () => createPage(name, () => new MessageView(api, decoder, stream, {subjects: [name]})),

@@ -59,6 +59,9 @@ export function withRequest<T>(error: T, request: FailedRequest): T {
 
 export const findFailedRequest = (error: CliError): FailedRequest | undefined => failed.get(error)
 
+/** Whether to send a request again if no response arrives. A function is asked each time. */
+type CanRepeat = boolean | (() => Promise<boolean>)
+
 type ApiOptions = {
   domain?: string
   prefix?: string
@@ -184,7 +187,6 @@ export class JetStreamApi {
    * is safe.
    *
    * @param subject without the prefix: `STREAM.INFO.ORDERS`
-   * @param canRepeat whether to send it again if no response arrives
    * @throws ApiError if the server refuses; CliError if the request is not permitted (4), if there
    *   is no response (6, 7), or if the response is not a JSON object
    */
@@ -192,7 +194,7 @@ export class JetStreamApi {
     subject: string,
     payload?: object,
     timeout = this.timeout,
-    canRepeat = IDEMPOTENT.test(subject),
+    canRepeat: CanRepeat = IDEMPOTENT.test(subject),
   ): Promise<T> {
     const end = performance.now() + timeout
     let temporary: unknown
@@ -225,7 +227,7 @@ export class JetStreamApi {
     subject: string,
     payload?: object,
     timeout = this.timeout,
-    canRepeat = IDEMPOTENT.test(subject),
+    canRepeat: CanRepeat = IDEMPOTENT.test(subject),
   ): Promise<Msg> {
     const full = `${this.prefix}.${subject}`
     if (Buffer.byteLength(full) > MAX_SUBJECT_LENGTH) {
@@ -246,7 +248,9 @@ export class JetStreamApi {
     return this.permissions.send({subject: full, kind, need, isDeniedOrNotImported}, async () => {
       const started = performance.now()
       try {
-        return await (canRepeat ? sendRepeatedly(this.connection, send, timeout) : send(timeout))
+        if (!canRepeat) return await send(timeout)
+        const isLost = canRepeat === true ? undefined : canRepeat
+        return await sendRepeatedly(this.connection, send, timeout, isLost)
       } catch (error) {
         throw this.explain(error as Error, subject, waitedTime(timeout, started))
       }

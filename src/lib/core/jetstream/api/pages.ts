@@ -78,9 +78,10 @@ const ATTEMPTS = 3
 export async function collectPages<T>(
   fetch: (offset: number) => Promise<Page>,
   key: string,
+  concurrency: number = CONCURRENCY.scans,
 ): Promise<Listing<T>> {
   for (let attempt = 1; ; attempt++) {
-    const pages = await readPages(fetch, key)
+    const pages = await readPages(fetch, key, concurrency)
     const {total} = pages[0]
     if (attempt < ATTEMPTS && pages.some((page) => page.total !== total)) continue
 
@@ -100,6 +101,7 @@ export async function collectPages<T>(
 async function readPages(
   fetch: (offset: number) => Promise<Page>,
   key: string,
+  concurrency: number,
 ): Promise<[Page, ...Page[]]> {
   const first = await fetch(0)
   const pages: [Page, ...Page[]] = [first]
@@ -121,7 +123,7 @@ async function readPages(
     for (let offset = step; !isEnd && offset < total; offset += step) yield offset
   }
 
-  await forEachConcurrently(offsets(), CONCURRENCY.scans, async (offset) => {
+  await forEachConcurrently(offsets(), concurrency, async (offset) => {
     const page = await fetch(offset)
     pages.push(page)
     isEnd ||= !hasNewEntries(page)

@@ -2,7 +2,7 @@ import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {getTransport, isConnected} from '../../wire/internals.ts'
 import {Wait} from '../../wire/wait.ts'
 
-const REPEAT_MS = 1500
+export const REPEAT_MS = 1500
 /** How often to look at the connection. A listener would cost every request more time. */
 const CHECK_MS = 100
 
@@ -15,11 +15,13 @@ const findTransport = (nc: NatsConnection) => (isConnected(nc) ? getTransport(nc
  * transfers may fill a slow link for longer than the timeout.
  *
  * @param send sends it with a timeout in milliseconds
+ * @param isLost decides whether an expensive request is repeated on the same connection
  */
 export async function sendRepeatedly(
   connection: NatsConnection,
   send: (timeout: number) => Promise<Msg>,
   timeout: number,
+  isLost?: () => Promise<boolean>,
 ): Promise<Msg> {
   let sentAt = performance.now()
   let end = sentAt + timeout
@@ -40,10 +42,18 @@ export async function sendRepeatedly(
           if (used === changes) reject(error)
         })
 
+        scheduleRepeat()
+      }
+
+      const scheduleRepeat = () => {
+        const used = changes
         cancelRepeat()
-        cancelRepeat = new Wait(connection).after(REPEAT_MS, () => {
+        cancelRepeat = new Wait(connection).after(REPEAT_MS, async () => {
+          const repeats = !isLost || (await isLost())
           const left = end - performance.now()
-          if (left > 0) attempt(left)
+          if (isOver || used !== changes || left <= 0) return
+          if (repeats) attempt(left)
+          else scheduleRepeat()
         })
       }
 
@@ -51,7 +61,7 @@ export async function sendRepeatedly(
         const current = findTransport(connection)
         if (current === transport || isOver) return
 
-        // Only other data makes an attempt last longer than REPEAT_MS.
+        // Only other data or an expensive request makes an attempt last longer than REPEAT_MS.
         const now = performance.now()
         const delayed = transport ? Math.max(0, now - sentAt - REPEAT_MS) : 0
         if (end + delayed <= now) return

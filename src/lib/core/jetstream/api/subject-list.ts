@@ -4,11 +4,13 @@ import {hasWildcard, MAX_SUBJECT_LENGTH} from '../../message/subject.ts'
 import type {JetStreamApi} from './api.ts'
 import {checkName} from './name.ts'
 import {collectPages} from './pages.ts'
+import {REPEAT_MS} from './repeat.ts'
 import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
 import {toSequenceRange} from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
 // The server lists up to 100,000 subjects in a response, and a request can only skip the first ones.
+// For each request it sorts all matching subjects, while the API requests of all accounts may wait.
 
 /** With this offset, the server counts the subjects and lists none. */
 const AFTER_LAST = 2 ** 31 - 1
@@ -44,14 +46,17 @@ export async function requestSubjects(
   stream: ListedStream,
   filter = '>',
 ): Promise<SubjectList> {
-  const name = typeof stream === 'string' ? stream : stream.config.name
-  const listAll = () => readPages((offset) => requestPage(api, name, filter, offset))
+  const listAll = () => readPages((offset) => requestPage(api, stream, filter, offset))
   if (!hasWildcard(filter)) return listAll()
   if (typeof stream !== 'string' && isSmall(api, stream)) return listAll()
 
-  let page = readPage(await requestPage(api, name, filter, AFTER_LAST))
+  let page = readPage(await requestPage(api, stream, filter, AFTER_LAST))
   if (page.total <= page.subjects.length) return page
   if (isSmall(api, page.info)) return listAll()
+
+  // No matching subject is shorter than the filter.
+  const minSize = page.total * `"${filter}":1,`.length
+  if (!fitsResponse(api, minSize)) return {info: page.info, total: page.total}
 
   // The first sample fits whatever the length of its subjects is.
   const first = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
@@ -86,12 +91,13 @@ export async function requestAllSubjects(
 
 async function readPages(request: (offset: number) => Promise<Json>): Promise<Page> {
   let info!: StreamInfo
-  const {items} = await collectPages<Subject>(async (offset) => {
+  const fetch = async (offset: number) => {
     const answer = await request(offset)
     const page = readPage(answer)
     if (offset === 0) info = page.info
     return {total: page.total, limit: answer.limit, offset, subjects: page.subjects}
-  }, 'subjects')
+  }
+  const {items} = await collectPages<Subject>(fetch, 'subjects', 1)
   return {info, total: items.length, subjects: items}
 }
 
@@ -105,7 +111,7 @@ function requestUnknownSize(
   const payload = {offset, subjects_filter: filter}
   return mayCrossLeaf(api, toSequenceRange(info))
     ? requestLarge(api, subject, payload, 'select fewer subjects')
-    : api.request(subject, payload)
+    : requestPage(api, info, filter, offset)
 }
 
 /** The size of a stream includes the subject of each message. */
@@ -121,9 +127,31 @@ function estimateSize({total, subjects}: Page): number {
   return size + (total - subjects.length) * average * LENGTH_MARGIN
 }
 
-function requestPage(api: JetStreamApi, stream: string, filter: string, offset: number) {
-  checkName('stream', stream)
-  return api.request(`STREAM.INFO.${stream}`, {offset, subjects_filter: filter})
+function requestPage(api: JetStreamApi, stream: ListedStream, filter: string, offset: number) {
+  const name = typeof stream === 'string' ? stream : stream.config.name
+  checkName('stream', name)
+  const subject = `STREAM.INFO.${name}`
+  const known = typeof stream === 'string' ? undefined : stream
+  const canRepeat = hasWildcard(filter) ? watchLeader(api, subject, known) : true
+  return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
+}
+
+/**
+ * Returns a cheap check of whether a list was lost and is not just slow: the stream has another
+ * leader than before, or answers again.
+ */
+function watchLeader(api: JetStreamApi, subject: string, known?: StreamInfo) {
+  const identify = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
+  let leader = known && identify(known)
+
+  return async (): Promise<boolean> => {
+    if (!api.connection.info?.cluster && !mayCrossLeaf(api)) return false
+
+    const before = leader
+    const answer = await api.request(subject, undefined, REPEAT_MS, false).catch(() => undefined)
+    leader = answer && identify(readStreamInfo(answer))
+    return leader !== undefined && leader !== before
+  }
 }
 
 function readPage(answer: Json): Page {

@@ -98,7 +98,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
     // The sequence means nothing in a stream that replaces this one, so that must be checked.
     session.hasBegun = true
   }
-  if ('last' in plan.start && isFilteredHere(api, slice.subjects, session.state)) {
+  if ('last' in plan.start && isFilteredHere(api, slice, session.state)) {
     await startAtNewest(session.state!)
   }
 
@@ -177,8 +177,9 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
 }
 
 /** Without the state of the stream, it is not known whether the server ignores several filters. */
-function createFilter({api, state}: ReadSession, {subjects}: Slice): Plan['isWanted'] {
-  if (subjects.length <= 1 || (state && !isFilteredHere(api, subjects, state))) {
+function createFilter({api, state}: ReadSession, slice: Slice): Plan['isWanted'] {
+  const {subjects} = slice
+  if (subjects.length <= 1 || (state && !isFilteredHere(api, slice, state))) {
     return () => true
   }
   return ({subject}) => subjects.some((filter) => covers(filter, subject))
@@ -188,8 +189,8 @@ function createFilter({api, state}: ReadSession, {subjects}: Slice): Plan['isWan
  * A consumer without the filters counts other subjects as pending. Counting each filter also lets
  * the server refuse an invalid one. Server 2.9 can do neither.
  */
-const needsOwnCount = ({api, state}: ReadSession, {subjects}: Slice): boolean =>
-  isFilteredHere(api, subjects, state) && streamServerHas(api, state!, 'severalFilters')
+const needsOwnCount = ({api, state}: ReadSession, slice: Slice): boolean =>
+  isFilteredHere(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
 
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
 function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
@@ -250,8 +251,8 @@ class Attempt implements OrderedReader {
     const mayStay = plan.mode !== 'push' && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
     const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
-    const isUnfiltered = isFilteredHere(this.api, slice.subjects, session.state)
-    const filters = isUnfiltered ? {subjects: ['>'], isList: true} : {}
+    const isUnfiltered = isFilteredHere(this.api, slice, session.state)
+    const filters = isUnfiltered ? {subjects: [], isList: true} : {}
     const options = {...slice, ...filters, start, batch: plan.batch, inactiveThreshold}
     this.consumer = new OrderedConsumer(this.api, options, plan.mode, this)
     session.consumers.add(this.consumer)

@@ -1,6 +1,6 @@
 import {greatest, half, type Integer, minus, plus, times} from '../../base/integers.ts'
 import {serverHas} from '../../base/server-versions.ts'
-import {overlap} from '../../message/subject.ts'
+import {hasWildcard, overlap} from '../../message/subject.ts'
 import {SILENT} from '../../output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
@@ -26,7 +26,7 @@ export async function startOfLast(
   // The consumers of server 2.9 would count the messages on all subjects.
   // Separate counts would have a message twice if two filters match it.
   const isUncountable = !serverHas(state.version, 'severalFilters') || hasOverlap(subjects)
-  if (isFilteredHere(api, subjects, state) && isUncountable) {
+  if (isFilteredHere(api, {stream, subjects}, state) && isUncountable) {
     return walkBack(new Getter({api, stream, state}), subjects, last, state)
   }
 
@@ -75,18 +75,35 @@ export async function searchNewestSequence(
 
 type Source = {stream: string; subjects: string[]}
 
-/** Whether the server would omit messages with these filters. Server 2.9 ignores several. */
-export const isFilteredHere = (api: JetStreamApi, subjects: string[], state?: SequenceRange) =>
-  subjects.length > 1 &&
-  state !== undefined &&
-  !streamServerHas(api, state, 'matchesSeveralFilters')
+/**
+ * Whether the client applies several filters itself. Server 2.9 ignores them, and later ones may
+ * omit messages. These are right for separate literals, but can need milliseconds for each match.
+ * So they get only the keys of a bucket, which have few revisions.
+ */
+export function isFilteredHere(
+  api: JetStreamApi,
+  {stream, subjects}: Source,
+  state?: SequenceRange,
+) {
+  if (subjects.length <= 1 || !state) return false
+  if (streamServerHas(api, state, 'matchesSeveralFilters')) return false
+  if (!streamServerHas(api, state, 'severalFilters')) return true
+  return !stream.startsWith('KV_') || !areSeparateLiterals(subjects)
+}
+
+/** Whether the subjects have no wildcards, and none equals another or lies below it. */
+function areSeparateLiterals(subjects: string[]): boolean {
+  const sorted = subjects.map((subject) => `${subject}.`).sort()
+  const isNested = sorted.some((prefix, i) => sorted[i + 1]?.startsWith(prefix))
+  return !isNested && !subjects.some(hasWildcard)
+}
 
 const hasOverlap = (subjects: string[]): boolean =>
   subjects.some((one, i) => subjects.slice(0, i).some((other) => overlap(one, other)))
 
 /** The number of messages from a sequence on. */
 function count(api: JetStreamApi, source: Source, sequence: Integer, state: SequenceRange) {
-  return isFilteredHere(api, source.subjects, state)
+  return isFilteredHere(api, source, state)
     ? countEachSubject(api, source, {sequence})
     : countPending(api, source, {sequence})
 }

@@ -20,7 +20,7 @@ const withoutFilter = new WeakSet<NatsConnection>()
 export type ReadOptions = {
   stream: string
   subjects: string[]
-  /** Sends a single subject like several, so that the request needs the same permission. */
+  /** Sends one subject, or none, like several, so that the request needs the same permission. */
   isList?: boolean
   start: Start
   headersOnly?: boolean
@@ -66,6 +66,8 @@ export async function createConsumer(
   const filtered = {...options, subjects: ['>']}
   // The server requires subjects for last_per_subject.
   if ('lastPerSubject' in options.start) return requestConsumer(api, filtered)
+  // With `>` in a list of filters, server 2.10 needs milliseconds for each message.
+  if (options.isList) return requestConsumer(api, options)
 
   // The filter is a part of the request's subject, and a user may be permitted only one form. The
   // Go client sends `>`, except in benchmarks.
