@@ -289,6 +289,7 @@ export class Transport implements NatsTransport {
     // Load this only if necessary: it takes a tenth of the start of `nats pub`.
     const {connect: connectTls} = await import('node:tls')
     const {withoutInsecureVariable} = await import('./insecure-variable.ts')
+    const {delayWriteErrors, writeLargePartsSeparately} = await import('./tls-writes.ts')
     const given = await tls.options()
     if (this.isClosed) throw new ClosedByPeer()
     const options: TlsOptions & {requestOCSP: boolean} = {
@@ -304,6 +305,7 @@ export class Transport implements NatsTransport {
     socket.once('OCSPResponse', (staple: Buffer | null) => {
       this.staple = staple ?? undefined
     })
+    if (EXECUTABLE === 'bun') writeLargePartsSeparately(socket)
     delayWriteErrors(socket)
     this.encrypted = true
     await this.use(socket, 'secureConnect')
@@ -402,25 +404,6 @@ export class Transport implements NatsTransport {
     this.owner.closed(error)
     this.resolveClosed(error)
   }
-}
-
-/**
- * Lets the socket read what has arrived before a failed write ends it. With TLS 1.3, a server
- * rejects a client certificate after the handshake. If a reset follows its alert, sending the login
- * fails while the alert, which has the reason, is still unread.
- */
-function delayWriteErrors(socket: Socket): void {
-  type Done = (error?: Error | null) => void
-  // The event loop polls for data between two immediates.
-  const delayed =
-    (done: Done): Done =>
-    (error) =>
-      error ? setImmediate(() => setImmediate(done, error)) : done()
-
-  const write = socket._write.bind(socket)
-  socket._write = (chunk, encoding, done) => write(chunk, encoding, delayed(done))
-  const writev = socket._writev?.bind(socket)
-  if (writev) socket._writev = (chunks, done) => writev(chunks, delayed(done))
 }
 
 /** Waits for an event. Rejects if the socket closes first, with its error if any. */

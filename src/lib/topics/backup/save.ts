@@ -1,4 +1,4 @@
-import {type FileHandle, open} from 'node:fs/promises'
+import {closeSync, openSync, writeFileSync} from 'node:fs'
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, failure} from '../../core/base/errors.ts'
 import type {Integer} from '../../core/base/integers.ts'
@@ -31,7 +31,7 @@ import {
   PendingBackup,
 } from './folder.ts'
 import {findOmissions} from './omissions.ts'
-import {createWindowChooser, WINDOW_BYTES} from './window.ts'
+import {createWindowChooser} from './window.ts'
 
 /** Maximum number of attempts: an interrupted snapshot starts again from the beginning. */
 const ATTEMPTS = 3
@@ -194,9 +194,7 @@ export function renderSaved({stream, size, chunks, elapsed, uncompressed}: Saved
 }
 
 /**
- * Requests an archive of a stream (STREAM.SNAPSHOT) and writes it to a file. Chunks are
- * acknowledged when they arrive, or only when they are written if more than 8 MiB wait for the
- * disk, so that memory does not grow.
+ * Requests an archive of a stream (STREAM.SNAPSHOT) and writes it to a file.
  *
  * @throws TransferError if chunks are missing, or none arrived within `--timeout`; ApiError if the
  *   server refuses
@@ -217,7 +215,7 @@ async function takeSnapshot(
     window_size: windowSize,
   }
 
-  const file = await open(path, 'w')
+  const file = openSync(path, 'w')
   const download = startDownload(api, file, hooks)
   const unwatch = watchLife(api.connection, {
     lost: () => download.fail(new TransferError('the connection was lost')),
@@ -261,8 +259,8 @@ async function takeSnapshot(
     unwatch()
     stopMeasuring()
     subscription.unsubscribe()
-    await download.stop()
-    await file.close()
+    download.stop()
+    closeSync(file)
   }
 }
 
@@ -294,22 +292,17 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
 }
 
 /** Writes the chunks of a snapshot to a file. */
-function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, hooks: SaveHooks) {
+function startDownload({connection, timeout}: JetStreamApi, file: number, hooks: SaveHooks) {
   const meter = new ArchiveMeter()
   const {failed, fail: reject} = failure()
   let resolveComplete = () => {}
   const complete = new Promise<void>((resolve) => {
     resolveComplete = resolve
   })
-  let writing = Promise.resolve()
   let chunks = 0
-  let unwritten = 0
-  let isComplete = false
   let isStopped = false
   const wait = new Wait(connection)
   let cancelTimeout = () => {}
-  /** Chunks that wait for the current write. */
-  let queue: Buffer[] = []
 
   const fail = (error: unknown) => {
     isStopped = true
@@ -321,46 +314,22 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
    * may have none.
    */
   const receiveChunk = ({body, reply}: Frame) => {
-    const data = Buffer.from(body)
     chunks++
-    if (reply && !reply.endsWith(`.${data.length}.${chunks}`)) {
+    if (reply && !reply.endsWith(`.${body.length}.${chunks}`)) {
       throw new TransferError('chunks were lost')
     }
 
-    meter.update(data)
+    meter.update(body)
     hooks.progress?.(meter)
-    const acknowledge = () => {
-      if (reply && !isStopped) connection.publish(reply)
-    }
-
-    const isDiskSlow = unwritten > WINDOW_BYTES
-    if (!isDiskSlow) acknowledge()
-    unwritten += data.length
-    queue.push(data)
-    writing = writing.then(async () => {
-      await writeQueue()
-      if (isDiskSlow) acknowledge()
-    })
-    writing.catch(fail)
-  }
-
-  /** Writing many chunks at once is faster. */
-  const writeQueue = async () => {
-    const buffers = queue
-    const size = buffers.reduce((sum, {length}) => sum + length, 0)
-    if (size === 0) return
-
-    queue = []
-    const {bytesWritten} = await file.writev(buffers)
-    // This reports why the write was short, such as a full disk.
-    if (bytesWritten < size) await file.appendFile(Buffer.concat(buffers).subarray(bytesWritten))
-    unwritten -= size
+    // An asynchronous write would need a copy of the chunk, which costs as much as the write.
+    writeFileSync(file, body)
+    if (reply) connection.publish(reply)
+    wait.restart()
   }
 
   const receive = (frame: Frame) => {
-    if (isStopped || isComplete) return
+    if (isStopped) return
 
-    wait.restart()
     try {
       if (frame.end > frame.start) return receiveChunk(frame)
 
@@ -372,8 +341,8 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
         throw new TransferError(`the server aborted the backup: ${description || code}`, {hint})
       }
 
-      isComplete = true
-      writing.then(resolveComplete, fail)
+      isStopped = true
+      resolveComplete()
     } catch (thrown) {
       fail(thrown)
     }
@@ -393,11 +362,9 @@ function startDownload({connection, timeout}: JetStreamApi, file: FileHandle, ho
         fail(new TransferError(`no data received for ${waitedTime(timeout, wait.start)}`))
       })
     },
-    /** Resolves when the file is no longer used. */
-    async stop() {
+    stop() {
       isStopped = true
       cancelTimeout()
-      await writing.catch(() => {})
     },
   }
 }

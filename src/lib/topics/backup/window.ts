@@ -7,7 +7,7 @@ import type {Reporter} from '../../core/output/reporter.ts'
 import {getLink} from '../../core/wire/link.ts'
 
 /** Maximum unacknowledged data in flight, and the default of all servers. */
-export const WINDOW_BYTES = 8 * 1024 * 1024
+const WINDOW_BYTES = 8 * 1024 * 1024
 const VERSION_TIMEOUT_MS = 2000
 
 /**

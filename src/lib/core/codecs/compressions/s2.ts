@@ -2,6 +2,7 @@ import crc32c from 'crc-32/crc32c.js'
 import {SnappyCompressor} from 'snappyjs/snappy_compressor.js'
 import type {Compression} from '../codec.ts'
 import {tooLargeDecompressed} from './limit.ts'
+import {type Allocate, readBlock, readSize} from './s2-block.ts'
 
 /*
  * S2 (https://github.com/klauspost/compress/tree/master/s2#format-extensions) is Snappy with larger blocks and with
@@ -18,9 +19,6 @@ export const S2_IDENTIFIER = Buffer.from('\xff\x06\x00\x00S2sTwO', 'latin1')
 const IDENTIFIERS = [IDENTIFIER, S2_IDENTIFIER]
 /** The maximum size of a chunk in Snappy. */
 export const CHUNK_BYTES = 65536
-
-/** Provides the memory for uncompressed data. */
-export type Allocate = (size: number) => Buffer
 
 export const s2 = {
   decompress(body: Buffer, limit: number) {
@@ -95,7 +93,7 @@ export function readChunk(
 export function measureChunk(type: number, content: Buffer): number {
   if (type > LAST_RESERVED) return 0
   const stored = content.subarray(4)
-  return type === COMPRESSED ? new Input(stored).varint() : stored.length
+  return type === COMPRESSED ? readSize(stored).size : stored.length
 }
 
 /** @throws Error for damaged data, or more than `limit` bytes */
@@ -117,118 +115,6 @@ function readStream(body: Buffer, limit: number): Buffer {
   }
 
   return Buffer.concat(parts)
-}
-
-/** Reads a block: its size, and then literals and copies of earlier output. */
-export function readBlock(
-  block: Buffer,
-  limit: number,
-  allocate: Allocate = Buffer.allocUnsafe,
-): Buffer {
-  const input = new Input(block)
-  const size = input.varint()
-  if (size > limit) throw tooLargeDecompressed()
-
-  const output = allocate(size)
-  let end = 0
-  let offset = 0
-
-  while (!input.isOver) {
-    const tag = input.byte()
-    if ((tag & 3) === LITERAL) {
-      const literal = input.bytes(literalLength(tag, input))
-      if (end + literal.length > size) throw new Error('it is damaged')
-      literal.copy(output, end)
-      end += literal.length
-      continue
-    }
-
-    const copy = readCopy(tag, input, offset)
-    offset = copy.offset
-    const next = end + copy.length
-    if (offset === 0 || offset > end || next > size) throw new Error('it is damaged')
-
-    // A copy that overlaps its result repeats it.
-    if (offset >= copy.length) output.copy(output, end, end - offset, next - offset)
-    else for (let i = end; i < next; i++) output[i] = output[i - offset]!
-
-    end = next
-  }
-
-  if (end !== size) throw new Error('it is truncated')
-  return output
-}
-
-/** The kinds of elements, in the last two bits of their tags. */
-const LITERAL = 0
-const NEAR_COPY = 1
-const COPY = 2
-
-function literalLength(tag: number, input: Input): number {
-  const code = tag >> 2
-  return 1 + (code < 60 ? code : input.integer(code - 59))
-}
-
-/**
- * Added to the length of a copy that repeats the last offset, by the number of bytes that store the
- * length.
- */
-const REPEAT_LENGTHS = [0, 8, 260, 65540]
-
-function readCopy(tag: number, input: Input, lastOffset: number): {offset: number; length: number} {
-  const kind = tag & 3
-  if (kind !== NEAR_COPY) {
-    return {offset: input.integer(kind === COPY ? 2 : 4), length: (tag >> 2) + 1}
-  }
-
-  const code = (tag >> 2) & 7
-  const offset = ((tag >> 5) << 8) | input.byte()
-  if (offset > 0 || code <= 4) return {offset: offset || lastOffset, length: code + 4}
-
-  const bytes = code - 4
-  return {offset: lastOffset, length: input.integer(bytes) + REPEAT_LENGTHS[bytes]!}
-}
-
-/** Reads a block from its start to its end. Throws an error if the block is too short. */
-class Input {
-  private readonly block: Buffer
-  private at = 0
-
-  constructor(block: Buffer) {
-    this.block = block
-  }
-
-  get isOver(): boolean {
-    return this.at >= this.block.length
-  }
-
-  byte(): number {
-    if (this.isOver) throw new Error('it is truncated')
-    return this.block.readUInt8(this.at++)
-  }
-
-  integer(bytes: number): number {
-    this.at += bytes
-    if (this.at > this.block.length) throw new Error('it is truncated')
-    return this.block.readUIntLE(this.at - bytes, bytes)
-  }
-
-  /** Seven bits in each byte, the lowest first. The highest bit says that another byte follows. */
-  varint(): number {
-    let value = 0
-    for (let factor = 1; factor < 2 ** 32; factor *= 0x80) {
-      const byte = this.byte()
-      value += (byte & 0x7f) * factor
-      if (byte < 0x80) return value
-    }
-    throw new Error('it is damaged')
-  }
-
-  bytes(length: number): Buffer {
-    this.at += length
-    if (this.at > this.block.length) throw new Error('it is truncated')
-    return this.block.subarray(this.at - length, this.at)
-  }
 }
 
 /** The masked CRC-32C of Snappy's framing format. */
