@@ -1,9 +1,11 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
-// interleaved runs against one server.
+// interleaved runs against one server, first with plain TCP and then with TLS and credentials. It
+// needs openssl, and GNU time for the memory.
 //
 //   npm run bench -- compare /path/to/other/nats       ROUNDS=7 npm run bench -- compare ../before/bin/nats.js
 import {execFile, execFileSync, spawnSync} from 'node:child_process'
-import {closeSync, openSync, rmSync, writeFileSync} from 'node:fs'
+import {randomBytes} from 'node:crypto'
+import {closeSync, openSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
 import {promisify} from 'node:util'
@@ -18,6 +20,8 @@ import {
   ROUNDS,
   startServer,
 } from './lab.mjs'
+import {createOrders} from './orders.mjs'
+import {prepareTls} from './tls.mjs'
 
 const [path] = process.argv.slice(2)
 if (!path) {
@@ -36,6 +40,7 @@ const BENCHMARKS = [
   {args: ['pub', 'b', '--size', '16'], msgs: 5_000_000},
   {args: ['pub', 'b'], msgs: 5_000_000},
   {args: ['pub', 'b', '--size', '1024'], msgs: 2_000_000},
+  {args: ['pub', 'b', '--size', '65536'], msgs: 20_000},
   {args: ['sub', 'b'], msgs: 2_000_000, sender: ['pub', 'b']},
   {args: ['service', 'request', 's'], msgs: 20_000, responder: ['service', 'serve', 's']},
   {args: ['js', 'pub', 'sync', 'j', '--purge'], msgs: 20_000},
@@ -63,16 +68,18 @@ const COMMANDS = [
   {args: ['stream', 'info', 'ORDERS'], rounds: MANY_ROUNDS},
   {args: ['stream', 'ls'], rounds: MANY_ROUNDS},
   {args: ['pub', 'other', 'hello', '--count', '100000']},
-  {args: ['pub', 'orders', '--jetstream', '--send-on', 'newline'], input: 'lines'},
+  {args: ['pub', 'lines', '--jetstream', '--send-on', 'newline'], input: 'lines'},
   {
     args: ['consumer', 'next', 'ORDERS', 'NEXT', '--count', '2000'],
-    before: () => nats('consumer', 'reset', 'ORDERS', 'NEXT', '--sequence', '1', '--force'),
+    before: () => nats('consumer reset ORDERS NEXT --sequence 1 --force'),
   },
   {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
   {
     args: ['stream', 'backup', 'ORDERS', 'backup'],
     before: () => rmSync(join(folder, 'backup'), {recursive: true, force: true}),
   },
+  {args: ['backup', 'validate', 'saved']},
+  {args: ['backup', 'restore', 'stream', 'saved'], before: () => nats('stream rm ORDERS --force')},
   {args: ['kv', 'ls', 'CONFIG']},
   {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress']},
   {args: ['object', 'get', 'FILES', 'object', '--output', 'copy', '--force', '--no-progress']},
@@ -90,10 +97,10 @@ async function measureRate([name, ...first], {args, msgs, sender, responder}) {
     })
 
   const service = responder && start(responder)
-  if (service) await subscribed(responder.at(-1))
+  if (service) await server.subscribed(responder.at(-1))
   const benchmark = start(args)
   if (sender) {
-    await subscribed(args.at(-1))
+    await server.subscribed(args.at(-1))
     await start(sender)
   }
 
@@ -127,6 +134,12 @@ function measureTime([name, ...first], {args, input, before}) {
   return time
 }
 
+/** The peak resident memory of a whole command, in MiB. */
+function measureMemory(program, command) {
+  measureTime(['time', '--format=%M', '--output=memory', ...program], command)
+  return Number(readFileSync(join(folder, 'memory'), 'utf8')) / 1024
+}
+
 /** @param ratio of two medians; above 1 the second program is better */
 async function table(title, cases, measure, ratio) {
   const row = (cells) => `| ${cells.join(' | ')} |`
@@ -145,44 +158,48 @@ async function table(title, cases, measure, ratio) {
   }
 }
 
-const {close, subscribed} = await startServer()
-const nats = (...args) =>
-  execFileSync(process.execPath, [BIN, ...args], {
+function nats(line, input) {
+  execFileSync(process.execPath, [BIN, ...line.split(' ')], {
     env,
     cwd: folder,
-    stdio: ['ignore', 'ignore', 'pipe'],
+    input,
+    stdio: 'pipe',
   })
-nats('stream', 'add', 'ORDERS', '--subjects', 'orders', '--defaults')
-nats(
-  'stream',
-  'add',
-  'benchstream',
-  '--subjects',
-  'j',
-  '--allow-batch',
-  '--allow-fast',
-  '--allow-direct',
-  '--defaults',
-)
-nats('pub', 'orders', '--jetstream', '--quiet', '--count', '100000', 'x'.repeat(128))
-nats('consumer', 'add', 'ORDERS', 'NEXT', '--pull', '--defaults')
-nats('kv', 'add', 'CONFIG')
-nats('object', 'add', 'FILES')
-writeFileSync(join(folder, 'lines'), 'hello\n'.repeat(5000))
-writeFileSync(join(folder, 'object'), Buffer.alloc(OBJECT_BYTES, 'object'))
-const entries = Array.from(
-  {length: 100_000},
-  (_, i) => `${JSON.stringify({key: `k${i}`, value: 'v'})}\n`,
-)
-writeFileSync(join(folder, 'entries'), entries.join(''))
-nats('kv', 'import', 'CONFIG', 'entries')
+}
 
+function createData() {
+  nats('stream add benchstream --subjects j --allow-batch --allow-fast --allow-direct --defaults')
+  nats('stream add LINES --subjects lines --defaults')
+  nats('stream add ORDERS --subjects orders --defaults')
+  nats('pub orders --jetstream --quiet --no-templates --send-on newline', createOrders(100_000))
+  nats('consumer add ORDERS NEXT --pull --defaults')
+  nats('backup stream ORDERS saved')
+  nats('kv add CONFIG')
+  const values = createOrders(100_000).trim().split('\n')
+  const entries = values.map((value, i) => `${JSON.stringify({key: `k${i}`, value})}\n`)
+  nats('kv import CONFIG', entries.join(''))
+  nats('object add FILES')
+}
+
+const moreIsBetter = (theirs, ours) => ours / theirs
+const lessIsBetter = (theirs, ours) => theirs / ours
+const hasGnuTime = spawnSync('time', ['--version']).status === 0
+
+writeFileSync(join(folder, 'lines'), createOrders(5000))
+writeFileSync(join(folder, 'object'), randomBytes(OBJECT_BYTES))
 console.log(`${machine}, medians of ${ROUNDS} interleaved runs, ${MANY_ROUNDS} for short commands`)
-await table(
-  '`nats bench`, messages per second',
-  BENCHMARKS,
-  measureRate,
-  (theirs, ours) => ours / theirs,
-)
-await table('command, milliseconds', COMMANDS, measureTime, (theirs, ours) => theirs / ours)
-await close()
+
+let server
+for (const link of ['plain', 'TLS']) {
+  server = await startServer(link === 'TLS' ? prepareTls() : undefined)
+  createData()
+  await table(`${link}: bench, messages per second`, BENCHMARKS, measureRate, moreIsBetter)
+  await table(`${link}: command, milliseconds`, COMMANDS, measureTime, lessIsBetter)
+
+  const once = COMMANDS.map((command) => ({...command, rounds: 1}))
+  if (hasGnuTime) await table(`${link}: command, peak MiB`, once, measureMemory, lessIsBetter)
+  else console.log('\nMemory was not measured: it needs GNU time.')
+
+  await server.close()
+  for (const name of ['store', 'saved']) rmSync(join(folder, name), {recursive: true})
+}

@@ -50,8 +50,12 @@ function watch(child) {
   return child
 }
 
-/** Starts a server, and connects to it. Commands use it by default. */
-export async function startServer() {
+/**
+ * Starts a server, and connects to it. Commands use it by default.
+ *
+ * @param secured the result of `prepareTls`
+ */
+export async function startServer(secured) {
   const flags = [
     '--port',
     '0',
@@ -62,6 +66,7 @@ export async function startServer() {
     join(folder, 'store'),
     '--install',
   ]
+  if (secured) flags.push('--config', secured.config)
 
   const args = [BIN, 'server', 'run', '--json', ...flags]
   const host = watch(spawnOnLeash(process.execPath, args, {env, cwd: folder, stderr: 'ignore'}))
@@ -69,7 +74,7 @@ export async function startServer() {
   host.stdout.resume()
   env.NATS_URL = server.url
 
-  const nc = await connect({servers: server.url})
+  const nc = await connect({servers: server.url, ...secured?.options})
   const monitor = async (page) => (await fetch(`${server.http_url}/${page}`)).json()
   return {
     url: server.url,
