@@ -9,8 +9,8 @@ import {startCluster, startServer, type TestServer} from '../../support/servers/
 const LIST = 'stream subjects DEVICES --names --timeout 60s'
 const LISTED = {code: 0, stdout: 'devices.a\n'}
 
-/** Lists the subjects through a proxy that holds back the first list. */
-async function holdList(server: TestServer) {
+/** Lists the subjects through a proxy that holds back the first lists. */
+async function holdList(server: TestServer, count = 1) {
   const seen = {lists: 0, probes: 0}
   let held!: {client: Socket; release: () => void}
   const {url} = await startProxy(server, (client, upstream) => {
@@ -18,12 +18,12 @@ async function holdList(server: TestServer) {
     splitOperations(client, (line, bytes) => {
       const isList = bytes.includes('subjects_filter')
       if (!isList && held && line.includes('STREAM.INFO')) seen.probes++
-      if (isList && ++seen.lists === 1) held = {client, release: () => upstream.write(bytes)}
+      if (isList && ++seen.lists <= count) held = {client, release: () => upstream.write(bytes)}
       else upstream.write(bytes)
     })
   })
   const {done} = server.nats.start(`${LIST} --server ${url}`)
-  await until(() => held !== undefined)
+  await until(() => seen.lists === count)
   return {seen, done, ...held}
 }
 
@@ -35,17 +35,17 @@ async function prepare({url}: {url: string}, replicas: number) {
 }
 
 test.each(['2.10', 'newest'] as const)(
-  'server %s gets a slow list once, and again after a leader change',
+  'server %s gets a slow list only twice, and again after a leader change',
   async (version) => {
     const cluster = await startCluster(3, {version})
     await prepare(cluster, 3)
-    const slow = await holdList(cluster[0]!)
-    await until(() => slow.seen.probes >= 2 || slow.seen.lists > 1)
+    const slow = await holdList(cluster[0]!, 2)
+    await until(() => slow.seen.probes >= 3 || slow.seen.lists > 2)
     slow.release()
     expect(await slow.done).toMatchObject(LISTED)
-    expect(slow.seen.lists).toBe(1)
+    expect(slow.seen.lists).toBe(2)
 
-    const lost = await holdList(cluster[0]!)
+    const lost = await holdList(cluster[0]!, 2)
     expect(await cluster.nats('stream cluster step-down DEVICES --force')).toMatchObject({code: 0})
     expect(await lost.done).toMatchObject(LISTED)
   },

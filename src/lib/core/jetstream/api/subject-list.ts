@@ -18,6 +18,8 @@ const AFTER_LAST = 2 ** 31 - 1
 const SAMPLE_GROWTH = 4
 /** How much longer than those of a sample the other subjects are assumed to be. */
 const LENGTH_MARGIN = 1.5
+/** About twice the time that a server needs to sort its subjects. */
+const LIST_MS_PER_SUBJECT = 0.005
 
 export type Subject = {name: string; messages: Integer}
 
@@ -132,25 +134,36 @@ function requestPage(api: JetStreamApi, stream: ListedStream, filter: string, of
   checkName('stream', name)
   const subject = `STREAM.INFO.${name}`
   const known = typeof stream === 'string' ? undefined : stream
-  const canRepeat = hasWildcard(filter) ? watchLeader(api, subject, known) : true
+  const canRepeat = hasWildcard(filter) ? createLossCheck(api, subject, known) : true
   return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
 }
 
 /**
  * Returns a cheap check of whether a list was lost and is not just slow: the stream has another
- * leader than before, or answers again.
+ * leader than before, or answers again. A quick restart of its server shows neither, so a list that
+ * is overdue counts as lost too, but only once.
  */
-function watchLeader(api: JetStreamApi, subject: string, known?: StreamInfo) {
+function createLossCheck(api: JetStreamApi, subject: string, known?: StreamInfo) {
   const identify = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
+  const start = performance.now()
   let leader = known && identify(known)
+  let wasLost = false
 
   return async (): Promise<boolean> => {
     if (!api.connection.info?.cluster && !mayCrossLeaf(api)) return false
 
     const before = leader
-    const answer = await api.request(subject, undefined, REPEAT_MS, false).catch(() => undefined)
-    leader = answer && identify(readStreamInfo(answer))
-    return leader !== undefined && leader !== before
+    const info = await api
+      .request(subject, undefined, REPEAT_MS, false)
+      .then(readStreamInfo)
+      .catch(() => undefined)
+    leader = info && identify(info)
+    if (!info) return false
+
+    const expectedMs = Number(info.state.num_subjects ?? 0) * LIST_MS_PER_SUBJECT
+    const isLost = leader !== before || (!wasLost && performance.now() - start > expectedMs)
+    wasLost ||= isLost
+    return isLost
   }
 }
 
