@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {count, examples, withGroups} from '../../lib/core/flags/flags.ts'
 import {
@@ -27,6 +28,7 @@ export default class ConsumerFind extends NatsCommand {
     }),
   })
   static override contradictions = [{pull: ['push']}]
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerFind)

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
 import {consumerNames} from '../../lib/core/jetstream/api/consumers.ts'
@@ -37,6 +38,7 @@ export default class ConsumerLs extends NatsCommand {
   static override argumentAdvice = {
     invalid: '`nats consumer info STREAM CONSUMER` shows one consumer',
   }
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   /** Names, or objects with --all-streams. With --unhealthy, the objects include `problems`. */
   async run() {

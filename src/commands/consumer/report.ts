@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {allInOrder} from '../../lib/core/base/concurrent.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, type FlagValues} from '../../lib/core/flags/flags.ts'
@@ -45,6 +46,7 @@ export default class ConsumerReport extends NatsCommand {
     ...csvAndWatch,
   }
   static override contradictions = [{csv: ['json', 'watch', 'leaders']} as const]
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   /** `problems` only with --unhealthy. */
   async run() {

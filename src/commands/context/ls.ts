@@ -63,6 +63,7 @@ export default class ContextLs extends ContextBaseCommand {
           drop: ['Servers'],
         }),
       )
+      this.noteOverrides({NATS_CONTEXT: process.env.NATS_CONTEXT})
     }
 
     return contexts.map((context) => maskedContext(context))

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
 import {listedBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -29,6 +30,7 @@ export default class KvLs extends NatsCommand<EntryRecord> {
     verbose: Flags.boolean({char: 'v', summary: 'Show the time and revision of each key'}),
     'display-value': Flags.boolean({summary: 'Show values too; needs --verbose or --json'}),
   }
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   /**
    * Without a bucket it prints the buckets, with `--names` only their names. `--display-value` adds

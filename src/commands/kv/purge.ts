@@ -5,6 +5,7 @@ import {confirmation, examples} from '../../lib/core/flags/flags.ts'
 import type {LossFlags} from '../../lib/core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
 import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {describeKeptCopies} from '../../lib/core/jetstream/loss/copiers.ts'
 import {countMessages} from '../../lib/core/jetstream/read/subjects.ts'
 import {counted} from '../../lib/core/output/human.ts'
 import {checkMarker, checkPurgeable} from '../../lib/topics/kv/check.ts'
@@ -16,7 +17,7 @@ export default class KvPurge extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a key and its history'
   static override description =
-    'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers.'
+    'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers. Mirrors and buckets with this source then keep the values, and a mirror can answer gets for this bucket. If there are such copies, purge single keys instead.'
   static override examples = examples('CONFIG app.theme --force', 'CONFIG "app.>" --force')
   static override args = {bucket: bucketArg, key: patternArg}
   static override flags = {...confirmation, ttl: ttl('Let the marker expire')}
@@ -65,6 +66,11 @@ export default class KvPurge extends NatsCommand {
 
   private async purgeAll(bucket: Bucket, key: string, flags: LossFlags) {
     refuseMirror(bucket)
+    const copies = await describeKeptCopies(bucket.api, bucket.stream)
+    if (copies) {
+      this.warn(`Bucket ${bucket.name}: ${copies}; purge single keys to remove them there too`)
+    }
+
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       checkPurgeable(bucket)

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags} from '../../lib/core/flags/flags.ts'
 import {listedBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
@@ -14,6 +15,7 @@ export default class ObjectLs extends NatsCommand {
   static override examples = examples('', 'FILES --names')
   static override args = {bucket: listedBucketArg}
   static override flags = {names: Flags.boolean({char: 'n', summary: 'Print only names'})}
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   async run() {
     const {args, flags} = await this.parse(ObjectLs)

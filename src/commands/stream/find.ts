@@ -24,6 +24,7 @@ export default class StreamFind extends NatsCommand {
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   })
   static override goClient: GoClient = {
+    successes: ['incomplete list'],
     difference: {flags: ['invert', 'expression'], text: '--invert also inverts --expression'},
   }
 

@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {followsGoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
@@ -21,6 +22,7 @@ export default class StreamLs extends NatsCommand {
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   }
   static override argumentAdvice = {invalid: '`nats stream info STREAM` shows one stream'}
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   async run() {
     const {flags} = await this.parse(StreamLs)

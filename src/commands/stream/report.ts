@@ -1,3 +1,4 @@
+import type {GoClient} from '../../lib/core/base/compat.ts'
 import {NatsCommand} from '../../lib/core/command.ts'
 import {examples, Flags, type FlagValues, filterFlag, textFlag} from '../../lib/core/flags/flags.ts'
 import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
@@ -46,6 +47,7 @@ export default class StreamReport extends NatsCommand {
     ...csvAndWatch,
   }
   static override contradictions = [{csv: ['json', 'watch', 'leaders'], watch: ['dot']} as const]
+  static override goClient: GoClient = {successes: ['incomplete list']}
 
   async run() {
     const {flags} = await this.parse(StreamReport)

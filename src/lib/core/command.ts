@@ -242,11 +242,17 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       described.hint = this.lostWildcard
     } else if (error instanceof UsageError) {
       const {explainRedirection} = await import('./flags/altered-words.ts')
+      const {withTypedNames} = await import('./flags/parse-error.ts')
+      described.message = withTypedNames(described.message, this.tokens)
       described.hint = explainRedirection() ?? described.hint
     }
     const system = this.connections?.unusedSystemContext
     if (system && described.exitCode === ExitCode.Auth) {
       described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
+    }
+    const {overruled, hasFailed} = this.connections ?? {}
+    if (overruled && (hasFailed || described.exitCode === ExitCode.Unreachable)) {
+      this.warn(overruled)
     }
 
     const exitCode = this.toExitCode(described)

@@ -117,7 +117,7 @@ describe('an invalid plan', () => {
     expect({stdout, code}).toEqual({stdout: '', code: 2})
 
     expect(stderr.split('\n')).toEqual([
-      'nats: error: plan.yaml:4:15: kind: "pubb" is none; did you mean pub?',
+      'nats: error: plan.yaml:4:15: kind: "pubb" is not valid; did you mean pub?',
       expect.stringMatching(/^plan.yaml:5:39: rate: "fast" is not /),
       'nats: hint: nats help bench-plans describes plan files',
       '',

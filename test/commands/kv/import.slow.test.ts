@@ -80,7 +80,7 @@ test('kv import stops when the bucket is full, and reports the line to continue 
     code: 9,
     stderr: expect.stringContaining('maximum bytes exceeded'),
   })
-  expect(stderr).toContain(`--from-line ${result.next_line} goes on there`)
+  expect(stderr).toContain(`to continue, add --from-line ${result.next_line}`)
   expect((await client.api('STREAM.INFO.KV_FULL')).state.messages).toBe(result.stored)
 
   const stored = new Set(Object.keys(await values('FULL')))
@@ -97,7 +97,7 @@ test('an interrupted kv import reports the stored entries and the line to contin
     code: 130,
     stdout: '',
     stderr: expect.stringContaining(
-      'All lines before 51 are done, 50 entries stored: --from-line 51 goes on there',
+      'Stopped at line 51, with 50 entries stored; to continue, add --from-line 51',
     ),
   })
 })

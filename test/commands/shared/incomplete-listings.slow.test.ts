@@ -100,3 +100,15 @@ test('export keeps the file, and names missing streams and consumers', async () 
   }
   await Promise.all([check('', 'LOST'), check('COPY', 'COPY > AWAY'), check('GONE', 'KV_GONE')])
 })
+
+test('with NATS_COMPAT=go, only lists and reports succeed, with a warning', async () => {
+  const lines = Object.keys(COMMANDS).filter((line) => COMMANDS[line]![0] === 9)
+  const env = {NATS_COMPAT: 'go'}
+  const results = await Promise.all(lines.map((line) => nats(line, {env, cwd: temporaryFolder()})))
+
+  for (const [i, {code, stderr}] of results.entries()) {
+    const isList = / (ls|report|find)\b/.test(lines[i]!)
+    expect(code, lines[i]).toBe(isList ? 0 : 1)
+    if (isList) expect(stderr).toContain('warning: the list is incomplete')
+  }
+})

@@ -60,7 +60,11 @@ describe.each(['2.10', 'newest'] as const)('on server %s', async (version) => {
   })
 
   test('an invalid subject is refused', async () => {
-    await admin.fails('stream cat S --subject a..b --subject a', 1, 'invalid subject')
+    await admin.fails(
+      'stream cat S --subject a..b --subject a',
+      2,
+      '--subject "a..b" has an empty token',
+    )
   })
 
   test('only a newer server gets the filters', async () => {

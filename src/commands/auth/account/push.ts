@@ -17,6 +17,8 @@ import {
   needsReissue,
   reissue,
   suggestReissue,
+  undoesRevocation,
+  withKeptRevocation,
   withLateDeletion,
   withSigningError,
 } from '../../../lib/topics/auth/resolver/reissue.ts'
@@ -47,7 +49,7 @@ export default class AuthAccountPush extends ResolverCommand {
   readonly impact = 'writes'
   static override summary = 'Push an account to the servers'
   static override description =
-    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version, and signs the account again if the servers require that. If the account was not edited here from the version on the servers, it shows what it replaces, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
+    'Needs a user of the system account, and servers with the NATS resolver (`resolver: {type: full}`). Asks before overwriting a newer version, and signs the account again if the servers require that. --all does not sign an account again if that would undo a revocation. If the account was not edited here from the version on the servers, it shows what it replaces, and asks in a terminal. The exit code is 9 if some servers rejected it or do not trust its signing key, and 1 if all did.'
   static override examples = examples('SHOP --context ACME-sys', '--all --force --context ACME-sys')
   static override args = {account: accountArg}
   static override flags = {
@@ -162,6 +164,9 @@ export default class AuthAccountPush extends ResolverCommand {
     const {names} = audience
     const kept = before !== 'memory'
     let updates = await this.send(audience, account, flags)
+    if (flags.all && undoesRevocation(account, before)) {
+      updates = withKeptRevocation(updates, account)
+    }
 
     // With --all or a newer version, the user has answered a question by now.
     const isConfirmed = flags.force || flags.all || isNewer(before, account)

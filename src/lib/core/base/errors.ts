@@ -25,6 +25,8 @@ export type EndingKind =
   | 'no reply'
   /** The command did its work, and reports that its input is not as it should be. */
   | 'finding'
+  /** Some streams or consumers of a list cannot be reached. */
+  | 'incomplete list'
   /** The thresholds of a check are in the wrong order. */
   | 'thresholds'
 

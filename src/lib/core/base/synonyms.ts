@@ -142,6 +142,12 @@ export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = 
     advice: 'send a file through stdin: leave out the text, and end the line with < FILE',
   },
   {
+    commands: /^(kv|object):(add|edit)$/,
+    words: 'config',
+    advice:
+      'for a bucket in a manifest, `nats diff -f FILE` shows the changes, and `nats apply -f FILE` makes them',
+  },
+  {
     commands: /^publish$/,
     words: 'retain',
     advice: 'a bucket keeps the last value of each key: nats kv put BUCKET KEY VALUE',

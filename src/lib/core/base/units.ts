@@ -71,9 +71,11 @@ const COUNT_POWER: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 1
 /** Larger numbers are mistakes, and slow to print. */
 const MAX_POWER = 30
 
-/** Parses `1000`, `1e3`, `10k` or `1.5M` exactly, if it is a whole number. */
+const joinDigits = (text: string): string => text.replace(/(?<=\d)_(?=\d)/g, '')
+
+/** Parses `1000`, `1_000`, `1e3`, `1e+03`, `10k` or `1.5M` exactly, if it is a whole number. */
 export function parseCount(text: string): Integer | undefined {
-  const match = /^(\d+)(?:\.(\d+))?(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text)
+  const match = /^(\d+)(?:\.(\d+))?(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(joinDigits(text))
   if (!match) return undefined
 
   const [, whole = '', fraction = '', exponent = '0', suffix = ''] = match
@@ -91,7 +93,7 @@ export function parseCount(text: string): Integer | undefined {
 /** Like parseCount, but accepts fractions: `0.5`, `1.2345k`. */
 export function parseDecimal(text: string): number | undefined {
   const [, digits, exponent = '0', suffix = ''] =
-    /^(\d+(?:\.\d+)?)(?:e(\d{1,2}))?([kmgbt]?)$/i.exec(text) ?? []
+    /^(\d+(?:\.\d+)?)(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(joinDigits(text)) ?? []
   const suffixPower = COUNT_POWER[suffix.toLowerCase()]
   if (digits === undefined || suffixPower === undefined) return undefined
   return Number(`${digits}e${Number(exponent) + suffixPower}`)

@@ -66,6 +66,10 @@ export class Connections {
   target?: string
   /** The context that has the system account, if the command needs that and did not use it. */
   unusedSystemContext?: string
+  /** Says that NATS_URL has overruled the selected context, which matters only after a failure. */
+  overruled?: string
+  /** Whether the connection with the settings of the command could not be opened. */
+  hasFailed = false
   /** Whether one of the connections has the setting --minimal-requests. */
   isMinimal = false
 
@@ -98,10 +102,11 @@ export class Connections {
 
   private async resolveOwn(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
-    if (this.context && isContextNamed(this.flags)) {
+    if (this.context && settings.server.source.from === 'environment') {
       const {describeOverruled} = await import('./settings/target.ts')
       const warning = describeOverruled(settings, this.context)
-      if (warning) this.options.events.reporter.warn(warning)
+      if (!isContextNamed(this.flags)) this.overruled = warning
+      else if (warning) this.options.events.reporter.warn(warning)
     }
     return settings
   }
@@ -140,6 +145,9 @@ export class Connections {
   /** The connection with the settings of the command. */
   connect(): Promise<NatsConnection> {
     this.connection ??= this.open(this.settings())
+    this.connection.catch(() => {
+      this.hasFailed = true
+    })
     return this.connection
   }
 

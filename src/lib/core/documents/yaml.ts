@@ -327,7 +327,7 @@ export class YamlDocument {
     const near = nearest(text, [...known])
     this.fault(
       value.at,
-      `${name}: ${quote(text)} is none; ${near ? `did you mean ${near}?` : `use ${joinWithAnd(known)}`}`,
+      `${name}: ${quote(text)} is not valid; ${near ? `did you mean ${near}?` : `the choices are ${joinWithAnd(known)}`}`,
     )
     return undefined
   }

@@ -60,9 +60,18 @@ export function toUsageError(
   const hint = altered.length > 0 && isSurplus ? withUsage(command) : usageError.hint
   const shown = secrets.reduce(
     (text, word) => text.replaceAll(quote(word), `"${MASK}"`),
-    usageError.detail,
+    withTypedNames(usageError.detail, line.tokens),
   )
   return new UsageError(shown, joinHints([...altered, hint]) || undefined)
+}
+
+/** Names a flag as the user has typed it: `--since` in place of `--from`. */
+export function withTypedNames(message: string, tokens: Token[]): string {
+  const options = tokens.filter((token) => token.kind === 'option')
+  return message.replace(/--([a-z][a-z-]*)/g, (declared, name) => {
+    const given = options.filter(({flag}) => flag.name === name)
+    return given.length === 1 && given[0]!.flag.isHiddenAlias ? given[0]!.written : declared
+  })
 }
 
 /** Adds the usage line and an example to an error about the arguments of a command. */

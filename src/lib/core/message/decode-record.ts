@@ -16,6 +16,9 @@ type Fields = Record<string, unknown>
 /** The type of a response to `$JS.API.STREAM.MSG.GET`. */
 const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
 
+export const NO_RECORD =
+  'to send each line as a body, give a subject, and --send-on newline instead of --ndjson'
+
 /**
  * Decodes a record of a message: in the format of `encodeRecord`, which other programs can write
  * too, of `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
@@ -25,7 +28,7 @@ const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
  * @throws CliError, also if the record has no body
  */
 export function decodeRecord(json: string, defaultSubject?: string, usesDecoded = false): Recorded {
-  const record = parseObject(json) as Fields
+  const record = parseObject(json, NO_RECORD) as Fields
   if (record.decoded === undefined) return readRecord(record, defaultSubject)
   const empty = record.key === undefined ? {data: ''} : {value: ''}
   return {
@@ -61,9 +64,17 @@ function readResponse({error, message}: Fields, defaultSubject?: string): Record
   return readStored(message as Fields, defaultSubject)
 }
 
+/** What the server, the Go client and this program write for an empty message. */
+const EMPTY_FIELDS = ['subject', 'seq', 'hdrs', 'time', 'decoded']
+
 /** Whether a record has the server's own format, in which the body is always base64. */
-const isStored = ({seq, time, headers, encoding}: Fields): boolean =>
-  seq !== undefined && time !== undefined && headers === undefined && encoding === undefined
+function isStored(record: Fields): boolean {
+  const {seq, time, data, headers, encoding} = record
+  if (seq === undefined || time === undefined) return false
+  // The events of an application often have `seq` and `time` too.
+  if (data === undefined) return Object.keys(record).every((key) => EMPTY_FIELDS.includes(key))
+  return typeof data === 'string' && headers === undefined && encoding === undefined
+}
 
 /** The server omits `data` if the body is empty. */
 function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: string): Recorded {
@@ -111,7 +122,7 @@ function readEntry(
 }
 
 function checkSubject(subject: unknown): string {
-  if (subject === undefined) throw new CliError('"subject" is missing')
+  if (subject === undefined) throw new CliError('"subject" is missing', {hint: NO_RECORD})
   if (typeof subject !== 'string') throw new CliError('"subject" is not a string')
   return subject
 }
@@ -122,12 +133,15 @@ function checkSubject(subject: unknown): string {
  * @throws CliError
  */
 export function decodeRecordBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
+  // Only messages have "data". The entries of a bucket have "value".
+  const hint = name === 'data' ? NO_RECORD : undefined
   if (body === undefined) {
+    const empty = `for an empty body, write "${name}": ""`
     throw new CliError(`it has no body: "${name}" is missing`, {
-      hint: `for an empty body, write "${name}": ""`,
+      hint: hint ? `${hint}; ${empty}` : empty,
     })
   }
-  if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`)
+  if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`, {hint})
   if (encoding === 'base64') return decodeBase64(body, name)
   if (encoding !== 'utf8') throw new CliError('"encoding" is neither "utf8" nor "base64"')
   return Buffer.from(body)
@@ -151,16 +165,16 @@ const FIRST_WRITE_HEADER =
 export const withoutFirstWrite = (list: HeaderList | undefined) =>
   list?.filter(([name]) => !FIRST_WRITE_HEADER.test(name))
 
-export function parseObject(json: string): object {
+export function parseObject(json: string, hint: string): object {
   let value: unknown
   try {
     value = parsePlainJson(json)
   } catch {
-    throw new CliError(`it is not JSON: ${jsonProblem(json)}`)
+    throw new CliError(`it is not JSON: ${jsonProblem(json)}`, {hint})
   }
 
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw new CliError('it is not a JSON object')
+    throw new CliError('it is not a JSON object', {hint})
   }
 
   return value

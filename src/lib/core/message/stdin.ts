@@ -7,6 +7,7 @@ import {quote} from '../base/text.ts'
 import {describeJsonError, MAX_DEPTH} from '../documents/json-file.ts'
 import {type FileOptions, MAX_FILE_SIZE, readNamedBytes, tooLarge} from '../os/files.ts'
 import {bytes, number} from '../output/human.ts'
+import {NO_RECORD} from './decode-record.ts'
 
 /** Stdin, or chunks of a test. */
 type Input = AsyncIterable<Uint8Array>
@@ -165,7 +166,7 @@ class ObjectScanner {
         this.isInList = true
       } else {
         const start = Buffer.from(chunk.subarray(at, at + 3)).toString('latin1')
-        throw this.invalid(`not a JSON object: ${describeJsonError(start)}`)
+        throw this.invalid(`not a JSON object: ${describeJsonError(start)}`, NO_RECORD)
       }
     }
 
@@ -236,8 +237,8 @@ class ObjectScanner {
     if (depth > MAX_DEPTH) throw this.invalid(`nested more than ${MAX_DEPTH} levels deep`)
   }
 
-  private invalid(problem: string): CliError {
-    return new CliError(`${this.errorPrefix()} ${problem}`)
+  private invalid(problem: string, hint?: string): CliError {
+    return new CliError(`${this.errorPrefix()} ${problem}`, {hint})
   }
 
   private errorPrefix(): string {

@@ -129,8 +129,8 @@ function createTemplateError(
 
   const names = [...Object.keys(builtins), 'Random MIN MAX', common].join(', ')
   const hint = inReply
-    ? `known: ${names}, Request, 0, 1, …; write {{"{{"}} for braces that stay`
-    : `known: ${names}; --no-templates sends the text as it is`
+    ? `write {{"{{"}} for braces that stay; known: ${names}, Request, 0, 1, …`
+    : `--no-templates sends the text as it is; known: ${names}`
   return new Class(`${what} template: ${problem}`, hint)
 }
 

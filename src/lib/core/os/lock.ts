@@ -42,7 +42,7 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
       seen = other
       since = now
     } else if (now - since > 2 * timeout) {
-      throw new CliError(`the lock is stuck: ${path}`, {hint: `remove it: rm ${path}*`})
+      throw new CliError(`the lock is stuck: ${path}`, {hint: `remove it: \`rm ${path}*\``})
     } else if (now - since > timeout) {
       breakLock(path, other)
     }

@@ -2,7 +2,7 @@
 // recorded the consumers.
 
 import {mapConcurrently} from '../../core/base/concurrent.ts'
-import {CliError} from '../../core/base/errors.ts'
+import {CliError, ExitCode} from '../../core/base/errors.ts'
 import {least, minus} from '../../core/base/integers.ts'
 import {CONCURRENCY} from '../../core/base/limits.ts'
 import {delay, untilAborted} from '../../core/base/timer.ts'
@@ -143,6 +143,14 @@ function listOffline(sample: Sample): string[] {
   return (getInfo(sample)?.cluster?.replicas ?? []).filter(isOffline).map(({name}) => name)
 }
 
+/** Whether the last sample shows a replicated stream without a leader, or without a majority. */
+export function lacksQuorum(restored: Restored, samples: Sample[]): boolean {
+  const last = samples.at(-1)
+  if (!last || !isReplicated(restored, samples)) return false
+  const size = 1 + (getInfo(last)?.cluster?.replicas?.length ?? 0)
+  return !getLeader(last) || listOffline(last).length >= size / 2
+}
+
 /** Takes samples of a restored stream until the cluster has it. */
 export class RestoredStream {
   readonly name: string
@@ -150,7 +158,7 @@ export class RestoredStream {
   readonly consumers: ConsumerConfig[]
   verdict: Verdict
   private readonly restoredAt = performance.now()
-  private readonly samples: Sample[] = []
+  readonly samples: Sample[] = []
 
   /** @param info the answer to the restore, which has just arrived */
   constructor({backup, consumers}: Restored, info: StreamInfo) {
@@ -234,4 +242,15 @@ export async function waitForCluster(
     throw new CliError(message, {exitCode: signal.reason.exitCode, result})
   }
   return restored.filter(({verdict}) => verdict.status === 'replaced').map(({backup}) => backup)
+}
+
+/** @throws CliError (9) for streams that could not be used at the end of `waitForCluster` */
+export function checkQuorum(restored: RestoredStream[], result: object): void {
+  const names = restored.filter((one) => lacksQuorum(one, one.samples)).map(({name}) => name)
+  if (names.length === 0) return
+  throw new CliError(`no leader or no quorum after the restore: ${shortList(names).join(', ')}`, {
+    exitCode: ExitCode.Partial,
+    hint: 'keep the backup, start the servers that are down, and check the messages with `nats stream report`',
+    result,
+  })
 }

@@ -30,7 +30,16 @@ export function renderConsumerInfo(info: ConsumerInfo): string {
 }
 
 export const renderConsumerState = (info: ConsumerInfo): string =>
-  renderRecord(`State for Consumer ${title(info)}`, [{title: 'State', rows: state(info)}])
+  renderRecord(
+    `State for Consumer ${title(info)}`,
+    [
+      {
+        title: 'Cluster Information',
+        rows: clusterRows(info.cluster, 'Raft Group', serverClock(info)),
+      },
+      {title: 'State', rows: state(info)},
+    ].filter(({rows}) => rows.length > 0),
+  )
 
 const title = ({stream_name, name, created}: ConsumerInfo) =>
   `${stream_name} > ${name} created ${localTime(created)}`

@@ -40,7 +40,7 @@ export async function addProblems(
   const consumers = found.consumers.map((info) => {
     const own = (progress.get(info.stream_name) ?? [])
       .filter(({consumer}) => consumer === info.name)
-      .map(({consumer: _, ...problem}) => problem)
+      .map(({check, severity, evidence}) => ({check, severity, evidence}))
     return {...info, problems: [...consumerProblems(info), ...own]}
   })
 

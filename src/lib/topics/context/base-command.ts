@@ -1,4 +1,5 @@
 import {parsePlainJson} from '../../core/base/json.ts'
+import {quote} from '../../core/base/text.ts'
 import {NatsCommand, SHELL_FLAGS} from '../../core/command.ts'
 import {booleanSettings, textSettings} from '../../core/connection/settings/settings.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
@@ -43,9 +44,35 @@ export abstract class ContextBaseCommand extends NatsCommand {
     }
   }
 
+  /** Prints which variables take precedence over the selected context. */
+  protected noteOverrides(env = process.env): void {
+    const {NATS_CONTEXT, ...others} = env
+    // `nats shell` sets this variable for its commands, and reports itself that it keeps its
+    // context.
+    const isOwn = NatsCommand.program?.session !== undefined
+    for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
+  }
+
   private explainIgnored(flag: string): string {
     if (savedSettings[flag]?.key) return '; to save it, pass it to `nats context edit NAME`'
     if (flag in savedSettings) return '; contexts do not save it'
     return this.ctor.args?.name ? '; this command takes the context as an argument' : ''
   }
+}
+
+/** Notes about variables that take precedence over the selected context. */
+export function overrides(env: NodeJS.ProcessEnv): string[] {
+  const variables = Object.values(savedSettings).flatMap(({key, env: variable}) =>
+    key && variable && env[variable] ? [variable] : [],
+  )
+  const named = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
+
+  return [
+    ...(named
+      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`]
+      : []),
+    ...(variables.length > 0
+      ? [`environment variables override the context: ${variables.join(', ')}`]
+      : []),
+  ]
 }

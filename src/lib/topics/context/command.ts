@@ -1,9 +1,8 @@
 import {resolve} from 'node:path'
 import {CliError, ExitCode, MissingArgument, NotFoundError} from '../../core/base/errors.ts'
-import {quote, quoteForShell} from '../../core/base/text.ts'
+import {quoteForShell} from '../../core/base/text.ts'
 import {parseDecode} from '../../core/codecs/kind.ts'
 import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
-import {NatsCommand} from '../../core/command.ts'
 import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
 import {
   contextNames,
@@ -87,15 +86,6 @@ export abstract class ContextCommand extends ContextBaseCommand {
     const shown = this.show({name, path: contextPath(name), context})
     this.noteOverrides()
     return shown
-  }
-
-  /** Prints which variables take precedence over the selected context. */
-  protected noteOverrides(): void {
-    const {NATS_CONTEXT, ...others} = process.env
-    // `nats shell` sets this variable for its commands, and reports itself that it keeps its
-    // context.
-    const isOwn = NatsCommand.program?.session !== undefined
-    for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
   }
 
   /** Saves the given flags and variables in a context, or in a new copy of `source`. */
@@ -235,23 +225,6 @@ function mergeSettings(before: Context | undefined, given: Given, fromFlags: Giv
   const sources = [named, readLogin(given.settings, before), before ?? {}]
   const {context, removed} = removeOverruled(withGiven(before, given), sources)
   return {context, removed, replaced: before ? listReplaced(before, context, named) : []}
-}
-
-/** Notes about variables that take precedence over the selected context. */
-export function overrides(env: NodeJS.ProcessEnv): string[] {
-  const variables = Object.values(savedSettings).flatMap(({key, env: variable}) =>
-    key && variable && env[variable] ? [variable] : [],
-  )
-  const named = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
-
-  return [
-    ...(named
-      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`]
-      : []),
-    ...(variables.length > 0
-      ? [`environment variables override the context: ${variables.join(', ')}`]
-      : []),
-  ]
 }
 
 export async function pickContext(question: string): Promise<string> {

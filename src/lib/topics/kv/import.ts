@@ -260,9 +260,8 @@ export class BucketImport {
     }
 
     if (nextLine !== undefined) {
-      const done = nextLine > 1 ? `All lines before ${nextLine} are done` : 'No line is done'
       reporter.inform(
-        `${done}, ${countedEntries(stored)} stored: --from-line ${nextLine} goes on there`,
+        `Stopped at line ${nextLine}, with ${countedEntries(stored)} stored; to continue, add --from-line ${nextLine}`,
       )
     }
 

@@ -15,6 +15,9 @@ import {isKept} from './entry.ts'
 
 export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
 
+const LINE_FORMAT =
+  'each line needs one entry, such as {"key":"theme","value":"dark"}; `jq -c .` converts indented JSON, and `jq -c ".[]"` an array'
+
 /**
  * Reads a line of an export, or of another program: `key` and `value` are enough. Keys that only
  * other clients can write are accepted, so that copies are complete.
@@ -29,9 +32,11 @@ export function readEntry(line: string): NewEntry {
     encoding,
     headers,
     hdrs,
-  } = parseObject(line) as Record<string, unknown>
+  } = parseObject(line, LINE_FORMAT) as Record<string, unknown>
   if (typeof key !== 'string') {
-    throw new CliError(key === undefined ? '"key" is missing' : '"key" is not a string')
+    throw new CliError(key === undefined ? '"key" is missing' : '"key" is not a string', {
+      hint: LINE_FORMAT,
+    })
   }
 
   checkSubject(key, 'key')

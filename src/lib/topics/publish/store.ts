@@ -250,7 +250,7 @@ class StoreRun {
   private warnOfDuplicates(): void {
     if (this.duplicates === 0 || !this.unit) return
 
-    const remove = this.flags.ndjson ? `: jq -c 'del(.headers["Nats-Msg-Id"])'` : ''
+    const remove = this.flags.ndjson ? `: \`jq -c 'del(.headers["Nats-Msg-Id"])'\`` : ''
     this.output.reporter.warn(
       `${counted(this.duplicates, 'duplicate')} not stored: the Nats-Msg-Id is in the duplicate window of the stream. To store such messages anyway, remove that header${remove}`,
     )

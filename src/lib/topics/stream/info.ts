@@ -71,9 +71,16 @@ export function renderStreamInfo(info: StreamInfo): string {
 }
 
 export const renderStreamState = (info: StreamInfo): string =>
-  renderRecord(`State for Stream ${info.config.name} created ${localTime(info.created)}`, [
-    {title: 'State', rows: state(info)},
-  ])
+  renderRecord(
+    `State for Stream ${info.config.name} created ${localTime(info.created)}`,
+    [
+      {
+        title: 'Cluster Information',
+        rows: clusterRows(info.cluster, 'Cluster Group', serverClock(info)),
+      },
+      {title: 'State', rows: state(info)},
+    ].filter(({rows}) => rows.length > 0),
+  )
 
 const yes = (value: unknown) => String(value === true)
 

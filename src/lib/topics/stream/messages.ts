@@ -22,6 +22,7 @@ import {
   type MessageRecord,
   renderBody,
 } from '../../core/message/record.ts'
+import {checkSubject} from '../../core/message/subject.ts'
 import {dateTime, duration} from '../../core/output/human.ts'
 import {OutputStream} from '../../core/output/pipe/stream.ts'
 import type {Reporter} from '../../core/output/reporter.ts'
@@ -162,6 +163,11 @@ export async function resolveSlice(
   range: Range,
   reporter: Reporter,
 ) {
+  for (const subject of range.subject ?? []) {
+    // Other clients can store subjects with the spaces of Unicode.
+    checkSubject(subject.replace(/[^\S \t\r\n]/g, '_'), '--subject', {wildcards: true})
+  }
+
   const {consumer, to, last, follow} = range
   const {subject: subjects = [], from = {sequence: 1}} =
     consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)

@@ -31,13 +31,16 @@ describe('parseCount', () => {
   test.each([
     ['0', 0],
     ['1000', 1000],
+    ['1_000_000', 1e6],
+    ['1.5e+06', 1.5e6],
     ['1e3', 1000],
     ['10k', 10_000],
     ['1.5M', 1_500_000],
   ])('%s is %d', (text, expected) => expect(parseCount(text)).toBe(expected))
 
-  test.each(['', '-1', 'abc', '1.5', '1kk', '1e99'])('%j is not a count', (text) =>
-    expect(parseCount(text)).toBeUndefined(),
+  test.each(['', '-1', 'abc', '1.5', '1kk', '1e99', '_', '_1', '1_', '1__0', '1e+', '1e-1'])(
+    '%j is not a count',
+    (text) => expect(parseCount(text)).toBeUndefined(),
   )
 })
 

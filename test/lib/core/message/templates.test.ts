@@ -186,8 +186,8 @@ describe('templates', () => {
     }
 
     expect(hintOf(false)).toBe(
-      'known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not; --no-templates sends the text as it is',
+      '--no-templates sends the text as it is; known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not',
     )
-    expect(hintOf(true)).toContain('Request, 0, 1, …; write {{"{{"}} for braces that stay')
+    expect(hintOf(true)).toMatch(/^write {{"{{"}} for braces that stay; known: .*Request, 0, 1, …$/)
   })
 })

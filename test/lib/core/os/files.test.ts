@@ -85,7 +85,7 @@ describe('withLock', () => {
     writeFileSync(`${lock}.dead`, '')
     await expect(increment()).rejects.toMatchObject({
       message: `the lock is stuck: ${lock}`,
-      hint: `remove it: rm ${lock}*`,
+      hint: `remove it: \`rm ${lock}*\``,
     })
     expect(readFileSync(lock, 'utf8')).toBe('dead')
   })

@@ -1,6 +1,7 @@
 import {expect, test} from 'vitest'
 import {
   judgeRestore,
+  lacksQuorum,
   type Restored,
   type Sample,
 } from '../../../../src/lib/topics/backup/confirm.ts'
@@ -78,4 +79,13 @@ test('a consumer is waited for until it is listed, or may have expired', () => {
   expect(listMissing({ms: 0, consumers: []})).toMatch(/: C, E$/)
   expect(listMissing({ms: 5001, consumers: []})).toMatch(/: C$/)
   expect(listMissing({ms: 0, consumers: ['C']}, {ms: 5001, consumers: []})).toBeUndefined()
+})
+
+test('only the last sample decides whether a stream lacks a quorum', () => {
+  const lacks = (...streams: Sample['stream'][]) => lacksQuorum(restore(), each(...streams))
+  expect(lacks(stream(), 'no answer')).toBe(true)
+  expect(lacks(stream({offline: true}))).toBe(true)
+  expect(lacks('no answer', stream({current: false, lag: 3}))).toBe(false)
+  // The user may not ask.
+  expect(lacks(undefined)).toBe(false)
 })

@@ -163,6 +163,8 @@ test('checks the replicas of all streams', () => {
   ]
 
   const verdict = checkReplicas({items, missing: ['GONE'], offline: {}}, {lag: 200, silence: 5000})
+  const listedTwice = {items, missing: ['GONE', 'HEADLESS'], offline: {}}
+  expect(checkReplicas(listedTwice, {lag: 200, silence: 5000})).toEqual(verdict)
   expect(summary(verdict)).toEqual({
     statuses: [
       'critical: 2 streams without a leader: GONE, HEADLESS',

@@ -60,7 +60,7 @@ checks:
   - {kind: connection, context: prod}
 `),
   ).rejects.toThrow(`F:1:10: context not found: "nosuch"
-F:3:21: kind: "conection" is none; did you mean connection?
+F:3:21: kind: "conection" is not valid; did you mean connection?
 F:4:32: a check has no "propertys"; did you mean properties?
 F:5:44: a check of kind stream has the property stream
 F:5:57: a check of kind stream has no "streem"; did you mean stream?

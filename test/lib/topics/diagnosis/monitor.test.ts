@@ -229,7 +229,7 @@ describe('monitorConsumer', () => {
   test('has no statuses without thresholds', () =>
     expect(summary(monitorConsumer(consumer()))).toEqual({
       statuses: [],
-      measures: 'ack_pending=4 pull_waiting=1 pending=2 redelivered=3',
+      measures: 'ack_pending=4 pull_waiting=1 pending=2 redelivered=3 last_delivery=10',
     }))
 
   const pinning = {priority_policy: 'pinned_client'}

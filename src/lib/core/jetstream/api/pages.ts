@@ -59,6 +59,7 @@ export function checkComplete(missing: string[], result?: unknown): void {
   const lines = shortList(missing).map((text) => `\n  ${text}`)
   throw new CliError(`the list is incomplete:${lines.join('')}`, {
     exitCode: ExitCode.Partial,
+    kind: 'incomplete list',
     result,
   })
 }

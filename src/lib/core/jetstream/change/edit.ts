@@ -2,6 +2,7 @@ import {followsGoClient} from '../../base/compat.ts'
 import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
 import {isObject, type Json} from '../../base/json.ts'
 import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
+import {shellLine} from '../../base/text.ts'
 import {parseDocument} from '../../documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
 import {readNamedFile} from '../../os/files.ts'
@@ -249,7 +250,10 @@ export type ConfigFile = {
  */
 export function readConfigFile(path: string, fields: Fields, reporter: Reporter): ConfigFile {
   const name = `--config: ${path}`
-  const document = parseDocument(name, readNamedFile(path, {name}), undefined, ExitCode.Usage)
+  const hint = /\.ya?ml$/i.test(path)
+    ? `for a manifest in YAML, \`${shellLine`nats diff -f ${path}`}\` shows the changes, and \`${shellLine`nats apply -f ${path}`}\` makes them`
+    : undefined
+  const document = parseDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
 
   // The files of consumers may name their stream, like the requests of the API.

@@ -6,7 +6,7 @@ import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {differences, isZero, sameValue} from '../config/fields.ts'
-import {defaultWindow, deriveStream, getsFirstSubjects} from '../config/stream-fields.ts'
+import {defaultWindow, deriveStream, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {listOrigins} from '../loss/origins.ts'
@@ -155,7 +155,7 @@ export async function editStream(
 /** The default of the server for a stream with sources is to detect no duplicates. */
 function withFirstWindow(wanted: WantedStream, before: StreamConfig): WantedStream {
   const {config, open = []} = wanted
-  if (config.duplicate_window !== undefined || !getsFirstSubjects(config, before)) return wanted
+  if (config.duplicate_window !== undefined || !getsFirstWindow(config, before)) return wanted
   return {
     ...wanted,
     config: {...config, duplicate_window: defaultWindow(config)},

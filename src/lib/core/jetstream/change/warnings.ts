@@ -5,6 +5,7 @@ import {bytes, shortList} from '../../output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
+import {getsFirstSubjects} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
@@ -20,6 +21,7 @@ export function findStreamWarnings(title: string, after: StreamConfig, before?: 
   const find = (config: StreamConfig) => [
     ...findUnlikelyInStream(config).map(({text}) => text),
     ...checkSize(config),
+    ...checkWindow(config, before),
   ]
   return toWarnings(title, find, after, before)
 }
@@ -47,6 +49,13 @@ function checkSize(config: StreamConfig): string[] {
   const subject = lengths.length > 0 ? smallest(lengths) : 1
   if (size <= 0 || size > OVERHEAD[storage === 'memory' ? 'memory' : 'file'] + subject) return []
   return [`no message fits into the size limit of ${bytes(size)}; did you mean ${size}MB?`]
+}
+
+function checkWindow(config: StreamConfig, before?: StreamConfig): string[] {
+  if (!before || config.duplicate_window || !getsFirstSubjects(config, before)) return []
+  return [
+    'message IDs (Nats-Msg-Id) are not checked; --dupe-window would check them, but also drop messages of its sources that have the same ID',
+  ]
 }
 
 function checkRedelivery(config: ConsumerConfig): string[] {

@@ -28,6 +28,13 @@ export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
   isZero(before.duplicate_window)
 
 /**
+ * Whether this program gives it the usual window. An existing stream with several sources gets none:
+ * it would begin to drop messages if two sources use the same IDs.
+ */
+export const getsFirstWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
+  getsFirstSubjects(config, before) && (!before || config.sources?.length === 1)
+
+/**
  * The duplicate window that the server chooses if the configuration has none. For a stream with
  * sources it is 0 since 2.14, so that duplicates are not detected.
  */

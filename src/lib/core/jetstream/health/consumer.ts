@@ -2,7 +2,7 @@ import {largest, minus} from '../../base/integers.ts'
 import {formatNanoseconds} from '../../base/units.ts'
 import {counted, isTime, localTime, number, serverClock} from '../../output/human.ts'
 import {type ConsumerInfo, isPush} from '../api/consumers.ts'
-import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+import {clusterProblems, critical, type HealthProblem, isLeftToExpire, warning} from './health.ts'
 
 /**
  * Clients that acknowledge or fetch nothing for this long have stopped, unless the ack wait is
@@ -105,6 +105,7 @@ function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
     ? info.push_bound
     : (info.num_waiting ?? 0) > 0 || (info.num_ack_pending ?? 0) > 0
   if (pending === 0 || isUsed || info.paused || !isTime(created)) return []
+  if (isLeftToExpire(info)) return []
   if (measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active]) < silence) {
     return []
   }

@@ -1,6 +1,7 @@
 import {serverClock} from '../../output/human.ts'
 import type {Problem} from '../../output/layout/findings.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
+import type {ConsumerInfo} from '../api/consumers.ts'
 import {leaderWarning, replicaWarnings, stuckMoveWarning} from '../cluster/cluster-info.ts'
 
 /**
@@ -33,16 +34,34 @@ export type HealthProblem = Problem & {
   consumer?: string
 }
 
+/** Chooses the advice if a check has several causes. It is no part of the JSON. */
+export type ProblemCause = 'max consumers' | 'unmatched' | 'exhausted'
+
+/** `causes` has several entries if the figures do not tell them apart. */
+export type CausedProblem = HealthProblem & {causes?: ProblemCause[]}
+
+/** Client libraries leave such a consumer to expire after they have listed or watched a bucket. */
+export const isLeftToExpire = ({config, push_bound: isBound}: ConsumerInfo): boolean =>
+  Boolean(config.deliver_subject) &&
+  !config.durable_name &&
+  config.ack_policy === 'none' &&
+  !isBound
+
 export const critical = (check: HealthCheck, evidence: string): HealthProblem => ({
   check,
   severity: 'critical',
   evidence,
 })
 
-export const warning = (check: HealthCheck, evidence: string): HealthProblem => ({
+export const warning = (
+  check: HealthCheck,
+  evidence: string,
+  causes?: ProblemCause[],
+): CausedProblem => ({
   check,
   severity: 'warning',
   evidence,
+  ...(causes && {causes}),
 })
 
 /** Problems of the servers that replicate a stream or consumer. */

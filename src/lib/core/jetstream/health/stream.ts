@@ -4,7 +4,7 @@ import {ApiError} from '../api/api.ts'
 import {formatOrigin} from '../api/domains.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'
-import {clusterProblems, critical, type HealthProblem, warning} from './health.ts'
+import {type CausedProblem, clusterProblems, critical, warning} from './health.ts'
 import {mirrorProblems} from './mirror.ts'
 
 /**
@@ -23,7 +23,7 @@ const BACK_PRESSURE_MS = 60_000
  *
  * @param origin of a mirror, if it can be seen
  */
-export const streamProblems = (info: StreamInfo, origin?: StreamInfo): HealthProblem[] => [
+export const streamProblems = (info: StreamInfo, origin?: StreamInfo): CausedProblem[] => [
   ...clusterProblems(info),
   ...withoutConsumer(info),
   ...nearLimits(info),
@@ -36,7 +36,7 @@ export const streamProblems = (info: StreamInfo, origin?: StreamInfo): HealthPro
 export const streamWarnings = (info: StreamInfo, origin?: StreamInfo): string[] =>
   streamProblems(info, origin).map(({evidence}) => `${info.config.name} ${evidence}`)
 
-function withoutConsumer(info: StreamInfo): HealthProblem[] {
+function withoutConsumer(info: StreamInfo): CausedProblem[] {
   const {config, state} = info
   if (config.retention !== 'interest' || state.consumer_count > 0) return []
   const last = isTime(state.last_ts)
@@ -67,10 +67,10 @@ function isOutOfRoom(info: StreamInfo): boolean {
   return used >= FULL_SHARE * limit && used + used / Number(state.messages) > limit
 }
 
-export function nearLimits(info: StreamInfo): HealthProblem[] {
+export function nearLimits(info: StreamInfo): CausedProblem[] {
   const {config, state} = info
   const effect = effectOfLimits(config)
-  const problems: HealthProblem[] = []
+  const problems: CausedProblem[] = []
   const add = (
     used: Integer,
     max: Integer | undefined,
@@ -93,14 +93,16 @@ export function nearLimits(info: StreamInfo): HealthProblem[] {
   const {max_consumers: consumers = 0} = config
   if (consumers > 0 && state.consumer_count >= consumers) {
     problems.push(
-      warning('full', `has all of the ${counted(consumers, 'consumer')} that it allows`),
+      warning('full', `has all of the ${counted(consumers, 'consumer')} that it allows`, [
+        'max consumers',
+      ]),
     )
   }
 
   return problems
 }
 
-function replication(info: StreamInfo): HealthProblem[] {
+function replication(info: StreamInfo): CausedProblem[] {
   const {mirror, sources, created} = info
   const hadTime = isTime(created) && serverClock(info) - Date.parse(created) > CONNECT_MS
   return [...(mirror ? [mirror] : []), ...(sources ?? [])].flatMap((source) => {
@@ -121,7 +123,7 @@ function replication(info: StreamInfo): HealthProblem[] {
   })
 }
 
-function lost({state}: StreamInfo): HealthProblem[] {
+function lost({state}: StreamInfo): CausedProblem[] {
   const count = state.lost?.msgs?.length ?? 0
   return count > 0
     ? [critical('lost', `has lost ${counted(count, 'message')} from its storage`)]

@@ -15,7 +15,7 @@ const MAX_WAIT_MS = 1000
  * accounts and domains are not seen.
  */
 export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Promise<Forecast[]> {
-  const {streams, gap} = await listStreams(api.with({timeout: Math.min(api.timeout, MAX_WAIT_MS)}))
+  const {streams, gap} = await listStreams(api)
   const remaining = streams.filter(({config}) => !deleted.includes(config.name))
   const unchecked = gap && `which streams copy from it: ${gap}`
 
@@ -27,9 +27,19 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
   }))
 }
 
+/** The warning for a purge, which does not reach mirrors and sources. */
+export async function describeKeptCopies(api: JetStreamApi, stream: string) {
+  const {streams, gap} = await listStreams(api)
+  const {mirrors, sourcing} = findCopiers(stream, streams)
+  const names = [...mirrors, ...sourcing]
+  if (names.length > 0) return `the values stay in its copies: ${formatNames(names)}`
+  return gap && `the values stay in any copies, which were not checked: ${gap}`
+}
+
 async function listStreams(api: JetStreamApi) {
+  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
   try {
-    const listing = await api.safetyCheck((api) => listReachableStreams(api))
+    const listing = await api.with({timeout}).safetyCheck((api) => listReachableStreams(api))
     if (!listing) return {streams: [], gap: describeRefusal(api, 'list streams')}
 
     const names = unreachable(listing).map(([name]) => name)
@@ -41,13 +51,17 @@ async function listStreams(api: JetStreamApi) {
   }
 }
 
-function describeCopiers(origin: string, streams: StreamInfo[]): string[] {
+function findCopiers(origin: string, streams: StreamInfo[]) {
   const isOrigin = (source: StreamSource | null | undefined) =>
     source?.name === origin && !source.external?.api
   const configs = streams.map(({config}) => config)
   const mirrors = configs.filter(({mirror}) => isOrigin(mirror)).map(({name}) => name)
   const sourcing = configs.filter(({sources}) => sources?.some(isOrigin)).map(({name}) => name)
+  return {mirrors, sourcing}
+}
 
+function describeCopiers(origin: string, streams: StreamInfo[]): string[] {
+  const {mirrors, sourcing} = findCopiers(origin, streams)
   const descriptions: string[] = []
   if (mirrors.length > 0) {
     descriptions.push(

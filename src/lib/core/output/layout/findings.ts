@@ -151,9 +151,13 @@ function renderUnchecked(unchecked: string[]): Text {
   return join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
 }
 
-/** A command stays in one line, so that it can be copied. */
-const renderLine = (line: string): Text =>
-  line.startsWith('→ nats ') ? `  ${line}` : paragraph('  ', line, 4)
+/** A remark gets its own line, because zsh takes a pasted comment for arguments. */
+function renderLine(line: string): Text {
+  const isCommand = line.startsWith('→ nats ')
+  if (!isCommand) return paragraph('  ', line, 4)
+  const [command, ...remarks] = line.split(' # ')
+  return join([`  ${command}`, ...remarks.map((remark) => paragraph('    ', remark, 4))], '\n')
+}
 
 const formatWays = ({ways = []}: Note): string[] =>
   ways.map(({text, command}) => (command ? `→ ${command} # ${text}` : `→ ${text}`))

@@ -1,4 +1,5 @@
 import CliTable from 'cli-table3'
+import {followsGoClient} from '../../base/compat.ts'
 import {colorScheme, Span, sanitize} from '../sanitize.ts'
 import type {Screen} from '../terminal.ts'
 import {ASCII, cut, pad, textWidth} from './width.ts'
@@ -65,7 +66,10 @@ export function renderTable(
     if (!fitted) return records(title, head, totals ? [...rows, totals] : rows, screen.columns)
 
     const parts = {title, ...fitted}
-    return framed ? [renderFrame(parts, screen)] : lines(parts)
+    if (framed) return [renderFrame(parts, screen)]
+    // Scripts for the Go client count the bars as fields.
+    const needsBars = !options.plain && !screen.terminal && followsGoClient()
+    return needsBars ? renderLongFrame(parts, screen) : lines(parts)
   })
 }
 
@@ -283,6 +287,21 @@ function renderFrame(
     .split('\n')
     .map((line) => (/^[╭├╰╔╠╚]/.test(line) ? paint(line) : line))
     .join('\n')
+}
+
+/** cli-table3 is too slow for many rows, so it draws only the lines around them. */
+function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
+  const {columns, rows, totals} = parts
+  const top = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
+  const bottom = top.splice(totals ? -3 : -1)
+  const bar = createFrame(colorScheme(), screen.colors).chars.middle
+
+  yield top.join('\n')
+  for (const row of rows.slice(1)) {
+    const cells = columns.map(({width, right}, i) => pad(row[i]!, width, right))
+    yield `\n${bar} ${cells.join(` ${bar} `)} ${bar}`
+  }
+  yield `\n${bottom.join('\n')}`
 }
 
 /**

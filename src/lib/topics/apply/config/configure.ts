@@ -12,7 +12,7 @@ import {
   changeStream,
   defaultWindow,
   deriveStream,
-  getsFirstSubjects,
+  getsFirstWindow,
 } from '../../../core/jetstream/config/stream-fields.ts'
 import {MAX_HISTORY} from '../../kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
@@ -67,7 +67,7 @@ function changedStream(
 
   // The default of the server is to detect no duplicates.
   const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
-  if (isOpen && ('duplicate_window' in changes || getsFirstSubjects(config, before))) {
+  if (isOpen && ('duplicate_window' in changes || getsFirstWindow(config, before))) {
     config.duplicate_window = defaultWindow(config)
   }
 

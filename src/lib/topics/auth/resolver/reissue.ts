@@ -2,7 +2,10 @@
 // its account.
 
 import {describeError} from '../../../core/base/errors.ts'
+import {shellLine} from '../../../core/base/text.ts'
 import {delay} from '../../../core/base/timer.ts'
+import {overlap} from '../../../core/message/subject.ts'
+import {listUndone} from '../access/sharing.ts'
 import {reissueAccount} from '../change/change.ts'
 import type {Account} from '../store/store.ts'
 import {
@@ -21,6 +24,26 @@ const isDeleted = (update: Update): boolean =>
 /** Nobody wants a deleted account back whose name they have not given. */
 export const needsReissue = (updates: Update[], isNamed: boolean): boolean =>
   updates.some(isOutdated) && (isNamed || !updates.some(isDeleted))
+
+/** Whether a revoked user or activation token would be valid again. */
+export function undoesRevocation({claims: {nats}}: Account, before: StoredVersion): boolean {
+  if (!before || before === 'memory') return false
+  const {revocations, exports = []} = before.claims.nats
+  const tokens = exports.flatMap((old) =>
+    (nats.exports ?? [])
+      .filter(({type, subject}) => type === old.type && overlap(subject, old.subject))
+      .flatMap((exported) => listUndone(old.revocations, exported.revocations)),
+  )
+  return tokens.length > 0 || listUndone(revocations, nats.revocations).length > 0
+}
+
+/** Replaces the refusals of an account that --all does not sign again. */
+export function withKeptRevocation(updates: Update[], {name}: Account): Update[] {
+  const pull = shellLine`nats auth account pull ${name} --save`
+  const push = shellLine`nats auth account push ${name} --force`
+  const message = `it has a newer version with a revocation that this store lacks; get that version with \`${pull}\`, or undo the revocation with \`${push}\``
+  return updates.map((update) => (isOutdated(update) ? {...update, message} : update))
+}
 
 /** What to do about refusals that a new signature would end. */
 export function suggestReissue(updates: Update[]): string | undefined {

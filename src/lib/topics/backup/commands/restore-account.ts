@@ -11,7 +11,7 @@ import {forwardTo} from '../../../core/output/reporter.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
 import {withStatusLine} from '../../../core/output/status-line.ts'
 import {tagsFlag} from '../../../core/system-api/flags.ts'
-import {RestoredStream, waitForCluster} from '../confirm.ts'
+import {checkQuorum, RestoredStream, waitForCluster} from '../confirm.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
 import {backupFolders, readDescription, readDescriptions, tryDescription} from '../folder.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
@@ -153,6 +153,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
         report(failure, error)
       }
       if (failed.length === 0) {
+        checkQuorum(unconfirmed, result)
         this.changes.conclude(`Restored ${counted(restored.done.length, 'stream')}`)
         return result
       }

@@ -12,7 +12,7 @@ import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
 import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
 import type {Text} from '../../../core/output/sanitize.ts'
-import {RestoredStream, waitForCluster} from '../confirm.ts'
+import {checkQuorum, RestoredStream, waitForCluster} from '../confirm.ts'
 import {readDescription, readDescriptions} from '../folder.ts'
 import {overrideConfig} from '../override.ts'
 import {findExisting, ReplacedError} from '../plan/existing.ts'
@@ -80,6 +80,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
       const restored = [new RestoredStream(plan, info)]
       const [replaced] = await waitForCluster(api, restored, {signal, reporter}, info)
       if (replaced) throw new ReplacedError(replaced)
+      checkQuorum(restored, info)
       this.changes.conclude(`Stream ${config.name} was restored`)
       return info
     })

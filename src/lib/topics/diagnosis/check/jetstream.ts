@@ -200,7 +200,10 @@ export function checkReplicas(
   listing: Listing<StreamInfo>,
   limits: {lag: number; silence: number},
 ): CheckVerdict {
-  const clustered = listing.items.filter(({cluster}) => cluster?.name)
+  // A server can list an offline stream, and report it as missing too.
+  const offline = unreachable(listing).map(([name]) => name)
+  const reached = listing.items.filter(({config}) => !offline.includes(config.name))
+  const clustered = reached.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)
   const behind = named(({cluster}) =>
@@ -216,10 +219,7 @@ export function checkReplicas(
   const moving = named((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
 
   const wrong = {
-    'without a leader': [
-      ...unreachable(listing).map(([name]) => name),
-      ...named(({cluster}) => !cluster?.leader),
-    ],
+    'without a leader': [...offline, ...named(({cluster}) => !cluster?.leader)],
     'with too few replicas': named(
       ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
     ),
@@ -231,7 +231,7 @@ export function checkReplicas(
   }
 
   const failing = new Set(Object.values(wrong).flat())
-  const all = listing.items.length + unreachable(listing).length
+  const all = reached.length + offline.length
   const [leaderless = 0, missing = 0, lagged = 0, silent = 0] = Object.values(wrong).map(
     ({length}) => length,
   )

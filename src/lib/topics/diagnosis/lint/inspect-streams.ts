@@ -35,7 +35,7 @@ type Seen = {
   streams: number
   consumers: number
   /** Streams and consumers without information, such as those without a leader. */
-  silent: {object: string; evidence: string}[]
+  silent: {object: string; evidence: string; isUnsupported?: boolean}[]
   /** Why the consumers of some streams could not be listed. */
   unlisted: string[]
   /** Other reasons for incomplete checks. */
@@ -57,7 +57,13 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
     const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
-    if (name in listing.offline) return {object, evidence: reason}
+    if (name in listing.offline) {
+      return {
+        object,
+        evidence: reason,
+        isUnsupported: String(listing.offline[name]).startsWith('unsupported'),
+      }
+    }
     return {object, evidence: `${reason}; only the system account can see which server is down`}
   })
   return {silent, items: listing.items.filter((item) => !reasons.has(getName(item)))}

@@ -71,8 +71,6 @@ type Options = {
 
 const FREE_ACCOUNT = 'ask the operator for higher limits; lower limits of streams delete messages'
 
-const isUnsupported = ({evidence}: ObjectProblem) => evidence.startsWith('is offline: unsupported')
-
 /** The texts for a stream or consumer that is offline although its servers are running. */
 const UNSUPPORTED = {
   title: 'Streams and consumers that need a newer server',
@@ -125,7 +123,7 @@ async function lintStreams(
   // Advice can do without the limits, as it must during an outage.
   if (found.length > 0) account ??= await inTime(accountInfo(api.asOptional))
   const findings: LintReport['findings'] = found.map(({problem, setup}) => {
-    const {check, consumer, ...rest} = problem
+    const {check, consumer, causes: _, ...rest} = problem
     const {name} = setup.stream.config
     const object = consumer ? `${name} > ${consumer}` : name
     return {
@@ -135,9 +133,9 @@ async function lintStreams(
   })
 
   if (checks.includes('leader')) {
-    for (const problem of silent) {
+    for (const {isUnsupported, ...problem} of silent) {
       findings.push(
-        isUnsupported(problem)
+        isUnsupported
           ? {...toFinding('leader', problem, options), ...UNSUPPORTED}
           : toFinding('leader', {...problem, commands: [['server', 'doctor']]}, options),
       )
@@ -255,7 +253,7 @@ export function renderLintReport(report: LintReport, isComplete: boolean): Promi
   ])
 
   return renderFindings(
-    findings.map((one) => (isUnsupported(one) ? {...one, check: 'unsupported'} : one)),
+    findings.map((one) => (one.ways === UNSUPPORTED.ways ? {...one, check: 'unsupported'} : one)),
     {
       unsupported: {...UNSUPPORTED, title: `${UNSUPPORTED.title} (leader)`},
       ...Object.fromEntries(named),

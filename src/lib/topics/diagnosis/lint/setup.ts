@@ -2,7 +2,7 @@ import type {Integer} from '../../../core/base/integers.ts'
 import type {ConsumerInfo} from '../../../core/jetstream/api/consumers.ts'
 import type {StreamInfo, StreamSource} from '../../../core/jetstream/api/streams.ts'
 import {consumerProblems} from '../../../core/jetstream/health/consumer.ts'
-import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
+import type {CausedProblem} from '../../../core/jetstream/health/health.ts'
 import {findProgressProblems} from '../../../core/jetstream/health/progress/problems.ts'
 import type {Observation} from '../../../core/jetstream/health/progress/sample.ts'
 import {streamProblems} from '../../../core/jetstream/health/stream.ts'
@@ -120,7 +120,7 @@ export type LintSetup = {
   /** The names of the server's own consumers, which copy messages to mirrors and sources. */
   sourcing: string[]
   /** Problems in the present state of the stream and its consumers. */
-  health: HealthProblem[]
+  health: CausedProblem[]
   /** The subjects that have messages; empty unless they were read for a problem. */
   subjects: string[]
   twins: Twin[]
@@ -130,7 +130,7 @@ export type LintSetup = {
   orphans: Orphan[]
 }
 
-const alertsIn = ({statuses}: CheckVerdict): HealthProblem[] =>
+const alertsIn = ({statuses}: CheckVerdict): CausedProblem[] =>
   statuses.flatMap(({level, text: evidence}) =>
     level === 'ok'
       ? []

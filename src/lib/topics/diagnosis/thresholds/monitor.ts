@@ -20,6 +20,7 @@ import {
   merged,
   orientLimits,
   readFollower,
+  seconds,
   time,
 } from './status.ts'
 
@@ -304,8 +305,25 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
       ...(thresholds.pinned ? checkPinned(info) : []),
       ...peers.statuses,
     ],
-    measures: [...counts.map(({title: _, ...measure}) => measure), ...peers.measures],
+    measures: [
+      ...counts.map(({title: _, ...measure}) => measure),
+      ...peers.measures,
+      ...measureAge('delivery', info.delivered, info, thresholds['last-delivery-critical']),
+      ...measureAge('ack', info.ack_floor, info, thresholds['last-ack-critical']),
+    ],
   }
+}
+
+/** As in the Go client, there is no metric before the first delivery or acknowledgement. */
+function measureAge(
+  what: 'delivery' | 'ack',
+  {last_active: last}: ConsumerInfo['delivered'] = {},
+  info: ConsumerInfo,
+  critical: number | undefined,
+) {
+  if (!isTime(last)) return []
+  const age = Math.max(0, serverClock(info) - Date.parse(last))
+  return [seconds(`last_${what}`, age, {critical}, `Time since the last ${what}`)]
 }
 
 /**

@@ -1,4 +1,4 @@
-import {afterEach, describe, expect, test} from 'vitest'
+import {afterEach, describe, expect, test, vi} from 'vitest'
 import {renderTable} from '../../../../../src/lib/core/output/layout/table.ts'
 import type {Span} from '../../../../../src/lib/core/output/sanitize.ts'
 import {useColorScheme} from '../../../../../src/lib/core/output/sanitize.ts'
@@ -231,3 +231,17 @@ test('shortens cells in linear time', () => {
     3000,
   )
 })
+
+test.each([{}, {totals: ['all', 7]}])(
+  'with NATS_COMPAT=go, a long table in a pipe has the same frame: %j',
+  (options) => {
+    const create = (count: number) =>
+      renderTable('Keys', ['Key', 'Size'], Array(count).fill(['a', 1]), options)
+    expect(String(create(1001))).not.toContain('│')
+
+    vi.stubEnv('NATS_COMPAT', 'go')
+    const row = '│ a   │    1 │\n'
+    expect(String(create(1001))).toBe(String(create(1)).replace(row, row.repeat(1001)))
+    expect(on(80, create(1001))).not.toContain('│')
+  },
+)

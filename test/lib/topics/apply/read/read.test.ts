@@ -122,7 +122,7 @@ describe('values', () => {
         `a.yaml:2:1: the file has no "${name}"`,
       )
       const manifest = `apiVersion: jetstream.nats.io/v1beta2\nkind: ${name}\nspec: {}`
-      expect((await read(manifest)).error).toContain(`a.yaml:2:7: kind: "${name}" is none`)
+      expect((await read(manifest)).error).toContain(`a.yaml:2:7: kind: "${name}" is not valid`)
       expect(await stream(`metadata: {${name}: x}`)).toEqual({
         metadata: Object.fromEntries([[name, 'x']]),
       })

@@ -204,11 +204,11 @@ describe('errors', () => {
     ],
     [
       'stages: [{name: a, jobs: [{kind: pubb, subject: b.a}]}]',
-      '1:34: kind: "pubb" is none; did you mean pub?',
+      '1:34: kind: "pubb" is not valid; did you mean pub?',
     ],
     [
       'stages: [{name: a, jobs: [{kind: 17, subject: b.a}]}]',
-      '1:34: kind: "17" is none; use pub, sub, pubsub,',
+      '1:34: kind: "17" is not valid; the choices are pub, sub, pubsub,',
     ],
     ['stages: [{name: a, jobs: [{kind: pub}]}]', '1:27: a job of kind pub needs a subject'],
     ['stages: [{name: a, jobs: [{kind: pub, subject: }]}]', '1:39: subject is empty'],

@@ -2,7 +2,7 @@ import {counted, duration, isTime, number} from '../../../output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import type {HealthProblem} from '../health.ts'
-import {critical, warning} from '../health.ts'
+import {critical, isLeftToExpire, warning} from '../health.ts'
 import {isNearLimit} from '../stream.ts'
 import {type Backlog, measureBacklog} from './backlog.ts'
 import {type Deletion, findCapacity, predictDeletion} from './deletion.ts'
@@ -22,6 +22,7 @@ const SOON_MS = 3_600_000
 export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): boolean {
   const {info} = observation
   if (!consumer.num_pending || !isTime(consumer.created) || consumer.config.sourcing) return false
+  if (isLeftToExpire(consumer)) return false
   // Server 2.9 can count a pending message that the stream no longer has.
   if (info.state.messages === 0) return false
 

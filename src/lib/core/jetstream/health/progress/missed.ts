@@ -1,7 +1,7 @@
 import {bytes, counted, isTime, serverClock, span} from '../../../output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {hasOlderMessages, type StreamInfo} from '../../api/streams.ts'
-import {critical, type HealthProblem} from '../health.ts'
+import {critical, type HealthProblem, isLeftToExpire} from '../health.ts'
 import {isNearLimit} from '../stream.ts'
 import {receivesAll} from './backlog.ts'
 import {hasPosition, INTERVAL_MS, measureAge, type Sample, subtract} from './sample.ts'
@@ -44,7 +44,7 @@ function listGaps({info, consumers}: Sample): Gap[] {
   return consumers.filter(hasPosition).flatMap((consumer) => {
     const size = subtract(info.state.first_seq, consumer.delivered?.stream_seq) - 1
     const isUpToDate = hasClient(consumer) && !consumer.num_pending
-    return size > 0 && !isUpToDate ? [{info, consumer, size}] : []
+    return size > 0 && !isUpToDate && !isLeftToExpire(consumer) ? [{info, consumer, size}] : []
   })
 }
 

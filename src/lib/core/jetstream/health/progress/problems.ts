@@ -1,4 +1,4 @@
-import type {HealthProblem} from '../health.ts'
+import type {CausedProblem} from '../health.ts'
 import {findAhead, mayBeAhead} from './ahead.ts'
 import {findBehind, mayBeBehind} from './behind.ts'
 import {findSkipped} from './missed.ts'
@@ -6,7 +6,7 @@ import type {Observation} from './sample.ts'
 import {findStuck, isQuiet, mayBeStuck} from './stuck.ts'
 
 /** Finds the problems that only a stream and its consumers together show. */
-export const findProgressProblems = (observation: Observation): HealthProblem[] => [
+export const findProgressProblems = (observation: Observation): CausedProblem[] => [
   ...findSkipped(observation),
   ...findAhead(observation),
   ...findBehind(observation),

@@ -4,7 +4,7 @@ import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects} from '../../api/streams.ts'
 import {countExhausted, SILENCE_MS} from '../consumer.ts'
 import {hasOnlyDeadLetters} from '../dead-letters.ts'
-import type {HealthProblem} from '../health.ts'
+import type {CausedProblem} from '../health.ts'
 import {warning} from '../health.ts'
 import {receivesAll} from './backlog.ts'
 import {
@@ -76,7 +76,7 @@ export function countStuck(observation: Observation): number {
 }
 
 /** Finds messages of a work queue that had their last delivery, or that no filter matches. */
-export function findStuck(observation: Observation): HealthProblem[] {
+export function findStuck(observation: Observation): CausedProblem[] {
   const {info, consumers} = observation
   const stuck = countStuck(observation)
   if (stuck === 0) return []
@@ -91,17 +91,26 @@ export function findStuck(observation: Observation): HealthProblem[] {
   const isIntended = info.config.allow_msg_schedules
   if (!unmatched) {
     const causes = "after the last delivery, or because no consumer's filter matches"
-    return isIntended ? [] : [warning('stuck-messages', `has ${format(stuck)} stuck ${causes}`)]
+    return isIntended
+      ? []
+      : [
+          warning('stuck-messages', `has ${format(stuck)} stuck ${causes}`, [
+            'unmatched',
+            'exhausted',
+          ]),
+        ]
   }
 
-  const problems: HealthProblem[] = []
+  const problems: CausedProblem[] = []
   if (stuck > unmatched.count) {
     problems.push(describeExhausted(consumers, format(stuck - unmatched.count)))
   }
   if (unmatched.count > 0 && !isIntended) {
     const names = shortList(unmatched.subjects, MAX_SUBJECTS_SHOWN).join(', ')
     const messages = names ? `${counted(unmatched.count, 'message')} on ${names}` : format(stuck)
-    problems.push(warning('stuck-messages', `has ${messages} that no consumer's filter matches`))
+    problems.push(
+      warning('stuck-messages', `has ${messages} that no consumer's filter matches`, ['unmatched']),
+    )
   }
   return problems
 }
@@ -128,13 +137,15 @@ function findUnmatched({info, consumers, subjects}: Observation, stuck: number) 
 const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
   (config.max_deliver ?? 0) > 0 && (delivered?.consumer_seq ?? 0) > 0
 
-function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthProblem {
+function describeExhausted(consumers: ConsumerInfo[], messages: string): CausedProblem {
   // A message that is delivered only once is never counted as redelivered.
   const limited = consumers
     .filter(mayHaveGivenUp)
     .filter(({config, num_redelivered}) => config.max_deliver === 1 || num_redelivered)
   if (limited.length === 0) {
-    return warning('stuck-messages', `has ${messages} that no consumer will deliver again`)
+    return warning('stuck-messages', `has ${messages} that no consumer will deliver again`, [
+      'exhausted',
+    ])
   }
 
   const [only, ...others] = limited.filter(
@@ -143,7 +154,7 @@ function describeExhausted(consumers: ConsumerInfo[], messages: string): HealthP
   )
   const evidence = `has ${messages} stuck in the work queue after the last delivery`
   return {
-    ...warning('stuck-messages', evidence),
+    ...warning('stuck-messages', evidence, ['exhausted']),
     ...(others.length === 0 && {consumer: only?.name}),
   }
 }

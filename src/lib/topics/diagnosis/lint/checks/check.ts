@@ -2,7 +2,7 @@ import type {Behaviour} from '../../../../core/base/server-versions.ts'
 import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
 import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
 import {type Advice, advise, command} from '../../../../core/jetstream/health/advice.ts'
-import type {HealthProblem} from '../../../../core/jetstream/health/health.ts'
+import type {HealthProblem, ProblemCause} from '../../../../core/jetstream/health/health.ts'
 import type {ObjectProblem, Severity} from '../../../../core/output/layout/findings.ts'
 import type {Consumer, LintedStream, LintSetup} from '../setup.ts'
 
@@ -32,6 +32,7 @@ type FindOptions = {idle: number}
 
 export type LintProblem = Omit<ObjectProblem, 'object' | 'command'> & {
   consumer?: string
+  causes?: ProblemCause[]
   /** Commands that solve it, each as a list of words without `nats`. */
   commands?: string[][]
 }

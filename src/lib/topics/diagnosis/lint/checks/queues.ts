@@ -83,7 +83,6 @@ export const QUEUE_CHECKS = {
     isAboutState: true,
     find: inState('stuck-messages'),
     command: ({stream}) => command('stream', 'subjects', [stream.config.name]),
-    // The evidence names one cause, or both if the figures do not tell them apart.
     advice: (situation) => {
       const {stream, consumers, problem} = situation
       if (consumers.length === 0) {
@@ -97,8 +96,8 @@ export const QUEUE_CHECKS = {
         return [advise('then start clients for it', add)]
       }
       return [
-        ...(problem.evidence.includes('filter matches') ? endUnmatched(situation) : []),
-        ...(/last delivery|deliver again/.test(problem.evidence) ? endExhausted(situation) : []),
+        ...(problem.causes?.includes('unmatched') ? endUnmatched(situation) : []),
+        ...(problem.causes?.includes('exhausted') ? endExhausted(situation) : []),
       ]
     },
   },

@@ -93,7 +93,7 @@ export const STORAGE_CHECKS = {
     find: inState('full'),
     advice: (situation) => {
       const {stream, problem} = situation
-      if (problem.evidence.includes('consumer')) return allowConsumers(situation)
+      if (problem.causes?.includes('max consumers')) return allowConsumers(situation)
 
       const raise = edit(stream, raiseSize(stream, 'near'))
       return [raise !== undefined && advise('needs more storage', raise), ...makeRoom(stream)]
