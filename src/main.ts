@@ -1,4 +1,4 @@
-import {load, readBuildFile} from '#loader'
+import {load as loadByName, readBuildFile} from '#loader'
 import {
   type Index,
   interpret,
@@ -10,32 +10,20 @@ import {
   UnknownLeadingFlag,
   wantsJson,
 } from './argv.ts'
+import type {NameQuery} from './completion/kinds.ts'
 import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
 import {describeError, ExitCode} from './lib/core/base/errors.ts'
-import type {RunningProgram, Session} from './lib/core/command.ts'
 import {writePlainError} from './lib/core/output/plain-error.ts'
 import type {Text} from './lib/core/output/sanitize.ts'
 import {isErrorTerminal, leaveTerminal} from './lib/core/output/terminal.ts'
+import type {Session} from './lib/core/program.ts'
 import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
-import {readCommandIndex} from './read-index.ts'
+import type {Load} from './loading/parts.ts'
+import {readCommandIndex} from './loading/read-index.ts'
 
-type Command = {execute: (id: string, argv: string[], program: RunningProgram) => Promise<Ending>}
-type OldForm = typeof import('./lib/topics/bench/commands/old-form.ts')
-type Help = typeof import('./help/help.ts')
-type Guide = typeof import('./help/guide.ts')
-type HelpJson = typeof import('./help/help-json.ts')
-type HelpLlm = typeof import('./help/help-llm.ts')
-type Completion = typeof import('./completion/complete.ts')
-type Names = typeof import('./completion/names.ts')
-type Output = typeof import('./lib/core/output/stdout.ts')
-type Plugins = typeof import('./lib/topics/plugins/plugins.ts')
-
-export {load}
+export const load = loadByName as Load
 
 let index: Index | undefined
-
-/** A command that runs does not need this. */
-const loadOutput = async () => (await load('stdout')) as Output
 
 /** Runs the command line of this process, and ends it. */
 export async function start(): Promise<void> {
@@ -81,9 +69,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
           return {exitCode: await session.runApart(argv), kind: 'passed on'}
         }
 
-        const {default: command} = (await load(`commands/${request.id.replaceAll(':', '/')}`)) as {
-          default: Command
-        }
+        const {default: command} = await load(`commands/${request.id.replaceAll(':', '/')}`)
         return await command.execute(request.id, request.argv, {
           commands: index.root,
           readFile: readBuildFile,
@@ -94,7 +80,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         })
       }
       case 'old bench': {
-        const {translateOldForm} = (await load('old-form')) as OldForm
+        const {translateOldForm} = await load('old-form')
         const {argv: line, notes} = translateOldForm(
           request.leading,
           request.argv,
@@ -104,7 +90,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         return runLine(line)
       }
       case 'plugin': {
-        const {runPlugin} = (await load('plugins')) as Plugins
+        const {runPlugin} = await load('plugins')
         const ending = await runPlugin(request.argv, request.leading, index.root)
         if (ending) return ending
         const [name, ...flags] = request.argv
@@ -112,19 +98,19 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
         throw request.unknown
       }
       case 'guide': {
-        const {renderGuide} = (await load('guide')) as Guide
+        const {renderGuide} = await load('guide')
         return await print(
           await renderGuide(request.name, readBuildFile(`guides/${request.name}.md`)),
         )
       }
       case 'help as JSON': {
-        const {describeProgram} = (await load('help-json')) as HelpJson
+        const {describeProgram} = await load('help-json')
         return await print(
           `${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`,
         )
       }
       case 'help as Markdown': {
-        const {renderMarkdownHelp} = (await load('help-llm')) as HelpLlm
+        const {renderMarkdownHelp} = await load('help-llm')
         return await print(renderMarkdownHelp(request.id, index, readBuildFile))
       }
       default:
@@ -139,7 +125,7 @@ async function runLine(argv: string[], session?: Session): Promise<Ending | numb
 
 async function replaceSynonym(argv: string[], error: unknown): Promise<string[] | undefined> {
   if (!index || !(error instanceof UnknownCommand)) return undefined
-  return ((await load('help')) as Help).replaceSynonym(argv, error, index, readBuildFile)
+  return (await load('help')).replaceSynonym(argv, error, index, readBuildFile)
 }
 
 /** A plugin with the name of a newer topic still gets the lines that are no command of that. */
@@ -147,8 +133,7 @@ async function findRequest(argv: string[], index: Index): Promise<Request> {
   const findPlugin = async (): Promise<Request | undefined> => {
     const line = readAsPlugin(argv, index)
     const [name = ''] = line.argv
-    const isHidden =
-      mayHidePlugin(name) && ((await load('plugins')) as Plugins).isHidden(name, index.root)
+    const isHidden = mayHidePlugin(name) && (await load('plugins')).isHidden(name, index.root)
     return isHidden ? {kind: 'plugin', ...line} : undefined
   }
 
@@ -164,10 +149,10 @@ async function findRequest(argv: string[], index: Index): Promise<Request> {
 
 /** The help of an incomplete command line goes to stderr, and is an error of usage. */
 async function showHelp({id, kind}: Request & {id: string}, index: Index): Promise<number> {
-  const {renderHelp, renderShortHelp} = (await load('help')) as Help
+  const {renderHelp, renderShortHelp} = await load('help')
   if (kind === 'short help') return print(await renderShortHelp(id, index, readBuildFile))
 
-  const plugins = id ? [] : ((await load('plugins')) as Plugins).listPlugins(index.root)
+  const plugins = id ? [] : (await load('plugins')).listPlugins(index.root)
 
   const text =
     kind === 'incomplete' && prefersShortHelp(isErrorTerminal())
@@ -183,12 +168,11 @@ async function showHelp({id, kind}: Request & {id: string}, index: Index): Promi
 async function reportError(error: unknown): Promise<number> {
   const described = describeError(error)
   try {
-    const {OutputClosed, endOutput, printError} = await loadOutput()
+    const {OutputClosed, endOutput, printError} = await load('stdout')
     if (error instanceof OutputClosed) return ExitCode.Done
 
     if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
-      described.hint =
-        error.advice ?? ((await load('help')) as Help).suggest(error, index) ?? error.hint
+      described.hint = error.advice ?? (await load('help')).suggest(error, index) ?? error.hint
     }
     await printError(described)
     await endOutput()
@@ -199,35 +183,35 @@ async function reportError(error: unknown): Promise<number> {
   return described.exitCode
 }
 
-const names: Names['names'] = async (question) => ((await load('names')) as Names).names(question)
+const names = async (question: NameQuery) => (await load('names')).names(question)
 
 const completions = async (words: string[]) =>
-  ((await load('complete')) as Completion).findCandidates(words, readBuildFile, names)
+  (await load('complete')).findCandidates(words, readBuildFile, names)
 
 /** A newer version of this program can have a command with the name of a plugin. */
 async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
   const [name = ''] = id.split(':', 1)
   if (!name || !mayHidePlugin(name)) return
-  const warning = ((await load('plugins')) as Plugins).hiddenPluginWarning(name, root)
+  const warning = (await load('plugins')).hiddenPluginWarning(name, root)
   if (warning) await printOnStderr(`nats: warning: ${warning}\n`)
 }
 
 /** Prints completions for the word at the cursor, and nothing if that fails. */
 async function completeLine(argv: string[]): Promise<number> {
-  const {complete} = (await load('complete')) as Completion
+  const {complete} = await load('complete')
   await complete(argv, readBuildFile, names).catch(() => {})
   return ExitCode.Done
 }
 
 async function print(text: Text): Promise<number> {
-  const {endOutput, write} = await loadOutput()
+  const {endOutput, write} = await load('stdout')
   write(text)
   await endOutput()
   return ExitCode.Done
 }
 
 async function printOnStderr(text: Text): Promise<void> {
-  const {endOutput, writeError} = await loadOutput()
+  const {endOutput, writeError} = await load('stdout')
   writeError(text)
   await endOutput()
 }

@@ -27,7 +27,7 @@
 //
 // and writes man/, the man pages of that build.
 //
-// Everything is CommonJS because V8's code cache (src/loader.ts) works on scripts. esbuild splits
+// Everything is CommonJS because V8's code cache (src/loading/) works on scripts. esbuild splits
 // chunks only for ES modules, so each file is converted to CommonJS afterwards.
 import {createHash} from 'node:crypto'
 import {existsSync} from 'node:fs'

@@ -97,7 +97,7 @@ function addFacts(flags, command) {
   )
 }
 
-/** The files that src/read-index.ts reads. */
+/** The files that src/loading/read-index.ts reads. */
 function splitIndex(index) {
   const firstWords = structuredClone(index)
   const files = {'index/first-words.json': firstWords}

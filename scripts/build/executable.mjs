@@ -35,7 +35,7 @@ function renderImportCommand() {
     .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -3)}`)
     .filter((name) => !isSmall || isStartCommand(name))
     .sort()
-    .map((name) => `case '${name}': return import('./${name}.ts')`)
+    .map((name) => `case '${name}': return import('../${name}.ts')`)
   return `function importCommand(name: string): unknown { switch (name) {\n${cases.join('\n')}\n} }`
 }
 

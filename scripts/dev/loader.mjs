@@ -1,8 +1,8 @@
-// Loads the parts of the program from src/, in place of src/loader.ts.
+// Loads the parts of the program from src/, in place of src/loading/loader.ts.
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {globalFlags} from '../../src/lib/core/flags/flags.ts'
-import {parts} from '../../src/parts.ts'
+import {parts} from '../../src/loading/parts.ts'
 import {describeCommands, describeIndex} from '../build/describe.mjs'
 
 const root = join(import.meta.dirname, '..', '..')

@@ -3,11 +3,12 @@ import {join} from 'node:path'
 import {NotFoundError} from '../lib/core/base/errors.ts'
 import {didYouMean, expandExamples} from '../lib/core/base/flag-words.ts'
 import {quote} from '../lib/core/base/text.ts'
-import {NatsCommand, type Topic} from '../lib/core/command.ts'
+import {NatsCommand} from '../lib/core/command.ts'
 import {Args, examples, Flags, force, textFlag} from '../lib/core/flags/flags.ts'
 import {makeFolder, readIfExists} from '../lib/core/os/files.ts'
 import {writeReport} from '../lib/core/os/output-file.ts'
 import {counted} from '../lib/core/output/human.ts'
+import type {Topic} from '../lib/core/program.ts'
 
 export default class Cheat extends NatsCommand {
   readonly impact = 'reads'

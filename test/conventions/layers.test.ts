@@ -17,6 +17,8 @@ const CORE = [
   'jetstream',
   'system-api',
   'changes',
+  'failure',
+  'program',
   'command',
 ]
 

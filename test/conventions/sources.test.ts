@@ -54,7 +54,8 @@ test('long lists are not spread into arguments, whose number is limited', () => 
 
 // In the executable, JSON.parse needs 8 KB for `{"999":0}`. The exceptions read files of the build.
 test('nothing but lib/core/base/json.ts parses JSON from outside', () => {
-  const ownFiles = /^(read-index|help\/.*|lib\/topics\/schema\/types|lib\/core\/base\/json)\.ts$/
+  const ownFiles =
+    /^(loading\/read-index|help\/.*|lib\/topics\/schema\/types|lib\/core\/base\/json)\.ts$/
   const parses = /\bJSON\.parse\b(?!\(readFile\(`(help\/|\$\{name\}\.json))|\.json(<.*>)?\(/
   expect(lines(parses, ownFiles)).toEqual([])
 })

@@ -73,3 +73,15 @@ test('a second class loads after the first has written to a pipe', async () => {
     run('get', 'CONFIG', 'theme', '--raw').then(() => run('ls', '--names'))`)
   expect(await nats('', {bin})).toMatchObject({stdout: 'darkCONFIG\n', code: 0})
 })
+
+test('commands that a program runs together each keep their own ID', async () => {
+  const bin = writeProgram(`
+    const BenchPub = require('./dist/commands/bench/pub.cjs').default
+    const Rtt = require('./dist/commands/rtt.cjs').default
+    Promise.all([BenchPub.run(['greetings', '--msgs', '10', '--json']), Rtt.run([])])
+      .then(() => console.log(BenchPub.id, Rtt.id))`)
+  const {stdout, stderr, code} = await nats('', {bin})
+  expect(code, stderr).toBe(0)
+  expect(stdout).toContain('nats bench pub greetings')
+  expect(stdout).toMatch(/\nbench:pub rtt\n$/)
+})

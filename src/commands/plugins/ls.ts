@@ -12,7 +12,7 @@ export default class PluginsLs extends NatsCommand {
 
   async run() {
     await this.parse(PluginsLs)
-    const plugins = allPlugins(NatsCommand.program?.commands)
+    const plugins = allPlugins(this.program?.commands)
     const rows = plugins.map(({name, summary, command}) => [name, summary, command])
 
     for (const {name} of plugins.filter(({hidden}) => hidden)) {

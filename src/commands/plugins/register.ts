@@ -32,7 +32,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
   async run() {
     const {args, flags} = await this.parse(PluginsRegister)
     const {name} = args
-    const fault = pluginNameFault(name, NatsCommand.program?.commands)
+    const fault = pluginNameFault(name, this.program?.commands)
     if (fault) throw new UsageError(fault)
     const command = findProgram(args.command)
     if (command === undefined) {

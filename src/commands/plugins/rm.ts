@@ -16,7 +16,7 @@ export default class PluginsRm extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(PluginsRm)
-    const plugins = allPlugins(NatsCommand.program?.commands)
+    const plugins = allPlugins(this.program?.commands)
     const plugin = plugins.find(({name}) => name === args.name)
     if (!plugin?.registered) {
       const near = didYouMean(

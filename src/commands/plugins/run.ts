@@ -1,7 +1,6 @@
 import {NotFoundError} from '../../lib/core/base/errors.ts'
 import {didYouMean} from '../../lib/core/base/flag-words.ts'
 import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
 import {Args, examples, mayBeEmpty} from '../../lib/core/flags/flags.ts'
 import {RunsPlugin} from '../../lib/topics/plugins/command.ts'
 import {allPlugins} from '../../lib/topics/plugins/find.ts'
@@ -19,7 +18,7 @@ export default class PluginsRun extends RunsPlugin {
 
   async run() {
     const {args} = await this.parse(PluginsRun)
-    const plugins = allPlugins(NatsCommand.program?.commands)
+    const plugins = allPlugins(this.program?.commands)
     const plugin = plugins.find(({name}) => name === args.name)
     if (!plugin) {
       const near = didYouMean(

@@ -1,37 +1,29 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {
-  checkCompatVariable,
-  chooseExitCode,
-  type Ending,
-  followsGoClient,
-  type GoClient,
-} from './base/compat.ts'
+import {checkCompatVariable, chooseExitCode, type Ending, type GoClient} from './base/compat.ts'
 import {
   CliError,
   describeError,
   type ErrorDescription,
   Exit,
   ExitCode,
-  InvalidLiteralSubject,
   UsageError,
 } from './base/errors.ts'
 import {toJson} from './base/json.ts'
-import {quoteForShell} from './base/text.ts'
-import {useZoneCheck} from './base/units.ts'
 import {Changes} from './changes.ts'
 import {Codecs} from './codecs/codecs.ts'
-import {type ConnectionPool, Connections} from './connection/connections.ts'
+import {Connections} from './connection/connections.ts'
 import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/settings/impact.ts'
 import type {Settings} from './connection/settings/settings.ts'
+import {checkFlags, checkLocalTimes} from './flags/check-line.ts'
 import {globalFlags} from './flags/flags.ts'
 import {config} from './flags/oclif-config.ts'
 import {parseWords} from './flags/parse-words.ts'
 import type {RedundantFlags} from './flags/redundant.ts'
 import type {ArgumentAdvice} from './flags/syntax.ts'
 import type {Token} from './flags/tokens.ts'
-import {type Contradictions, refuseContradictions} from './flags/usage.ts'
+import type {Contradictions} from './flags/usage.ts'
 import type {JetStreamApi} from './jetstream/api/api.ts'
 import {closeQueues} from './os/pipe-queue.ts'
 import {Interruption} from './os/signals.ts'
@@ -43,51 +35,20 @@ import {
   finishOutput,
   flush,
   OutputClosed,
+  printError,
   printLastLines,
   watchOutput,
   write,
   writeError,
 } from './output/stdout.ts'
 import {writeNotice} from './output/write-notice.ts'
+import type {RunningProgram} from './program.ts'
 import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
 type ErrorOptions<Code> = Interfaces.PrettyPrintableError & {exit?: Code}
 export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
-
-/** Information about the program for commands such as `cheat`. */
-export type RunningProgram = {
-  /** `names` maps aliases to names. */
-  commands: {children: Record<string, Topic>; names: Record<string, string>}
-  /** Reads a file of the build, such as the help of a command. */
-  readFile: (name: string) => string
-  /** Runs a command line in this process, and returns its exit code. */
-  run: (argv: string[], session: Session) => Promise<number>
-  /** Completes the last word. Returns `files` or `folders` if it can be one. */
-  complete: (words: string[]) => Promise<{value: string}[] | 'files' | 'folders'>
-  /** Starts this program: `node bin/nats.js`. */
-  command: string[]
-  session?: Session
-}
-
-/** The session of `nats shell`, which its commands share. */
-export type Session = ConnectionPool & {
-  /** The words that it puts in front of each command line. */
-  readonly flags: string[]
-  /** Runs a command line in its own process. */
-  runApart(argv: string[]): Promise<number>
-}
-
-/** The variable with `Session.flags` as JSON, for the commands of a line with a pipe. */
-export const SHELL_FLAGS = 'NATS_SHELL_FLAGS'
-
-export type Topic = {
-  id?: string
-  summary: string
-  hidden?: boolean
-  children: Record<string, Topic>
-}
 
 /**
  * Base class of all commands: parses flags, connects, prompts, prints results and errors, and
@@ -119,12 +80,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Whether it starts from an existing stream or consumer, and keeps the settings without a flag. */
   static keepsSettings = false
 
-  protected static program?: RunningProgram
-
   /** Read-only contexts refuse to connect, unless this is `reads`. */
   abstract readonly impact: Impact
   readonly impactOfFlags?: ImpactOfFlags
 
+  /** Undefined if oclif or another program has started the command. */
+  protected program?: RunningProgram
   protected globals: GlobalFlags = {}
   protected tokens: Token[] = []
   private lostWildcard?: string
@@ -162,10 +123,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Runs the command `id` (`context:add`) with its arguments. Never throws. */
   static async execute(id: string, argv: string[], program?: RunningProgram): Promise<Ending> {
-    NatsCommand.id = id
-    NatsCommand.program = program
+    this.id = id
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
     const command = new Class(argv, config)
+    command.program = program
     const {interruption} = command
     let ending: Ending | undefined
     const finish = async () => {
@@ -231,39 +192,15 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     }
 
     if (error instanceof Exit) return error.exitCode
-    if (this.connections?.isUsed) await this.addHint(error)
-    if (error instanceof UsageError) {
-      const {addUsage} = await import('./flags/parse-error.ts')
-      addUsage(error, this.ctor)
-    }
-    const described = describeError(error)
-    if (this.lostWildcard && !(error instanceof InvalidLiteralSubject)) {
-      // Whatever else has failed, the command cannot work with this subject.
-      described.hint = this.lostWildcard
-    } else if (error instanceof UsageError) {
-      const {explainRedirection} = await import('./flags/altered-words.ts')
-      const {withTypedNames} = await import('./flags/parse-error.ts')
-      described.message = withTypedNames(described.message, this.tokens)
-      described.hint = explainRedirection() ?? described.hint
-    }
-    const system = this.connections?.unusedSystemContext
-    if (system && described.exitCode === ExitCode.Auth) {
-      described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
-    }
-    const {overruled, hasFailed} = this.connections ?? {}
-    if (overruled && (hasFailed || described.exitCode === ExitCode.Unreachable)) {
-      this.warn(overruled)
-    }
 
+    const {explainFailure} = await import('./failure.ts')
+    const {ctor, globals, tokens, lostWildcard, connections, reporter} = this
+    const run = {command: ctor, globals, tokens, lostWildcard, connections, reporter}
+    const described = await explainFailure(error, run)
     const exitCode = this.toExitCode(described)
-    const ending = {
-      exitCode,
-      goClient: this.ctor.goClient,
-      kind: (error as CliError | undefined)?.kind,
-    }
-    const label = chooseExitCode(ending) === ExitCode.Done ? 'warning:' : 'error:'
-    const {printError} = await import('./output/stdout.ts')
-    await printError(described, this.globals.trace, label)
+    const kind = (error as CliError | undefined)?.kind
+    const isWarning = chooseExitCode({exitCode, kind, goClient: ctor.goClient}) === ExitCode.Done
+    await printError(described, globals.trace, isWarning ? 'warning:' : 'error:')
     return exitCode
   }
 
@@ -271,47 +208,24 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return exitCode
   }
 
-  /** `options` is the class of this command, or one that it inherits its flags from. */
+  /** `_options` gives the types: the class of this command, or one that it inherits flags from. */
   protected override async parse<
     F extends Interfaces.OutputFlags<Loose>,
     B extends Interfaces.OutputFlags<Loose>,
     A extends Interfaces.OutputArgs<Loose>,
-  >(options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const command = this.ctor
-    await this.checkLocalTimes()
-    const parsed = await parseWords(this.argv, command, () => import('./jetstream/hints/fields.ts'))
-    const {flags, tokens, warnings} = parsed
-    this.tokens = tokens
+  >(_options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
+    await checkLocalTimes(this.argv, this.impact === 'deletes', this.reporter)
+    const loadHints = () => import('./jetstream/hints/fields.ts')
+    const parsed = await parseWords(this.argv, this.ctor, loadHints)
+    this.tokens = parsed.tokens
     this.lostWildcard = parsed.lostWildcard
-    warnings.forEach(this.reporter.report)
+    await checkFlags(parsed, this.ctor, this.reporter)
 
-    if (command.redundantFlags.some((rule) => rule.flags.some((name) => name in flags))) {
-      const {dropRedundantFlags} = await import('./flags/redundant.ts')
-      dropRedundantFlags(command.redundantFlags, flags, this.reporter)
-    }
-    if (followsGoClient()) {
-      const {warnOfDifferences} = await import('./flags/go-differences.ts')
-      warnOfDifferences(command.goClient, parsed, this.reporter)
-    }
-    refuseContradictions(flags, ...command.contradictions)
-    if (flags.format === 'json' && options.flags?.decode) {
-      this.inform('--format takes a template, and prints the word "json"; did you mean --json?')
-    }
-
-    this.useFlags(flags as GlobalFlags)
+    this.useFlags(parsed.flags as GlobalFlags)
     useColorScheme(
       () => this.globals.colors || process.env.NATS_COLOR || this.connections.colorScheme,
     )
     return parsed as Interfaces.ParserOutput<Loose, Loose, Loose>
-  }
-
-  /** A command that deletes can also read a time from a file or a prompt. */
-  private async checkLocalTimes(): Promise<void> {
-    useZoneCheck(undefined)
-    const isDeleting = this.impact === 'deletes'
-    if (!isDeleting && !this.argv.some((word) => /\d{4}[-:]\d\d/.test(word))) return
-    const {createZoneCheck} = await import('./os/time-zone.ts')
-    useZoneCheck(createZoneCheck(isDeleting, this.reporter))
   }
 
   private useFlags(flags: GlobalFlags): void {
@@ -325,7 +239,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
         lost: this.interruption.fail,
         trace: flags.trace ? (text) => this.inform(text) : undefined,
       },
-      pool: NatsCommand.program?.session,
+      pool: this.program?.session,
       change:
         impact === 'reads'
           ? undefined
@@ -366,13 +280,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return createApi(connection, other ?? (await this.settings()))
   }
 
-  /** Adds a hint to the error of a JetStream request. */
-  private async addHint(error: unknown): Promise<void> {
-    const {addConnectionFlags, explainApiError} = await import('./jetstream/hints/explain.ts')
-    await explainApiError(error, this.ctor, this.connections.isMinimal)
-    addConnectionFlags(error, this.globals, this.connections.target !== undefined)
-  }
-
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */
   protected get codecs(): Codecs {
     return new Codecs({
@@ -382,42 +289,18 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     })
   }
 
-  /**
-   * All servers of the system, through a connection to the system account; or the servers in an
-   * archive, or those at some monitoring ports.
-   *
-   * @param account `own` to ask as the user, even if the system account is available
-   */
+  /** @param account `own` to ask as the user, even if the system account is available */
   protected async servers(
-    {archive, monitor}: ServerSource = {},
+    source: ServerSource = {},
     account: AskedAs = 'system',
   ): Promise<Servers> {
-    refuseContradictions({archive, monitor}, {archive: ['monitor']})
-    if (monitor) {
-      const {MonitoredServers} = await import('./system-api/monitoring/servers.ts')
-      return MonitoredServers.open(monitor, await this.settings(), this.reporter)
-    }
-
-    if (archive !== undefined) {
-      const {Archive} = await import('./system-api/archive.ts')
-      return Archive.open(archive)
-    }
-
-    const {timeout} = await this.settings()
-    if (account !== 'own' && (await this.connections.hasSecondLogin())) {
-      if (account === 'system') await this.connections.connectSystem()
-      const {OwnFirstServers} = await import('./system-api/own-first.ts')
-      return new OwnFirstServers(this.connections, timeout)
-    }
-
-    const nc = await (account === 'own' ? this.connect() : this.connections.connectSystem())
-    const {LiveServers} = await import('./system-api/live.ts')
-    return LiveServers.forCommand(nc, timeout)
+    const {openServers} = await import('./system-api/open.ts')
+    return openServers(source, account, this.connections, this.reporter)
   }
 
   /** For commands that run or describe other commands. */
   protected get wholeProgram(): RunningProgram {
-    if (NatsCommand.program) return NatsCommand.program
+    if (this.program) return this.program
     throw new CliError('this command needs the other commands: start it with bin/nats.js')
   }
 

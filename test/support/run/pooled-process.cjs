@@ -7,7 +7,7 @@ const tty = require('node:tty')
 
 const [, , program, token] = process.argv
 const {main, load} = require(program)
-const {isolate} = load('isolation')
+const isolation = load('isolation')
 
 // `nats shell` starts the program again.
 process.argv = [process.execPath, join(program, '..', '..', 'bin', 'nats.js')]
@@ -41,6 +41,7 @@ process.on('message', async (job) => {
   process.chdir(cwd)
   if (!tty.isatty(0)) await replaceStdin(stdin)
 
+  const {isolate} = await isolation
   const code = await isolate(() => main(words))
 
   process.chdir(home)

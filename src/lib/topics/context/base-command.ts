@@ -1,8 +1,9 @@
 import {parsePlainJson} from '../../core/base/json.ts'
 import {quote} from '../../core/base/text.ts'
-import {NatsCommand, SHELL_FLAGS} from '../../core/command.ts'
+import {NatsCommand} from '../../core/command.ts'
 import {booleanSettings, textSettings} from '../../core/connection/settings/settings.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
+import {SHELL_FLAGS} from '../../core/program.ts'
 
 /** The flags and variables that are saved in a context. */
 export const savedSettings: Record<string, {key?: string; env?: string}> = {
@@ -26,8 +27,7 @@ export abstract class ContextBaseCommand extends NatsCommand {
   /** The names of the flags on the command line, without those that `nats shell` puts in front. */
   protected get typedFlags(): string[] {
     const added =
-      NatsCommand.program?.session?.flags ??
-      (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
+      this.program?.session?.flags ?? (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
     const start = added.every((word, at) => this.argv[at] === word) ? added.length : 0
     return this.tokens.flatMap((token) =>
       'flag' in token && token.at >= start ? token.flag.name : [],
@@ -49,7 +49,7 @@ export abstract class ContextBaseCommand extends NatsCommand {
     const {NATS_CONTEXT, ...others} = env
     // `nats shell` sets this variable for its commands, and reports itself that it keeps its
     // context.
-    const isOwn = NatsCommand.program?.session !== undefined
+    const isOwn = this.program?.session !== undefined
     for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
   }
 

@@ -4,12 +4,7 @@ import type {Readable} from 'node:stream'
 import {chooseExitCode} from '../../core/base/compat.ts'
 import {describeError, UsageError} from '../../core/base/errors.ts'
 import {quote, quoteForShell} from '../../core/base/text.ts'
-import {
-  type GlobalFlags,
-  type RunningProgram,
-  type Session,
-  SHELL_FLAGS,
-} from '../../core/command.ts'
+import type {GlobalFlags} from '../../core/command.ts'
 import {embedPipesOfVariables} from '../../core/connection/login/embed.ts'
 import {ConnectionPool} from '../../core/connection/pool.ts'
 import {globalFlags} from '../../core/flags/flags.ts'
@@ -21,6 +16,7 @@ import type {Reporter} from '../../core/output/reporter.ts'
 import {clearScreen} from '../../core/output/sanitize.ts'
 import {flush, printError, write} from '../../core/output/stdout.ts'
 import {columns} from '../../core/output/terminal.ts'
+import {type RunningProgram, type Session, SHELL_FLAGS} from '../../core/program.ts'
 import {findProgram, listPlugins} from '../plugins/find.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
 import {CmdScript} from './cmd.ts'

@@ -80,7 +80,7 @@ const requireChunk = (id: string) =>
  *
  * @returns its exports
  */
-export function load(name: string): unknown {
+export async function load(name: string): Promise<unknown> {
   const isNew = !loaded.has(`${name}.cjs`)
   if (isNew && !SMALL.includes(name) && !process.env.NODE_DISABLE_COMPILE_CACHE) useCache(name)
   return loadFile(`${name}.cjs`)

@@ -1,4 +1,4 @@
-import type {Index, Node} from './argv.ts'
+import type {Index, Node} from '../argv.ts'
 
 /** Reads the first words of all commands. The rest of a topic is read when it is used. */
 export function readCommandIndex(readFile: (name: string) => string): Index {

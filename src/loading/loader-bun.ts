@@ -1,14 +1,14 @@
 // Loads the parts of the executable, in place of loader.ts. Bun has compiled them to machine code.
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {parts} from './parts.ts'
+import {type Part, parts} from './parts.ts'
 
 /** scripts/build/executable.mjs writes this function. */
 declare function importCommand(name: string): Promise<unknown>
 
 /** Loads `commands/context/add`, or a part such as `help`. */
 export const load = async (name: string): Promise<unknown> =>
-  parts[name] ? parts[name]() : importCommand(name)
+  name in parts ? parts[name as Part]() : importCommand(name)
 
 /** Reads a file of the build, such as `index.json`. */
 export const readBuildFile = (name: string): string =>

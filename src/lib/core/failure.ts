@@ -1,0 +1,59 @@
+import {
+  describeError,
+  type ErrorDescription,
+  ExitCode,
+  InvalidLiteralSubject,
+  UsageError,
+} from './base/errors.ts'
+import {quoteForShell} from './base/text.ts'
+import type {ConnectionFlags, Connections} from './connection/connections.ts'
+import type {Syntax} from './flags/syntax.ts'
+import type {Token} from './flags/tokens.ts'
+import type {Reporter} from './output/reporter.ts'
+
+type FailedRun = {
+  command: Syntax
+  globals: ConnectionFlags
+  tokens: Token[]
+  /** Advice on a subject whose `>` the shell may have taken. */
+  lostWildcard?: string
+  /** Undefined if the flags could not be read. */
+  connections?: Connections
+  reporter: Reporter
+}
+
+/** Describes the error of a command, with a hint that fits its command line and its connection. */
+export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
+  const {connections, lostWildcard} = run
+  if (connections?.isUsed) {
+    const {addConnectionFlags, explainApiError} = await import('./jetstream/hints/explain.ts')
+    await explainApiError(error, run.command, connections.isMinimal)
+    addConnectionFlags(error, run.globals, connections.target !== undefined)
+  }
+
+  const described =
+    error instanceof UsageError ? await describeUsageError(error, run) : describeError(error)
+  if (lostWildcard && !(error instanceof InvalidLiteralSubject)) {
+    // Whatever else has failed, the command cannot work with this subject.
+    described.hint = lostWildcard
+  }
+
+  const {unusedSystemContext: system, overruled, hasFailed} = connections ?? {}
+  if (system && described.exitCode === ExitCode.Auth) {
+    described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
+  }
+  if (overruled && (hasFailed || described.exitCode === ExitCode.Unreachable)) {
+    run.reporter.warn(overruled)
+  }
+  return described
+}
+
+async function describeUsageError(error: UsageError, run: FailedRun): Promise<ErrorDescription> {
+  const {addUsage, withTypedNames} = await import('./flags/parse-error.ts')
+  const {explainRedirection} = await import('./flags/altered-words.ts')
+  addUsage(error, run.command)
+  const described = describeError(error)
+  described.message = withTypedNames(described.message, run.tokens)
+  described.hint = explainRedirection() ?? described.hint
+  return described
+}

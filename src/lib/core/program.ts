@@ -1,0 +1,34 @@
+import type {ConnectionPool} from './connection/connections.ts'
+
+/** Information about the program for commands such as `cheat`. */
+export type RunningProgram = {
+  /** `names` maps aliases to names. */
+  commands: {children: Record<string, Topic>; names: Record<string, string>}
+  /** Reads a file of the build, such as the help of a command. */
+  readFile: (name: string) => string
+  /** Runs a command line in this process, and returns its exit code. */
+  run: (argv: string[], session: Session) => Promise<number>
+  /** Completes the last word. Returns `files` or `folders` if it can be one. */
+  complete: (words: string[]) => Promise<{value: string}[] | 'files' | 'folders'>
+  /** Starts this program: `node bin/nats.js`. */
+  command: string[]
+  session?: Session
+}
+
+/** The session of `nats shell`, which its commands share. */
+export type Session = ConnectionPool & {
+  /** The words that it puts in front of each command line. */
+  readonly flags: string[]
+  /** Runs a command line in its own process. */
+  runApart(argv: string[]): Promise<number>
+}
+
+/** The variable with `Session.flags` as JSON, for the commands of a line with a pipe. */
+export const SHELL_FLAGS = 'NATS_SHELL_FLAGS'
+
+export type Topic = {
+  id?: string
+  summary: string
+  hidden?: boolean
+  children: Record<string, Topic>
+}
