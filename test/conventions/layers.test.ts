@@ -1,4 +1,5 @@
 import {readdirSync, readFileSync} from 'node:fs'
+import {createRequire} from 'node:module'
 import {dirname, join, relative} from 'node:path'
 import {describe, expect, test} from 'vitest'
 
@@ -60,6 +61,7 @@ const API_TYPES = TOPIC + 1
 const COMMANDS = API_TYPES + 1
 const SHELL = COMMANDS + 1
 
+const require = createRequire(import.meta.url)
 const SRC = join(import.meta.dirname, '..', '..', 'src')
 const files = readdirSync(SRC, {recursive: true, encoding: 'utf8'}).filter((file) =>
   file.endsWith('.ts'),
@@ -78,14 +80,17 @@ function folderOf(file: string): {folder: string; layer: number} {
 /** Every layer may use this file, which imports nothing. */
 const REPORTER = 'lib/core/output/reporter.ts'
 
+const resolveImport = (file: string, specifier: string) =>
+  specifier.startsWith('#') ? require.resolve(specifier) : join(SRC, dirname(file), specifier)
+
 /** The files that a file imports, including types. */
 function importsOf(file: string): string[] {
   const text = readFileSync(join(SRC, file), 'utf8')
-  const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\()\s*'(\.[^']+)'/g)].map(
+  const specifiers = [...text.matchAll(/(?:\bfrom|\bimport\(?)\s*'([.#][^']+)'/g)].map(
     (match) => match[1]!,
   )
   return specifiers
-    .map((specifier) => relative(SRC, join(SRC, dirname(file), specifier)))
+    .map((specifier) => relative(SRC, resolveImport(file, specifier)))
     .filter((imported) => imported !== REPORTER)
 }
 
