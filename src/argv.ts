@@ -1,5 +1,5 @@
-import {followsGoClient} from './lib/core/base/compat.ts'
-import {UsageError} from './lib/core/base/errors.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {
   type FlagShape,
   type FlagTable,
@@ -8,9 +8,9 @@ import {
   nearest,
   shownFlag,
   words,
-} from './lib/core/base/flag-words.ts'
-import {quote, shellLine} from './lib/core/base/text.ts'
-import {ASCII_DASH, TYPOGRAPHIC_DASH} from './lib/core/base/typography.ts'
+} from '#core/base/flag-words.ts'
+import {quote, shellLine} from '#core/base/text.ts'
+import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
 import {
   HELP_FLAGS,
   isFlagToken,
@@ -20,8 +20,8 @@ import {
   readTokens,
   type SwitchToken,
   type Token,
-} from './lib/core/flags/tokens.ts'
-import {isOutputTerminal} from './lib/core/output/terminal.ts'
+} from '#core/flags/tokens.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {

@@ -1,4 +1,11 @@
+import {chooseExitCode, type Ending} from '#core/base/compat.ts'
+import {describeError, ExitCode} from '#core/base/errors.ts'
+import {writePlainError} from '#core/output/plain-error.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import {isErrorTerminal, leaveTerminal} from '#core/output/terminal.ts'
+import type {Session} from '#core/program.ts'
 import {load as loadByName, readBuildFile} from '#loader'
+import {mayHidePlugin} from '#topics/plugins/first-names.ts'
 import {
   type Index,
   interpret,
@@ -11,13 +18,6 @@ import {
   wantsJson,
 } from './argv.ts'
 import type {NameQuery} from './completion/kinds.ts'
-import {chooseExitCode, type Ending} from './lib/core/base/compat.ts'
-import {describeError, ExitCode} from './lib/core/base/errors.ts'
-import {writePlainError} from './lib/core/output/plain-error.ts'
-import type {Text} from './lib/core/output/sanitize.ts'
-import {isErrorTerminal, leaveTerminal} from './lib/core/output/terminal.ts'
-import type {Session} from './lib/core/program.ts'
-import {mayHidePlugin} from './lib/topics/plugins/first-names.ts'
 import type {Load} from './loading/parts.ts'
 import {readCommandIndex} from './loading/read-index.ts'
 

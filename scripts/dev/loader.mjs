@@ -1,7 +1,7 @@
 // Loads the parts of the program from src/, in place of src/loading/loader.ts.
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {globalFlags} from '../../src/lib/core/flags/flags.ts'
+import {globalFlags} from '#core/flags/flags.ts'
 import {parts} from '../../src/loading/parts.ts'
 import {describeCommands, describeIndex} from '../build/describe.mjs'
 

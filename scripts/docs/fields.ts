@@ -1,7 +1,7 @@
-import type {FieldShape} from '../../src/lib/core/expression/server-types.ts'
-import {CONSUMER_FIELDS} from '../../src/lib/core/jetstream/config/consumer-fields.ts'
-import type {Fields} from '../../src/lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../src/lib/core/jetstream/config/stream-fields.ts'
+import type {FieldShape} from '#core/expression/server-types.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {readTypes} from './read-types.ts'
 
 type Schema = {

@@ -1,9 +1,9 @@
-import {CONSUMER_FIELDS} from '../../src/lib/core/jetstream/config/consumer-fields.ts'
-import type {FieldKind, Fields} from '../../src/lib/core/jetstream/config/fields.ts'
-import {SOURCE_FIELDS, STREAM_FIELDS} from '../../src/lib/core/jetstream/config/stream-fields.ts'
-import type {About} from '../../src/lib/core/jetstream/config/yaml.ts'
-import {aboutField as aboutConsumer} from '../../src/lib/topics/consumer/config/flags.ts'
-import {aboutField as aboutStream} from '../../src/lib/topics/stream/config/flags.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {FieldKind, Fields} from '#core/jetstream/config/fields.ts'
+import {SOURCE_FIELDS, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import type {About} from '#core/jetstream/config/yaml.ts'
+import {aboutField as aboutConsumer} from '#topics/consumer/config/flags.ts'
+import {aboutField as aboutStream} from '#topics/stream/config/flags.ts'
 import {readTypes} from './read-types.ts'
 
 type Schema = {[keyword: string]: unknown} & {

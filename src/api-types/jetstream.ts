@@ -1,9 +1,9 @@
-import type {Integer} from '../lib/core/base/integers.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../lib/core/jetstream/api/consumers.ts'
-import type {AccountInfo} from '../lib/core/jetstream/api/requirements.ts'
-import type {Placement} from '../lib/core/jetstream/cluster/step-down.ts'
-import type {PubAck} from '../lib/core/jetstream/publish/outcome.ts'
-import type {Nanoseconds, Time} from '../lib/topics/events/server-types.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {ConsumerConfig, ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
+import type {Placement} from '#core/jetstream/cluster/step-down.ts'
+import type {PubAck} from '#core/jetstream/publish/outcome.ts'
+import type {Nanoseconds, Time} from '#topics/events/server-types.ts'
 
 /*
  * Requests and answers of the JetStream API. A request has no `type`, so that its title names its schema. An

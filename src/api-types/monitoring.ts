@@ -1,5 +1,5 @@
-import type {Integer} from '../lib/core/base/integers.ts'
-import type {Nanoseconds, Time} from '../lib/topics/events/server-types.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Nanoseconds, Time} from '#topics/events/server-types.ts'
 
 type Login = {
   auth_timeout?: number

@@ -1,7 +1,7 @@
-import type {Integer} from '../lib/core/base/integers.ts'
-import type {StreamConfig, StreamInfo, StreamState} from '../lib/core/jetstream/api/streams.ts'
-import type {Placement} from '../lib/core/jetstream/cluster/step-down.ts'
-import type {Time} from '../lib/topics/events/server-types.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {StreamConfig, StreamInfo, StreamState} from '#core/jetstream/api/streams.ts'
+import type {Placement} from '#core/jetstream/cluster/step-down.ts'
+import type {Time} from '#topics/events/server-types.ts'
 import type {Answer, Page, Pedantic, Success} from './jetstream.ts'
 
 /** @title io.nats.jetstream.api.v1.stream_configuration */

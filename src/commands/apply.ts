@@ -1,25 +1,25 @@
-import {CliError, Exit, ExitCode} from '../lib/core/base/errors.ts'
-import {toJson} from '../lib/core/base/json.ts'
-import {shellLine} from '../lib/core/base/text.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {confirmation, examples, Flags, repeatable} from '../lib/core/flags/flags.ts'
-import {isLoss} from '../lib/core/jetstream/api/destructive/loss.ts'
-import {describeLoss} from '../lib/core/jetstream/api/destructive/operation.ts'
-import {counted, number} from '../lib/core/output/human.ts'
-import {formatAssetTitle} from '../lib/topics/apply/config/defaults.ts'
+import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {confirmation, examples, Flags, repeatable} from '#core/flags/flags.ts'
+import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
+import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
+import {counted, number} from '#core/output/human.ts'
+import {formatAssetTitle} from '#topics/apply/config/defaults.ts'
 import {
   listPaths,
   manifestArgs,
   manifestFlags,
   nameOfContext,
   needSet,
-} from '../lib/topics/apply/flags.ts'
-import {type ApplyOutcome, applyChanges} from '../lib/topics/apply/perform/apply.ts'
-import {predictProblems} from '../lib/topics/apply/perform/predict.ts'
-import type {Change} from '../lib/topics/apply/plan/change.ts'
-import {planChanges} from '../lib/topics/apply/plan/plan.ts'
-import {readManifests} from '../lib/topics/apply/read/read.ts'
-import {renderPlan, toRecord} from '../lib/topics/apply/report/render.ts'
+} from '#topics/apply/flags.ts'
+import {type ApplyOutcome, applyChanges} from '#topics/apply/perform/apply.ts'
+import {predictProblems} from '#topics/apply/perform/predict.ts'
+import type {Change} from '#topics/apply/plan/change.ts'
+import {planChanges} from '#topics/apply/plan/plan.ts'
+import {readManifests} from '#topics/apply/read/read.ts'
+import {renderPlan, toRecord} from '#topics/apply/report/render.ts'
 
 const DONE = {create: 'Created', update: 'Updated', recreate: 'Recreated', delete: 'Deleted'}
 const NEEDS_RECREATE = 'changes marked with ! need --recreate'

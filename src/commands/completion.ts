@@ -1,8 +1,8 @@
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, Flags, override} from '#core/flags/flags.ts'
 import {install} from '../completion/install.ts'
 import {currentShell, shells} from '../completion/shells.ts'
-import {UsageError} from '../lib/core/base/errors.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {Args, Flags, override} from '../lib/core/flags/flags.ts'
 
 export default class Completion extends NatsCommand {
   readonly impact = 'writes'

@@ -1,18 +1,18 @@
-import {Exit, ExitCode} from '../lib/core/base/errors.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {examples, Flags} from '../lib/core/flags/flags.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
 import {
   listPaths,
   manifestArgs,
   manifestFlags,
   nameOfContext,
   needSet,
-} from '../lib/topics/apply/flags.ts'
-import {predictProblems} from '../lib/topics/apply/perform/predict.ts'
-import {planChanges} from '../lib/topics/apply/plan/plan.ts'
-import {readManifests} from '../lib/topics/apply/read/read.ts'
-import {renderMarkdown} from '../lib/topics/apply/report/markdown.ts'
-import {renderPlan, toRecord} from '../lib/topics/apply/report/render.ts'
+} from '#topics/apply/flags.ts'
+import {predictProblems} from '#topics/apply/perform/predict.ts'
+import {planChanges} from '#topics/apply/plan/plan.ts'
+import {readManifests} from '#topics/apply/read/read.ts'
+import {renderMarkdown} from '#topics/apply/report/markdown.ts'
+import {renderPlan, toRecord} from '#topics/apply/report/render.ts'
 
 const FORMATS = ['text', 'markdown'] as const
 

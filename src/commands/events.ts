@@ -1,6 +1,6 @@
-import {UsageError} from '../lib/core/base/errors.ts'
-import type {Json} from '../lib/core/base/json.ts'
-import {NatsCommand} from '../lib/core/command.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   durationFlag,
   Flags,
@@ -8,15 +8,15 @@ import {
   textFlag,
   withFallbacks,
   withGroups,
-} from '../lib/core/flags/flags.ts'
-import {readPattern} from '../lib/core/flags/pattern.ts'
-import {checkName} from '../lib/core/jetstream/api/name.ts'
-import {checkSubject} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
-import {OutputStream} from '../lib/core/output/pipe/stream.ts'
-import {EVENT_SEVERITIES} from '../lib/topics/events/describe.ts'
-import {eventWriter} from '../lib/topics/events/event.ts'
-import {listen, readStoredEvents, selectSources} from '../lib/topics/events/follow.ts'
+} from '#core/flags/flags.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
+import {EVENT_SEVERITIES} from '#topics/events/describe.ts'
+import {eventWriter} from '#topics/events/event.ts'
+import {listen, readStoredEvents, selectSources} from '#topics/events/follow.ts'
 
 /** Flags that select events by subject, and so do not work with --stream. */
 const CHOICE = [

@@ -1,19 +1,19 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
-import {NatsCommand} from '../lib/core/command.ts'
-import {Args, examples, Flags, force, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
-import {makeFolder} from '../lib/core/os/files.ts'
-import {writeReport} from '../lib/core/os/output-file.ts'
-import {describeUnknown} from '../lib/topics/apply/export/essential.ts'
-import {chooseExportFormat, splitIntoFiles} from '../lib/topics/apply/export/export-files.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, force, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {makeFolder} from '#core/os/files.ts'
+import {writeReport} from '#core/os/output-file.ts'
+import {describeUnknown} from '#topics/apply/export/essential.ts'
+import {chooseExportFormat, splitIntoFiles} from '#topics/apply/export/export-files.ts'
 import {
   describeRemoved,
   keepProtection,
   type ReplacedFile,
   readReplaced,
   readWritten,
-} from '../lib/topics/apply/export/export-replaced.ts'
-import {describeStored, readStored} from '../lib/topics/apply/export/stored.ts'
+} from '#topics/apply/export/export-replaced.ts'
+import {describeStored, readStored} from '#topics/apply/export/stored.ts'
 
 const FORMATS = ['nats', 'kubernetes'] as const
 

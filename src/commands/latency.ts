@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {UsageError} from '../lib/core/base/errors.ts'
-import {type Settings, servers} from '../lib/core/connection/settings/settings.ts'
-import {durationFlag, examples, textFlag, withFallbacks} from '../lib/core/flags/flags.ts'
-import {streamAt} from '../lib/core/os/files.ts'
-import {BenchCommand} from '../lib/topics/bench/commands/command.ts'
-import {assert, randomPayload, rateFlag, size} from '../lib/topics/bench/plan/flags.ts'
-import type {EngineEnvironment} from '../lib/topics/bench/run/engine.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Settings, servers} from '#core/connection/settings/settings.ts'
+import {durationFlag, examples, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {streamAt} from '#core/os/files.ts'
+import {BenchCommand} from '#topics/bench/commands/command.ts'
+import {assert, randomPayload, rateFlag, size} from '#topics/bench/plan/flags.ts'
+import type {EngineEnvironment} from '#topics/bench/run/engine.ts'
 
 export default class Latency extends BenchCommand {
   readonly impact = 'reads'
@@ -57,7 +57,7 @@ export default class Latency extends BenchCommand {
     const msgs = Math.round((rate * duration) / 1000)
     if (msgs < 1) throw new UsageError('--rate and --duration: no messages to send')
 
-    const {createInbox} = await import('../lib/topics/subscribe/inbox.ts')
+    const {createInbox} = await import('#topics/subscribe/inbox.ts')
     return this.bench('latency', {
       subject: createInbox(settings['inbox-prefix']?.value),
       size,

@@ -1,10 +1,10 @@
-import {Exit, ExitCode} from '../lib/core/base/errors.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {sameConnection} from '../lib/core/connection/same-connection.ts'
-import {Args, durationFlag, examples, Flags, withFallbacks} from '../lib/core/flags/flags.ts'
-import {shortList} from '../lib/core/output/human.ts'
-import type {LintCheckName} from '../lib/topics/diagnosis/lint/catalog.ts'
-import {lint, RULE_NAMES, renderLintReport} from '../lib/topics/diagnosis/lint/lint-report.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {sameConnection} from '#core/connection/same-connection.ts'
+import {Args, durationFlag, examples, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {shortList} from '#core/output/human.ts'
+import type {LintCheckName} from '#topics/diagnosis/lint/catalog.ts'
+import {lint, RULE_NAMES, renderLintReport} from '#topics/diagnosis/lint/lint-report.ts'
 
 const MONTH_MS = 30 * 86_400_000
 

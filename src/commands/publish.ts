@@ -1,18 +1,18 @@
-import {followsGoClient, type GoClient} from '../lib/core/base/compat.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {Args, mayBeEmpty} from '../lib/core/flags/flags.ts'
-import type {Composer} from '../lib/core/message/composer.ts'
-import {createComposer} from '../lib/topics/publish/compose.ts'
+import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, mayBeEmpty} from '#core/flags/flags.ts'
+import type {Composer} from '#core/message/composer.ts'
+import {createComposer} from '#topics/publish/compose.ts'
 import {
   checkPublish,
   contradictions,
   type PublishFlags,
   publishFlags,
   redundantFlags,
-} from '../lib/topics/publish/flags.ts'
-import {throwWithStreamHint} from '../lib/topics/publish/no-responders.ts'
-import {send} from '../lib/topics/publish/send.ts'
-import type {PublishRecord} from '../lib/topics/publish/store.ts'
+} from '#topics/publish/flags.ts'
+import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
+import {send} from '#topics/publish/send.ts'
+import type {PublishRecord} from '#topics/publish/store.ts'
 
 export default class Publish extends NatsCommand<PublishRecord> {
   readonly impact = 'writes'
@@ -71,7 +71,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
     this.changes.begin()
-    const {store} = await import('../lib/topics/publish/store.ts')
+    const {store} = await import('#topics/publish/store.ts')
     const api = await this.jetstream()
     const output = {
       reporter: this.reporter,

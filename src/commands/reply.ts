@@ -1,5 +1,5 @@
-import type {GoClient} from '../lib/core/base/compat.ts'
-import {NatsCommand} from '../lib/core/command.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   count,
@@ -10,22 +10,17 @@ import {
   header,
   mayBeEmpty,
   withFallback,
-} from '../lib/core/flags/flags.ts'
-import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
-import {describeDraining, drainFlags} from '../lib/core/message/drain.ts'
-import {encodeFlags} from '../lib/core/message/encoding.ts'
-import {type Message, parseHeaders} from '../lib/core/message/headers.ts'
-import {
-  encodeRecord,
-  headerLines,
-  type MessageRecord,
-  renderBody,
-} from '../lib/core/message/record.ts'
-import {checkQueue, checkSubject, hasWildcard} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
-import {printHint, write} from '../lib/core/output/stdout.ts'
-import {BACKLOG_LIMIT} from '../lib/topics/service/backlog.ts'
-import {compileAnswer, MAX_COMMANDS, respond} from '../lib/topics/service/responder.ts'
+} from '#core/flags/flags.ts'
+import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {describeDraining, drainFlags} from '#core/message/drain.ts'
+import {encodeFlags} from '#core/message/encoding.ts'
+import {type Message, parseHeaders} from '#core/message/headers.ts'
+import {encodeRecord, headerLines, type MessageRecord, renderBody} from '#core/message/record.ts'
+import {checkQueue, checkSubject, hasWildcard} from '#core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
+import {printHint, write} from '#core/output/stdout.ts'
+import {BACKLOG_LIMIT} from '#topics/service/backlog.ts'
+import {compileAnswer, MAX_COMMANDS, respond} from '#topics/service/responder.ts'
 
 export default class Reply extends NatsCommand<MessageRecord> {
   readonly impact = 'writes'

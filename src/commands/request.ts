@@ -1,4 +1,4 @@
-import type {GoClient} from '../lib/core/base/compat.ts'
+import type {GoClient} from '#core/base/compat.ts'
 import {
   Args,
   count,
@@ -7,9 +7,9 @@ import {
   mayBeEmpty,
   withFallbacks,
   withGroups,
-} from '../lib/core/flags/flags.ts'
-import {throwWithStreamHint} from '../lib/topics/publish/no-responders.ts'
-import {RequestCommand, requestFlags, requestGroups} from '../lib/topics/publish/request-command.ts'
+} from '#core/flags/flags.ts'
+import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
+import {RequestCommand, requestFlags, requestGroups} from '#topics/publish/request-command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
 const NEXT_REPLY_MS = 300

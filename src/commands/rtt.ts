@@ -1,15 +1,15 @@
-import {CliError, describeError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
-import {NatsCommand} from '../lib/core/command.ts'
+import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   type AddressResult,
   addressUrl,
   measureRoundTrips,
   resolveAddresses,
-} from '../lib/core/connection/rtt.ts'
-import type {Settings} from '../lib/core/connection/settings/settings.ts'
-import {countArg, examples} from '../lib/core/flags/flags.ts'
-import {duration} from '../lib/core/output/human.ts'
-import {formatUrl, type Server} from '../lib/core/wire/server.ts'
+} from '#core/connection/rtt.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {countArg, examples} from '#core/flags/flags.ts'
+import {duration} from '#core/output/human.ts'
+import {formatUrl, type Server} from '#core/wire/server.ts'
 
 /** Scripts search for this text. */
 const FAILED = 'Failed to compute rtt for'

@@ -1,22 +1,22 @@
-import {followsGoClient} from '../lib/core/base/compat.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {Args, examples} from '../lib/core/flags/flags.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
-import type {Reporter} from '../lib/core/output/reporter.ts'
-import {COMMAND_HELP} from '../lib/topics/subscribe/command-flags.ts'
-import {openDelivery} from '../lib/topics/subscribe/delivery.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {COMMAND_HELP} from '#topics/subscribe/command-flags.ts'
+import {openDelivery} from '#topics/subscribe/delivery.ts'
 import {
   checkRequest,
   contradictions,
   listIgnoredSubjects,
   readsStream,
   subscribeFlags,
-} from '../lib/topics/subscribe/flags.ts'
-import type {Host} from '../lib/topics/subscribe/host.ts'
-import {explainTimeout} from '../lib/topics/subscribe/limits.ts'
-import {receiveFromStream, receiveFromSubjects} from '../lib/topics/subscribe/receive.ts'
-import {redundantFlags} from '../lib/topics/subscribe/redundant.ts'
-import type {MessageLine} from '../lib/topics/subscribe/writers.ts'
+} from '#topics/subscribe/flags.ts'
+import type {Host} from '#topics/subscribe/host.ts'
+import {explainTimeout} from '#topics/subscribe/limits.ts'
+import {receiveFromStream, receiveFromSubjects} from '#topics/subscribe/receive.ts'
+import {redundantFlags} from '#topics/subscribe/redundant.ts'
+import type {MessageLine} from '#topics/subscribe/writers.ts'
 
 export default class Subscribe extends NatsCommand<MessageLine> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../lib/core/base/errors.ts'
-import {delay} from '../lib/core/base/timer.ts'
-import {NatsCommand} from '../lib/core/command.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   count,
@@ -10,11 +10,11 @@ import {
   textFlag,
   valueFlag,
   withFallbacks,
-} from '../lib/core/flags/flags.ts'
-import {writeNamedFile} from '../lib/core/os/output-file.ts'
-import {showLive} from '../lib/core/output/live/live-screen.ts'
-import {monitor, parseSeconds} from '../lib/core/system-api/flags.ts'
-import {onlyServer} from '../lib/core/system-api/servers.ts'
+} from '#core/flags/flags.ts'
+import {writeNamedFile} from '#core/os/output-file.ts'
+import {showLive} from '#core/output/live/live-screen.ts'
+import {monitor, parseSeconds} from '#core/system-api/flags.ts'
+import {onlyServer} from '#core/system-api/servers.ts'
 import {
   createPortSource,
   createSystemSource,
@@ -25,7 +25,7 @@ import {
   renderTop,
   SORT_ORDERS,
   type TopReading,
-} from '../lib/topics/server/top.ts'
+} from '#topics/server/top.ts'
 
 /**
  * The default page size of servers. The order is applied here too, to keep equal connections in

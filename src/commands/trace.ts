@@ -1,11 +1,11 @@
-import type {GoClient} from '../lib/core/base/compat.ts'
-import {CliError, ExitCode, UsageError} from '../lib/core/base/errors.ts'
-import {NatsCommand} from '../lib/core/command.ts'
-import {Args, examples, Flags, header, mayBeEmpty} from '../lib/core/flags/flags.ts'
-import {warnOfFileBody} from '../lib/core/message/body-notes.ts'
-import {parseHeaders} from '../lib/core/message/headers.ts'
-import {checkSubject} from '../lib/core/message/subject.ts'
-import {renderRoute, toRoute, traceMessage} from '../lib/topics/publish/trace.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, header, mayBeEmpty} from '#core/flags/flags.ts'
+import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {parseHeaders} from '#core/message/headers.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {renderRoute, toRoute, traceMessage} from '#topics/publish/trace.ts'
 
 const RESERVED = /^(nats-trace-.*|accept-encoding)$/i
 

@@ -1,8 +1,8 @@
-import {Args, examples} from '../lib/core/flags/flags.ts'
-import {checkSubject} from '../lib/core/message/subject.ts'
-import {warnOfUnlikelySubjects} from '../lib/core/message/unlikely-subject.ts'
-import {dateTime} from '../lib/core/output/human.ts'
-import {renderTable} from '../lib/core/output/layout/table.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
+import {dateTime} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
 import {
   interval,
   NO_TRAFFIC,
@@ -10,7 +10,7 @@ import {
   type WatchedTraffic as Total,
   trafficRate,
   WatchCommand,
-} from '../lib/topics/server/watch.ts'
+} from '#topics/server/watch.ts'
 
 type Round = {time: string; traffic: {kind: string; total: Total; per_second?: Total}[]}
 

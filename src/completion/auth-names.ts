@@ -1,4 +1,4 @@
-import {isSystem, selectedOperator} from '../lib/topics/auth/store/select.ts'
+import {isSystem, selectedOperator} from '#topics/auth/store/select.ts'
 import {
   type Account,
   ignoreBroken,
@@ -6,7 +6,7 @@ import {
   listRoles,
   listUsers,
   operators,
-} from '../lib/topics/auth/store/store.ts'
+} from '#topics/auth/store/store.ts'
 import type {GivenWords} from './line.ts'
 import type {Candidate} from './shells.ts'
 

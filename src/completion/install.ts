@@ -1,7 +1,7 @@
 import {dirname, join} from 'node:path'
-import {CliError, ExitCode} from '../lib/core/base/errors.ts'
-import {makeFolder, readIfExists, replaceFile} from '../lib/core/os/files.ts'
-import {dataHome, homeFolder} from '../lib/core/os/platform.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {makeFolder, readIfExists, replaceFile} from '#core/os/files.ts'
+import {dataHome, homeFolder} from '#core/os/platform.ts'
 import type {ShellName} from './shells.ts'
 
 /**

@@ -1,8 +1,8 @@
+import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
+import {flagTableWithAliases} from '#core/flags/aliases.ts'
+import {readTokens, type Token} from '#core/flags/tokens.ts'
 import {type Node, own} from '../argv.ts'
 import type {Arg, Command, Flag} from '../help/declarations.ts'
-import {type FlagTable, flagTable} from '../lib/core/base/flag-words.ts'
-import {flagTableWithAliases} from '../lib/core/flags/aliases.ts'
-import {readTokens, type Token} from '../lib/core/flags/tokens.ts'
 
 /**
  * Arguments (`stream`) and flags (`--context`) with their values; those of switches are booleans.

@@ -1,7 +1,7 @@
-import {maskUrls} from '../lib/core/base/secrets.ts'
-import {listContexts} from '../lib/core/connection/context-store/store.ts'
-import {isSystemStream} from '../lib/core/jetstream/api/name.ts'
-import {listPlugins} from '../lib/topics/plugins/find.ts'
+import {maskUrls} from '#core/base/secrets.ts'
+import {listContexts} from '#core/connection/context-store/store.ts'
+import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {listPlugins} from '#topics/plugins/find.ts'
 import type {NameQuery} from './kinds.ts'
 import type {Candidate} from './shells.ts'
 
@@ -18,11 +18,11 @@ const local = {
     return registered.map(({name, summary}) => ({value: name, about: summary}))
   },
   schema: async () => {
-    const {messageTypes} = await import('../lib/topics/schema/types.ts')
+    const {messageTypes} = await import('#topics/schema/types.ts')
     return messageTypes.map((value) => ({value}))
   },
   error: async () => {
-    const {readErrorCodes} = await import('../lib/topics/errors/table.ts')
+    const {readErrorCodes} = await import('#topics/errors/table.ts')
     return readErrorCodes().map(({error_code, description}) => ({
       value: `${error_code}`,
       about: description,

@@ -1,6 +1,6 @@
 import {basename, join} from 'node:path'
-import {UsageError} from '../lib/core/base/errors.ts'
-import {quote, quoteForShell} from '../lib/core/base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
 
 /** A word that can be completed at the cursor, with a short description. */
 export type Candidate = {value: string; about?: string}

@@ -1,4 +1,4 @@
-import type {Impact, ImpactOfFlags} from '../lib/core/connection/settings/impact.ts'
+import type {Impact, ImpactOfFlags} from '#core/connection/settings/impact.ts'
 
 /** The declarations of flags, arguments and commands in the help files of the build. */
 export type Flag = {

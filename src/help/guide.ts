@@ -1,9 +1,9 @@
 import {posix} from 'node:path'
 import {lexer, type Token, type Tokens, walkTokens} from 'marked'
-import {largest} from '../lib/core/base/integers.ts'
-import {wrap} from '../lib/core/output/layout/wrap.ts'
-import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
-import {columns} from '../lib/core/output/terminal.ts'
+import {largest} from '#core/base/integers.ts'
+import {wrap} from '#core/output/layout/wrap.ts'
+import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
+import {columns} from '#core/output/terminal.ts'
 import {guides} from './guides.ts'
 
 /** Long lines are hard to read. */

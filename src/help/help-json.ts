@@ -1,8 +1,8 @@
+import {ExitCode} from '#core/base/errors.ts'
+import {expandExamples, words} from '#core/base/flag-words.ts'
+import type {Impact, ImpactOfFlags} from '#core/connection/settings/impact.ts'
+import {usage} from '#core/flags/syntax.ts'
 import type {Index, Node} from '../argv.ts'
-import {ExitCode} from '../lib/core/base/errors.ts'
-import {expandExamples, words} from '../lib/core/base/flag-words.ts'
-import type {Impact, ImpactOfFlags} from '../lib/core/connection/settings/impact.ts'
-import {usage} from '../lib/core/flags/syntax.ts'
 import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {groupFlags} from './flag-groups.ts'
 

@@ -1,6 +1,6 @@
+import {words} from '#core/base/flag-words.ts'
+import type {Impact} from '#core/connection/settings/impact.ts'
 import type {Index} from '../argv.ts'
-import {words} from '../lib/core/base/flag-words.ts'
-import type {Impact} from '../lib/core/connection/settings/impact.ts'
 import {type CommandHelp, describeProgram, type FlagHelp, type Program} from './help-json.ts'
 import {findScope} from './scope.ts'
 

@@ -1,9 +1,9 @@
+import {words} from '#core/base/flag-words.ts'
+import {wrap} from '#core/output/layout/wrap.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import {columns} from '#core/output/terminal.ts'
+import type {Plugin} from '#topics/plugins/find.ts'
 import {CONNECTION_FLAGS, GUIDES, type Index, type Node} from '../argv.ts'
-import {words} from '../lib/core/base/flag-words.ts'
-import {wrap} from '../lib/core/output/layout/wrap.ts'
-import type {Text} from '../lib/core/output/sanitize.ts'
-import {columns} from '../lib/core/output/terminal.ts'
-import type {Plugin} from '../lib/topics/plugins/find.ts'
 import {
   aliasLine,
   argumentListing,

@@ -1,7 +1,7 @@
-import {largest} from '../lib/core/base/integers.ts'
-import {wrap} from '../lib/core/output/layout/wrap.ts'
-import {join, styled, styles, type Text} from '../lib/core/output/sanitize.ts'
-import {columns} from '../lib/core/output/terminal.ts'
+import {largest} from '#core/base/integers.ts'
+import {wrap} from '#core/output/layout/wrap.ts'
+import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
+import {columns} from '#core/output/terminal.ts'
 
 export type Row = [string, string]
 type Section = {title: string; lines: string[]}

@@ -1,5 +1,4 @@
-import type {Index, Node, UnknownCommand, UnknownLeadingFlag} from '../argv.ts'
-import {nearest, words} from '../lib/core/base/flag-words.ts'
+import {nearest, words} from '#core/base/flag-words.ts'
 import {
   COMMAND_ADVICE,
   COMMAND_SYNONYMS,
@@ -7,8 +6,9 @@ import {
   HINT_ONLY,
   hasWord,
   isSameName,
-} from '../lib/core/base/synonyms.ts'
-import {suggestFlag} from '../lib/core/flags/suggest-flag.ts'
+} from '#core/base/synonyms.ts'
+import {suggestFlag} from '#core/flags/suggest-flag.ts'
+import type {Index, Node, UnknownCommand, UnknownLeadingFlag} from '../argv.ts'
 import type {Command} from './declarations.ts'
 import {guides} from './guides.ts'
 

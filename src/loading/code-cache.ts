@@ -1,8 +1,8 @@
 // The files of the code cache. NODE_COMPILE_CACHE works as in Node.
 import {existsSync, readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {dirname, join} from 'node:path'
-import {makeFolder, writeWhole} from '../lib/core/os/files.ts'
-import {ownCache, renameFile} from '../lib/core/os/platform.ts'
+import {makeFolder, writeWhole} from '#core/os/files.ts'
+import {ownCache, renameFile} from '#core/os/platform.ts'
 
 /** A script with all files that a command loads, and V8's code for it, which may be empty. */
 export type CachedScript = {source: string; code: Buffer}

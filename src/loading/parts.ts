@@ -1,4 +1,4 @@
-import type {NatsCommand} from '../lib/core/command.ts'
+import type {NatsCommand} from '#core/command.ts'
 
 /** What main.ts loads beside commands. The npm package has a file for each of them. */
 export const parts = {
@@ -8,9 +8,9 @@ export const parts = {
   'help-json': () => import('../help/help-json.ts'),
   'help-llm': () => import('../help/help-llm.ts'),
   names: () => import('../completion/names.ts'),
-  'old-form': () => import('../lib/topics/bench/commands/old-form.ts'),
-  plugins: () => import('../lib/topics/plugins/plugins.ts'),
-  stdout: () => import('../lib/core/output/stdout.ts'),
+  'old-form': () => import('#topics/bench/commands/old-form.ts'),
+  plugins: () => import('#topics/plugins/plugins.ts'),
+  stdout: () => import('#core/output/stdout.ts'),
 }
 
 export type Part = keyof typeof parts

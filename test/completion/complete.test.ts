@@ -1,8 +1,8 @@
 import {beforeEach, describe, expect, test, vi} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {commands, globalFlags, readBuildFile} from '#support/program/build.ts'
 import {findCandidates} from '../../src/completion/complete.ts'
 import {findNameKind, type NameQuery} from '../../src/completion/kinds.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {commands, globalFlags, readBuildFile} from '../support/program/build.ts'
 
 // Plugins of this machine would be candidates.
 beforeEach(() => {

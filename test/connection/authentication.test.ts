@@ -8,9 +8,9 @@ import {
   passwordAuth,
   secretFile,
   tokenAuth,
-} from '../support/fixtures/auth.ts'
-import {nats} from '../support/run/cli.ts'
-import {startServer, type TestServer} from '../support/servers/server.ts'
+} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const nkey = nkeyAuth()
 const operator: OperatorAuth = operatorAuth()

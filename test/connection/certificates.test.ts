@@ -7,11 +7,11 @@ import {
   type Certificate,
   certificateAuthority,
   tlsConfig,
-} from '../support/fixtures/certs.ts'
-import {atEnd, temporaryFolder} from '../support/lifetime.ts'
-import {startHttpProxy} from '../support/proxies/http.ts'
-import {nats} from '../support/run/cli.ts'
-import {freePorts, startServer} from '../support/servers/server.ts'
+} from '#support/fixtures/certs.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {startHttpProxy} from '#support/proxies/http.ts'
+import {nats} from '#support/run/cli.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 
 const root = await certificateAuthority('Root')
 const HOST = 'n.a.test'

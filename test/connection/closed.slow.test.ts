@@ -1,12 +1,12 @@
 import {createServer, type Socket} from 'node:net'
 import {describe, expect, test} from 'vitest'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {atEnd} from '../support/lifetime.ts'
-import {startProxy} from '../support/proxies/proxy.ts'
-import {nats} from '../support/run/cli.ts'
-import {infoLine} from '../support/servers/peer.ts'
-import {freePorts, startServer} from '../support/servers/server.ts'
-import type {ServerVersion} from '../support/servers/versions.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {nats} from '#support/run/cli.ts'
+import {infoLine} from '#support/servers/peer.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 const authority = await certificateAuthority()
 const certificate = await authority.issue('server')

@@ -7,11 +7,11 @@ import {
   passwordAuth,
   secretFile,
   tokenAuth,
-} from '../support/fixtures/auth.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
-import {startServer, type TestServer} from '../support/servers/server.ts'
+} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let password: TestServer
 let token: TestServer

@@ -5,11 +5,11 @@ import {createServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {dirname} from 'node:path'
 import {expect, test} from 'vitest'
-import {findServer} from '../../src/lib/topics/server-run/find.ts'
-import {certificateAuthority} from '../support/fixtures/certs.ts'
-import {atEnd, temporaryFolder} from '../support/lifetime.ts'
-import {startHttpProxy} from '../support/proxies/http.ts'
-import {nats} from '../support/run/cli.ts'
+import {certificateAuthority} from '#support/fixtures/certs.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {startHttpProxy} from '#support/proxies/http.ts'
+import {nats} from '#support/run/cli.ts'
+import {findServer} from '#topics/server-run/find.ts'
 
 async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,18 +1,13 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {
-  operatorAuth,
-  passwordAuth,
-  secretFile,
-  systemAccountAuth,
-} from '../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startSocksProxy} from '../support/proxies/socks.ts'
-import {nats} from '../support/run/cli.ts'
-import {NOWHERE, UNKNOWN_HOST} from '../support/servers/nowhere.ts'
-import {freePorts, startLeafNode, startServer, type TestServer} from '../support/servers/server.ts'
+import {operatorAuth, passwordAuth, secretFile, systemAccountAuth} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startSocksProxy} from '#support/proxies/socks.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE, UNKNOWN_HOST} from '#support/servers/nowhere.ts'
+import {freePorts, startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
 
 type Explained = {
   context: string | null

@@ -1,11 +1,11 @@
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {nkeyAuth, operatorAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {nats} from '../support/run/cli.ts'
-import {until} from '../support/servers/client.ts'
-import {freePorts, startServer} from '../support/servers/server.ts'
-import {SERVERS, type ServerVersion} from '../support/servers/versions.ts'
+import {nkeyAuth, operatorAuth, secretFile, tokenAuth} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {nats} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import {SERVERS, type ServerVersion} from '#support/servers/versions.ts'
 
 const accepted = {code: 0, stderr: ''}
 

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {checkedInfo} from '../../src/lib/core/wire/fault.ts'
-import {nats} from '../support/run/cli.ts'
-import {INFO, infoLine, type Script, startPeer} from '../support/servers/peer.ts'
-import {startServer} from '../support/servers/server.ts'
+import {checkedInfo} from '#core/wire/fault.ts'
+import {nats} from '#support/run/cli.ts'
+import {INFO, infoLine, type Script, startPeer} from '#support/servers/peer.ts'
+import {startServer} from '#support/servers/server.ts'
 
 /** Parts of the message of an internal error. */
 const INTERNAL_ERROR =

@@ -1,6 +1,6 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {Nats} from '../support/run/cli.ts'
-import {startServer} from '../support/servers/server.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = `
   accounts { A { jetstream: enabled, users: [

@@ -1,17 +1,13 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {connect, createInbox} from '@nats-io/transport-node'
 import {describe, expect, onTestFinished, test} from 'vitest'
-import {
-  type ConnectionEvents,
-  closeConnection,
-  openConnection,
-} from '../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
-import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {nats} from '../support/run/cli.ts'
-import {recordIn} from '../support/run/reporter.ts'
-import {startCluster, startServer, type TestServer} from '../support/servers/server.ts'
+import {type ConnectionEvents, closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {operatorAuth, passwordAuth, secretFile} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {nats} from '#support/run/cli.ts'
+import {recordIn} from '#support/run/reporter.ts'
+import {startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
 const CLOCK = String.raw`\d\d:\d\d:\d\d`
 const lines = (...patterns: string[]) =>

@@ -2,9 +2,9 @@ import {writeFileSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {createAccount} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import {operatorAuth, secretFile} from '../support/fixtures/auth.ts'
-import {startProxy} from '../support/proxies/proxy.ts'
-import {startServer} from '../support/servers/server.ts'
+import {operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {startServer} from '#support/servers/server.ts'
 
 /** What happens to a login on its way: it arrives, is held back, or gets another password. */
 type Login = 'good' | 'late' | 'wrong'

@@ -1,9 +1,9 @@
 import {cpSync, mkdirSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {createAuthFixture} from '../support/fixtures/auth-examples.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
+import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 
 const {server, home, file, run, json} = await createAuthFixture()
 /** Without the program nsc, and in another folder. */

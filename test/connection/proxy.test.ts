@@ -1,12 +1,12 @@
 import {randomUUID} from 'node:crypto'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startHttpProxy} from '../support/proxies/http.ts'
-import {type SocksProxy, startSocksProxy} from '../support/proxies/socks.ts'
-import {nats} from '../support/run/cli.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
-import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startHttpProxy} from '#support/proxies/http.ts'
+import {type SocksProxy, startSocksProxy} from '#support/proxies/socks.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {freePorts, startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let proxy: SocksProxy

@@ -1,11 +1,11 @@
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {describe, expect, test} from 'vitest'
+import {type Certificate, certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 import {Store} from '../commands/context/support.ts'
-import {type Certificate, certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {atEnd} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
-import {freePorts, startServer} from '../support/servers/server.ts'
 
 const authority = await certificateAuthority()
 const trust = `--tlsca ${authority.ca}`

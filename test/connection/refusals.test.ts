@@ -1,12 +1,12 @@
 import {afterEach, describe, expect, test, vi} from 'vitest'
-import {explainFailure} from '../../src/lib/core/connection/failure.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
+import {explainFailure} from '#core/connection/failure.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {operatorAuth, passwordAuth, secretFile} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 import {Store} from '../commands/context/support.ts'
-import {operatorAuth, passwordAuth, secretFile} from '../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {nats} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
 
 describe('a refused login names its reason', () => {
   test('the connection limit of an account', async () => {

@@ -1,13 +1,13 @@
 import {copyFileSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {operatorAuth, secretFile, tokenAuth} from '../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startBalancer} from '../support/proxies/balancer.ts'
-import {nats} from '../support/run/cli.ts'
-import {until} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {operatorAuth, secretFile, tokenAuth} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startBalancer} from '#support/proxies/balancer.ts'
+import {nats} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const old = await certificateAuthority('Old')
 const renewed = await certificateAuthority('New')

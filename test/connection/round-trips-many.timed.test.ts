@@ -2,11 +2,11 @@ import {randomBytes} from 'node:crypto'
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../support/fixtures/auth.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startCountingProxy} from '../support/proxies/round-trips.ts'
-import {connectTo, numbers, until} from '../support/servers/client.ts'
-import {startServer, type TestServer} from '../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startCountingProxy} from '#support/proxies/round-trips.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 /** If a busy machine pauses the client between two requests, the proxy counts a round trip twice. */
 const SLACK = 1.5

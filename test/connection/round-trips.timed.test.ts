@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {startProxy} from '../support/proxies/proxy.ts'
-import {startCountingProxy} from '../support/proxies/round-trips.ts'
-import {startServer} from '../support/servers/server.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {startCountingProxy} from '#support/proxies/round-trips.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 for (const line of [

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
+import {nkeyAuth, operatorAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
 import {Store} from '../commands/context/support.ts'
-import {nkeyAuth, operatorAuth} from '../support/fixtures/auth.ts'
-import {nats} from '../support/run/cli.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
 
 const {seed} = nkeyAuth()
 const {jwt, creds} = operatorAuth().user()

@@ -1,10 +1,10 @@
 import {createServer, type Server} from 'node:net'
 import {connect} from '@nats-io/transport-node'
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
-import {passwordAuth} from '../support/fixtures/auth.ts'
-import {nats} from '../support/run/cli.ts'
-import {UNKNOWN_HOST} from '../support/servers/nowhere.ts'
-import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {UNKNOWN_HOST} from '#support/servers/nowhere.ts'
+import {freePorts, startServer, type TestServer} from '#support/servers/server.ts'
 
 let open: TestServer
 let locked: TestServer

@@ -1,11 +1,11 @@
 import {randomBytes} from 'node:crypto'
 import {join} from 'node:path'
 import {describe, expect, onTestFinished, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startSlowProxy} from '../support/proxies/slow.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {connectAsCommand} from '../support/servers/connection.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startSlowProxy} from '#support/proxies/slow.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // What depends on the timers and buffers of a real server. test/faults has many more links.
 

@@ -1,9 +1,9 @@
 import {randomBytes} from 'node:crypto'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {connectTo, numbers} from '../support/servers/client.ts'
-import {startClusterWithSlowRoutes} from '../support/servers/slow-routes.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, numbers} from '#support/servers/client.ts'
+import {startClusterWithSlowRoutes} from '#support/servers/slow-routes.ts'
 
 const config = `
 accounts {

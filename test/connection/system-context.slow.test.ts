@@ -1,11 +1,11 @@
 import {randomUUID} from 'node:crypto'
 import {describe, expect, test} from 'vitest'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startHttpProxy} from '../support/proxies/http.ts'
-import {nats} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startHttpProxy} from '#support/proxies/http.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const password = `p${randomUUID()}`
 const user = (name: string, more = '') => `{user: ${name}, password: "${password}" ${more}}`

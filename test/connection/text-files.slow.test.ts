@@ -1,13 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {createAccount} from '@nats-io/nkeys'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {prepare} from '../../src/lib/core/connection/prepare.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
+import {prepare} from '#core/connection/prepare.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {nkeyAuth, operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {certificateAuthority} from '#support/fixtures/certs.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 import {Store} from '../commands/context/support.ts'
-import {nkeyAuth, operatorAuth, secretFile} from '../support/fixtures/auth.ts'
-import {certificateAuthority} from '../support/fixtures/certs.ts'
-import {nats} from '../support/run/cli.ts'
-import {startServer, type TestServer} from '../support/servers/server.ts'
 
 const nkey = nkeyAuth()
 const operator = operatorAuth()

@@ -1,10 +1,10 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {expect, test} from 'vitest'
-import {splitOperations} from '../support/proxies/operations.ts'
-import {startProxy} from '../support/proxies/proxy.ts'
-import {nats, type Running} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {nats, type Running} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const TIMEOUT_MS = 3000
 const server = await startServer({jetstream: true})

@@ -1,16 +1,16 @@
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {secretFile} from '../support/fixtures/auth.ts'
+import {secretFile} from '#support/fixtures/auth.ts'
 import {
   type Authority,
   type Certificate,
   certificateAuthority,
   tlsConfig,
-} from '../support/fixtures/certs.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
-import {freePorts, startServer, type TestServer} from '../support/servers/server.ts'
+} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {freePorts, startServer, type TestServer} from '#support/servers/server.ts'
 
 type Servers = Record<
   'open' | 'tls' | 'mutual' | 'first' | 'wss' | 'elsewhere' | 'expired' | 'old',

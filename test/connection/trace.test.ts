@@ -1,11 +1,11 @@
 import {connect, headers} from '@nats-io/transport-node'
 import {expect, onTestFinished, test} from 'vitest'
-import {closeConnection, openConnection} from '../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../src/lib/core/connection/settings/settings.ts'
-import {SILENT} from '../../src/lib/core/output/reporter.ts'
-import {operatorAuth, passwordAuth} from '../support/fixtures/auth.ts'
-import {nats} from '../support/run/cli.ts'
-import {startServer, type TestServer} from '../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {operatorAuth, passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 async function traced(server: TestServer, flags: Record<string, string> = {}) {
   const trace: string[] = []

@@ -2,8 +2,8 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {ROOT} from '#support/program/build.ts'
 import {guides} from '../../src/help/guides.ts'
-import {ROOT} from '../support/program/build.ts'
 
 const CHECKS = join(ROOT, 'src', 'lib', 'topics', 'diagnosis', 'lint', 'checks')
 const source = readdirSync(CHECKS)

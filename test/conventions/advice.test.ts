@@ -1,10 +1,10 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {CHECKS} from '../../src/lib/topics/diagnosis/doctor/doctor.ts'
-import {findFirstCommand, leadsWithDeletion} from '../support/program/advice.ts'
-import {commands, ROOT} from '../support/program/build.ts'
-import {findFaultyHints, findUnknownCommands} from '../support/program/suggested.ts'
+import {findFirstCommand, leadsWithDeletion} from '#support/program/advice.ts'
+import {commands, ROOT} from '#support/program/build.ts'
+import {findFaultyHints, findUnknownCommands} from '#support/program/suggested.ts'
+import {CHECKS} from '#topics/diagnosis/doctor/doctor.ts'
 
 // People run the first command that a message names, also in the middle of an incident. The
 // findings of `lint` are put together at run time, and checked in its own tests.

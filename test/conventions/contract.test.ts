@@ -1,8 +1,6 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {describe, expect, test} from 'vitest'
-import {interpret} from '../../src/argv.ts'
-import {renderHelp} from '../../src/help/help.ts'
-import {hasSecret, isSecretName} from '../../src/lib/core/base/secrets.ts'
+import {hasSecret, isSecretName} from '#core/base/secrets.ts'
 import {
   type Command,
   commands,
@@ -12,17 +10,19 @@ import {
   listedCommands,
   readBuildFile,
   typed,
-} from '../support/program/build.ts'
+} from '#support/program/build.ts'
 import {
   type CommandClass,
   commandClasses,
   commandWith,
   parseWith,
   requiredArgs,
-} from '../support/program/classes.ts'
-import {nats} from '../support/run/cli.ts'
-import {splitWords} from '../support/run/shell-words.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
+} from '#support/program/classes.ts'
+import {nats} from '#support/run/cli.ts'
+import {splitWords} from '#support/run/shell-words.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {interpret} from '../../src/argv.ts'
+import {renderHelp} from '../../src/help/help.ts'
 
 test('help lists defaults that are not parser defaults', () => {
   const flags = (id: string) => commands.find((command) => command.id === id)!.flags

@@ -1,9 +1,9 @@
 // A reader with --count N takes N messages from a consumer, and leaves the rest to other workers.
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {commands, typed} from '../support/program/build.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {commands, typed} from '#support/program/build.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const COUNT = 3
 

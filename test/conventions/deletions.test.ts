@@ -1,8 +1,8 @@
 import {beforeAll, expect, test} from 'vitest'
-import {createDeletable} from '../support/fixtures/deletable.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {commands, typed} from '../support/program/build.ts'
-import {startSystem} from '../support/servers/system.ts'
+import {createDeletable} from '#support/fixtures/deletable.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {commands, typed} from '#support/program/build.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 // Every command that deletes something reports exactly what it deleted, because a script may have
 // passed an empty variable. With --dry-run, it reports the same numbers without asking or changing

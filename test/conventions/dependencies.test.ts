@@ -1,7 +1,7 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from '../support/program/build.ts'
+import {ROOT} from '#support/program/build.ts'
 
 type Package = {name: string; version: string; dev?: boolean}
 

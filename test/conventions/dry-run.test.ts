@@ -2,11 +2,11 @@
 import {mkdirSync, readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
-import {createDeletable} from '../support/fixtures/deletable.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {commands, typed} from '../support/program/build.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startSystem} from '../support/servers/system.ts'
+import {createDeletable} from '#support/fixtures/deletable.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {commands, typed} from '#support/program/build.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const system = await startSystem({config: (name) => `server_name: ${name}`})
 const {api} = await connectTo(system.servers[0]!.url.replace('://', '://app:p@'))

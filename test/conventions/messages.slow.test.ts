@@ -1,11 +1,11 @@
 import type {Msg} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {findType} from '../../src/lib/topics/schema/types.ts'
-import {listFaults} from '../../src/lib/topics/schema/validate.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {type Client, connectTo, type Inbox, until} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
-import {startSystem} from '../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {type Client, connectTo, type Inbox, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {startSystem} from '#support/servers/system.ts'
+import {findType} from '#topics/schema/types.ts'
+import {listFaults} from '#topics/schema/validate.ts'
 
 // The schemas are generated from types, which may be wrong. These tests compare them with three
 // versions of the real server.

@@ -1,9 +1,9 @@
 import {beforeAll, expect, test} from 'vitest'
-import {ApiError} from '../../src/lib/core/jetstream/api/api.ts'
-import {readErrorCodes} from '../../src/lib/topics/errors/table.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
-import {startServer} from '../support/servers/server.ts'
+import {ApiError} from '#core/jetstream/api/api.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
+import {readErrorCodes} from '#topics/errors/table.ts'
 
 // Scripts written for the Go client search its output for these texts. The text around them may
 // differ.

@@ -1,32 +1,32 @@
 import {cpSync, readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {interpret} from '../../src/argv.ts'
-import {createAuthFixture} from '../support/fixtures/auth-examples.ts'
-import {certificateAuthority, tlsConfig} from '../support/fixtures/certs.ts'
+import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
 import {
   createExampleData,
   createFileContent,
   writeExampleFiles,
-} from '../support/fixtures/examples.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {findJsonSteps} from '../support/pages/json-steps.ts'
-import {readSteps} from '../support/pages/transcript.ts'
-import {index, ROOT} from '../support/program/build.ts'
-import {findMismatches, SHAPES} from '../support/program/shapes.ts'
-import {nats} from '../support/run/cli.ts'
-import {splitWords} from '../support/run/shell-words.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {NOWHERE} from '../support/servers/nowhere.ts'
-import {packRelease, serveRelease} from '../support/servers/releases.ts'
+} from '#support/fixtures/examples.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {findJsonSteps} from '#support/pages/json-steps.ts'
+import {readSteps} from '#support/pages/transcript.ts'
+import {index, ROOT} from '#support/program/build.ts'
+import {findMismatches, SHAPES} from '#support/program/shapes.ts'
+import {nats} from '#support/run/cli.ts'
+import {splitWords} from '#support/run/shell-words.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {packRelease, serveRelease} from '#support/servers/releases.ts'
 import {
   accountsConfig,
   createAccountPicker,
   freePorts,
   startServer,
-} from '../support/servers/server.ts'
-import {SYSTEM, type System, startSystem} from '../support/servers/system.ts'
-import {installedServer} from '../support/servers/versions.ts'
+} from '#support/servers/server.ts'
+import {SYSTEM, type System, startSystem} from '#support/servers/system.ts'
+import {installedServer} from '#support/servers/versions.ts'
+import {interpret} from '../../src/argv.ts'
 
 /**
  * Command lines whose JSON is compared with their types, in addition to those in sessions

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import type {DeclaredFlags} from '../../src/lib/core/flags/facts.ts'
-import {globalFlags} from '../../src/lib/core/flags/flags.ts'
-import {commandClasses, parseWith, requiredArgs} from '../support/program/classes.ts'
+import type {DeclaredFlags} from '#core/flags/facts.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {commandClasses, parseWith, requiredArgs} from '#support/program/classes.ts'
 
 test.each(commandClasses)('each switch of %s takes a value', async (_, Class) => {
   const read = (...words: string[]) =>

@@ -2,10 +2,10 @@ import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import stringWidth from 'string-width'
 import {beforeAll, expect, test} from 'vitest'
-import {atEnd, temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // These tests apply to all tables.
 const COLUMNS = 40

@@ -1,13 +1,13 @@
 import {readdirSync} from 'node:fs'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 import {
   type CommandClass,
   commandClasses,
   parseWith,
   requiredArgs,
-} from '../support/program/classes.ts'
-import {startServer} from '../support/servers/server.ts'
+} from '#support/program/classes.ts'
+import {startServer} from '#support/servers/server.ts'
 
 /**
  * All flags with a value and all arguments, with their name in errors and command lines that set

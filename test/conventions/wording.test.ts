@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
+import {BUILD} from '#support/program/build.ts'
 import {describeBuild} from '../../scripts/docs/program.mjs'
-import {BUILD} from '../support/program/build.ts'
 
 test('summaries are short sentences without a full stop', () => {
   const {commands, topics} = describeBuild(BUILD)

@@ -1,6 +1,6 @@
-import {listRevisions, listValues, subscribe, watch} from '../support/faults/readers.ts'
-import {follow, readToEnd} from '../support/faults/reading.ts'
-import {sweep} from '../support/faults/sweep.ts'
+import {listRevisions, listValues, subscribe, watch} from '#support/faults/readers.ts'
+import {follow, readToEnd} from '#support/faults/reading.ts'
+import {sweep} from '#support/faults/sweep.ts'
 
 const BUCKET = {config: {max_msgs_per_subject: 1}}
 

@@ -1,8 +1,8 @@
 import {open, readFile} from 'node:fs/promises'
 import {expect, test} from 'vitest'
-import {Trial} from '../support/faults/trial.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {Trial} from '#support/faults/trial.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer()
 const client = await connectTo(server.url)
@@ -20,7 +20,7 @@ test('the clock runs while a timer is awaited', async () => {
 })
 
 test('the clock stands still while a module loads', async () => {
-  expect(await measure(() => import('../../src/lib/topics/backup/restore.ts'))).toBe(0)
+  expect(await measure(() => import('#topics/backup/restore.ts'))).toBe(0)
 })
 
 test('the clock stands still while files are read', async () => {

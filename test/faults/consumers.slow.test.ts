@@ -1,6 +1,6 @@
-import {cat, subscribe} from '../support/faults/readers.ts'
-import {follow, readLast, readToEnd} from '../support/faults/reading.ts'
-import {sweep} from '../support/faults/sweep.ts'
+import {cat, subscribe} from '#support/faults/readers.ts'
+import {follow, readLast, readToEnd} from '#support/faults/reading.ts'
+import {sweep} from '#support/faults/sweep.ts'
 
 await sweep([
   readToEnd('an ordered push consumer reads to the end', cat({})),

@@ -10,9 +10,9 @@ import {
   pullOne,
   push,
   type Source,
-} from '../support/faults/consumers.ts'
-import {type Scenario, sweep} from '../support/faults/sweep.ts'
-import type {Context} from '../support/faults/trial.ts'
+} from '#support/faults/consumers.ts'
+import {type Scenario, sweep} from '#support/faults/sweep.ts'
+import type {Context} from '#support/faults/trial.ts'
 
 const MESSAGES = 3
 /**

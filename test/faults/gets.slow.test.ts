@@ -1,6 +1,6 @@
-import {subscribe} from '../support/faults/readers.ts'
-import {follow, readLast, readToEnd} from '../support/faults/reading.ts'
-import {sweep} from '../support/faults/sweep.ts'
+import {subscribe} from '#support/faults/readers.ts'
+import {follow, readLast, readToEnd} from '#support/faults/reading.ts'
+import {sweep} from '#support/faults/sweep.ts'
 
 const QUEUE = {config: {retention: 'workqueue'}}
 const DIRECT = {config: {allow_direct: true}, isNew: true}

@@ -1,14 +1,10 @@
 import {expect} from 'vitest'
-import {Announcement} from '../../src/lib/core/jetstream/api/destructive/announcement.ts'
-import {
-  deleteStream,
-  purgeStream,
-  sendNewStream,
-} from '../../src/lib/core/jetstream/api/destructive/requests.ts'
-import {listStreams, streamInfo} from '../../src/lib/core/jetstream/api/streams.ts'
-import {correctSelection} from '../../src/lib/core/jetstream/loss/purge.ts'
-import {sweep} from '../support/faults/sweep.ts'
-import type {Trial} from '../support/faults/trial.ts'
+import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {deleteStream, purgeStream, sendNewStream} from '#core/jetstream/api/destructive/requests.ts'
+import {listStreams, streamInfo} from '#core/jetstream/api/streams.ts'
+import {correctSelection} from '#core/jetstream/loss/purge.ts'
+import {sweep} from '#support/faults/sweep.ts'
+import type {Trial} from '#support/faults/trial.ts'
 
 const announce = ({stream}: Trial) => Announcement.forOwnData(stream.name)
 

@@ -1,11 +1,11 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {globalFlags} from '#core/flags/flags.ts'
+import {listExamples, listedCommands, ROOT, typed} from '#support/program/build.ts'
+import {commandClasses} from '#support/program/classes.ts'
+import {nats} from '#support/run/cli.ts'
 import type {FlagHelp, Program} from '../../src/help/help-json.ts'
-import {globalFlags} from '../../src/lib/core/flags/flags.ts'
-import {listExamples, listedCommands, ROOT, typed} from '../support/program/build.ts'
-import {commandClasses} from '../support/program/classes.ts'
-import {nats} from '../support/run/cli.ts'
 
 const program: Program = await nats.json('help')
 const find = (name: string) => program.commands.find((command) => command.name === name)!

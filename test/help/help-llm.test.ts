@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {commands, index, listedCommands, ROOT, typed} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
 import {interpret} from '../../src/argv.ts'
 import {findScope} from '../../src/help/scope.ts'
-import {commands, index, listedCommands, ROOT, typed} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
 
 const headings = (text: string) => text.match(/^##? .*/gm)
 

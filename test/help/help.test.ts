@@ -1,10 +1,10 @@
 import {describe, expect, test} from 'vitest'
+import {type Command, commands, index, readBuildFile, typed} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
 import type {Node} from '../../src/argv.ts'
 import {chooseExamples} from '../../src/help/examples.ts'
 import {MANY_FLAGS} from '../../src/help/flag-groups.ts'
 import {renderHelp, renderShortHelp} from '../../src/help/help.ts'
-import {type Command, commands, index, readBuildFile, typed} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
 
 const short = async (id: string) => String(await renderShortHelp(id, index, readBuildFile))
 const complete = async (id: string) => String(await renderHelp(id, index, readBuildFile, []))

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {growth} from '../../src/lib/core/base/integers.ts'
+import {growth} from '#core/base/integers.ts'
 
 test('growth is the increase of a counter per second', () => {
   const rate = growth()

@@ -1,9 +1,9 @@
 import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join, relative} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {BUILD, ROOT} from '../support/program/build.ts'
-import {startProgram} from '../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {BUILD, ROOT} from '#support/program/build.ts'
+import {startProgram} from '#support/run/cli.ts'
 
 /** Stands for the repository until it has a public address. */
 const PLACEHOLDER = /OWNER_?\/nats/

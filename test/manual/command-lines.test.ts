@@ -1,10 +1,10 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {findFault, findInvocations} from '#support/pages/command-lines.ts'
+import {PAGES as MANUAL} from '#support/pages/manual.ts'
+import {BUILD, ROOT} from '#support/program/build.ts'
 import {describeBuild} from '../../scripts/docs/program.mjs'
-import {findFault, findInvocations} from '../support/pages/command-lines.ts'
-import {PAGES as MANUAL} from '../support/pages/manual.ts'
-import {BUILD, ROOT} from '../support/program/build.ts'
 
 const read = (name: string) => readFileSync(join(ROOT, name), 'utf8')
 

@@ -1,13 +1,13 @@
 import {readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {readCodeBlocks, typeInto} from '../support/pages/code-blocks.ts'
-import {findMissingLines, readExamples} from '../support/pages/shown-output.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {startServer} from '../support/servers/server.ts'
-import {installedServer} from '../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {readCodeBlocks, typeInto} from '#support/pages/code-blocks.ts'
+import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   const [prod, other] = await Promise.all([

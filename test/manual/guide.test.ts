@@ -1,12 +1,12 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {pass, type Text} from '#core/output/sanitize.ts'
+import {index, ROOT, readBuildFile} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
 import {interpret} from '../../src/argv.ts'
 import {findLinkTarget, renderGuide} from '../../src/help/guide.ts'
 import {guides} from '../../src/help/guides.ts'
-import {pass, type Text} from '../../src/lib/core/output/sanitize.ts'
-import {index, ROOT, readBuildFile} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
 
 const plain = (text: Text) =>
   [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')

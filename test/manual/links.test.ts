@@ -1,7 +1,7 @@
 import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from '../support/program/build.ts'
+import {ROOT} from '#support/program/build.ts'
 
 const pages = readdirSync(ROOT, {recursive: true, encoding: 'utf8'}).filter(
   (name) => name.endsWith('.md') && !/^(node_modules|dist|packages|coverage)\b/.test(name),

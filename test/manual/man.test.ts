@@ -3,8 +3,8 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {expect, test} from 'vitest'
-import {listExamples, listedCommands, ROOT} from '../support/program/build.ts'
-import {findProgram} from '../support/tools/programs.ts'
+import {listExamples, listedCommands, ROOT} from '#support/program/build.ts'
+import {findProgram} from '#support/tools/programs.ts'
 
 const execute = promisify(execFile)
 const folder = join(ROOT, 'man')

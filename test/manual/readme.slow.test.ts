@@ -1,13 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {readCodeBlocks} from '../support/pages/code-blocks.ts'
-import {likeExpected, readSteps} from '../support/pages/transcript.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {startServer} from '../support/servers/server.ts'
-import {installedServer} from '../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {readCodeBlocks} from '#support/pages/code-blocks.ts'
+import {likeExpected, readSteps} from '#support/pages/transcript.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
 const [SETUP = [], [START] = [], FIRST_USE = []] = readCodeBlocks(README)

@@ -1,7 +1,7 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from '../support/program/build.ts'
+import {ROOT} from '#support/program/build.ts'
 
 test('the unit of a worker can be enabled, and waits for its server', () => {
   const guide = readFileSync(join(ROOT, 'docs', 'guides', 'work-queues.md'), 'utf8')

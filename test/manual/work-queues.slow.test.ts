@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {readCodeBlocks, typeInto} from '../support/pages/code-blocks.ts'
-import {findMissingLines, readExamples} from '../support/pages/shown-output.ts'
-import {ROOT} from '../support/program/build.ts'
-import {startServer} from '../support/servers/server.ts'
+import {readCodeBlocks, typeInto} from '#support/pages/code-blocks.ts'
+import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
+import {ROOT} from '#support/program/build.ts'
+import {startServer} from '#support/servers/server.ts'
 
 /** The times that the watch has measured or derived. */
 const hideTimes = (text: string) =>

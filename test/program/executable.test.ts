@@ -1,8 +1,8 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, port} = await startServer({jetstream: true})
 await nats('stream add ORDERS --subjects orders --defaults')

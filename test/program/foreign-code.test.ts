@@ -2,9 +2,9 @@ import {existsSync, writeFileSync} from 'node:fs'
 import {connect} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
-import {freePorts, startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 
 const PRELOAD = '--preload ./code.js'
 

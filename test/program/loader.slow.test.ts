@@ -10,8 +10,8 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 
 const DONE = {stdout: 'No known contexts\n', stderr: '', code: 0}
 const contextLs = (place: string) => nats('context ls', {env: {NODE_COMPILE_CACHE: place}})

@@ -2,9 +2,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
 await nats.each([

@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const replaceWith = (value: string) => `process.binding = process._getActiveHandles = ${value}`
 

@@ -2,9 +2,9 @@
 import {cpSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {copyProject} from '../support/fixtures/project.ts'
-import {ROOT} from '../support/program/build.ts'
-import {startServer} from '../support/servers/server.ts'
+import {copyProject} from '#support/fixtures/project.ts'
+import {ROOT} from '#support/program/build.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
 const root = copyProject({isWhole: true})

@@ -1,9 +1,9 @@
 import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {startServer} from '../support/servers/server.ts'
-import {installedServer} from '../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 // System-dependent behaviour: files, names, programs, the editor. Works without a shell, so that it
 // runs on Windows.

@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // The executable ignores NODE_OPTIONS.
 test.skipIf(process.env.NATS_PROGRAM)('2>&1 keeps its order on an imitated Windows', async () => {

@@ -12,12 +12,12 @@ import {
 import {basename, dirname, join} from 'node:path'
 import {promisify} from 'node:util'
 import {describe, expect, test} from 'vitest'
+import {copyProject} from '#support/fixtures/project.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 import {pack} from '../../scripts/lib/npm.mjs'
-import {copyProject} from '../support/fixtures/project.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {connectTo} from '../support/servers/client.ts'
-import {startServer} from '../support/servers/server.ts'
 
 const execute = promisify(execFile)
 

@@ -1,14 +1,14 @@
 import {readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {findServer} from '../../src/lib/topics/server-run/find.ts'
-import {system} from '../../src/lib/topics/server-run/release.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {Viewer} from '../support/run/screen.ts'
-import {serveRelease} from '../support/servers/releases.ts'
-import {installedServer} from '../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {serveRelease} from '#support/servers/releases.ts'
+import {installedServer} from '#support/servers/versions.ts'
+import {findServer} from '#topics/server-run/find.ts'
+import {system} from '#topics/server-run/release.ts'
 
 const DEMO = `'${process.execPath}' '${join(ROOT, 'scripts', 'demo', 'demo.mjs')}'`
 

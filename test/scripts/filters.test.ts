@@ -2,7 +2,7 @@ import {execFileSync} from 'node:child_process'
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {ROOT} from '../support/program/build.ts'
+import {ROOT} from '#support/program/build.ts'
 
 const files = readdirSync(join(ROOT, 'test'), {recursive: true}).map((name) => `test/${name}`)
 

@@ -4,13 +4,13 @@ import {cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync} from 'nod
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {expect, test} from 'vitest'
-import {findServer} from '../../src/lib/topics/server-run/find.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {packRelease, serveRelease} from '../support/servers/releases.ts'
-import {SERVERS} from '../support/servers/versions.ts'
-import {findProgram} from '../support/tools/programs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {packRelease, serveRelease} from '#support/servers/releases.ts'
+import {SERVERS} from '#support/servers/versions.ts'
+import {findProgram} from '#support/tools/programs.ts'
+import {findServer} from '#topics/server-run/find.ts'
 
 const VERSIONS = Object.values(SERVERS).map(({release}) => release)
 

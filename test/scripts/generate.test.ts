@@ -1,8 +1,8 @@
 import {mkdirSync, rmSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
 import {cached, convertCached} from '../../scripts/build/cache.mjs'
-import {temporaryFolder} from '../support/lifetime.ts'
 
 const INPUTS = [
   'src/input.ts',

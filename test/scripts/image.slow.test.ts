@@ -4,12 +4,12 @@ import {hostname} from 'node:os'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
-import {startOperator} from '../support/fixtures/auth-operator.ts'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
-import {nats} from '../support/run/cli.ts'
-import {quote} from '../support/run/terminal.ts'
-import {startServer} from '../support/servers/server.ts'
+import {startOperator} from '#support/fixtures/auth-operator.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {nats} from '#support/run/cli.ts'
+import {quote} from '#support/run/terminal.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // Runs the entrypoint and the variables of the Dockerfile without a container: their paths are
 // moved to a temporary folder.

@@ -9,14 +9,14 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {expect, test, vi} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
 import {BUN, fetchBun} from '../../scripts/build/bun.mjs'
 import {
   describePath,
   findDefaultFolder,
   placeExecutable,
 } from '../../scripts/build/install-folder.mjs'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
 
 // `npm run install:executable` without the compilation, which takes a minute. CI runs the whole
 // command.

@@ -9,10 +9,10 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
 import {writeChecksums} from '../../scripts/package/checksums.mjs'
 import {renderSbom} from '../../scripts/package/sbom.mjs'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {ROOT} from '../support/program/build.ts'
 
 // The steps of a release, with text files in place of packages. `npm run release -- rehearse` uses
 // real ones.

@@ -2,7 +2,7 @@ import {spawnSync} from 'node:child_process'
 import {existsSync, readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {ROOT} from '../support/program/build.ts'
+import {ROOT} from '#support/program/build.ts'
 
 describe.each([
   ['bench', 'benchmarks/run.mjs', 'startup'],

@@ -1,8 +1,8 @@
 import {existsSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../support/lifetime.ts'
-import {nats} from '../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 
 test('a script has a controlling terminal of the given size, and its exit code', async () => {
   const script = 'test -t 0 && test -t 1 && test -t 2 && stty size </dev/tty; exit 3'

@@ -2,7 +2,7 @@ import {existsSync, mkdtempSync, realpathSync, rmSync, statfsSync} from 'node:fs
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
-import {guard} from '../../src/lib/topics/server-run/processes.ts'
+import {guard} from '#topics/server-run/processes.ts'
 import {hidePlugins} from './tools/programs.ts'
 
 declare module 'vitest' {

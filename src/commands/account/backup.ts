@@ -1,5 +1,5 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {BackupAccountCommand} from '../../lib/topics/backup/commands/backup-account.ts'
+import {examples} from '#core/flags/flags.ts'
+import {BackupAccountCommand} from '#topics/backup/commands/backup-account.ts'
 
 export default class AccountBackup extends BackupAccountCommand {
   protected readonly naming = 'tar'

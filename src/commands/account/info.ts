@@ -1,16 +1,8 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {
-  accountInfo,
-  type AccountInfo as JetStreamInfo,
-} from '../../lib/core/jetstream/api/requirements.ts'
-import {renderRecord} from '../../lib/core/output/layout/record.ts'
-import {
-  accountSections,
-  accountWarnings,
-  identify,
-  identitySections,
-} from '../../lib/topics/account/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {accountInfo, type AccountInfo as JetStreamInfo} from '#core/jetstream/api/requirements.ts'
+import {renderRecord} from '#core/output/layout/record.ts'
+import {accountSections, accountWarnings, identify, identitySections} from '#topics/account/info.ts'
 
 export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'

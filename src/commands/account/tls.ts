@@ -1,9 +1,9 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {durationFlag, examples, Flags, withFallbacks} from '../../lib/core/flags/flags.ts'
-import {goDuration} from '../../lib/core/output/human.ts'
-import {getCertificate} from '../../lib/core/wire/internals.ts'
-import type {CertificateInfo} from '../../lib/topics/account/certificates.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {durationFlag, examples, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {goDuration} from '#core/output/human.ts'
+import {getCertificate} from '#core/wire/internals.ts'
+import type {CertificateInfo} from '#topics/account/certificates.ts'
 
 const WEEK_MS = 7 * 86_400_000
 
@@ -50,10 +50,8 @@ export default class AccountTls extends NatsCommand {
       })
     }
 
-    const {listCertificateChain} = await import('../../lib/core/connection/tls/chain.ts')
-    const {describeCertificate, readStaple} = await import(
-      '../../lib/topics/account/certificates.ts'
-    )
+    const {listCertificateChain} = await import('#core/connection/tls/chain.ts')
+    const {describeCertificate, readStaple} = await import('#topics/account/certificates.ts')
     const chain = listCertificateChain(shown.peer)
     const certificates = chain.map(describeCertificate)
     const expiring = certificates.filter(

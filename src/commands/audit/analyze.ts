@@ -1,23 +1,23 @@
 import {existsSync} from 'node:fs'
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {CliError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
-import {toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags, filterFlag, force} from '../../lib/core/flags/flags.ts'
-import {isStdout, readNamedFile} from '../../lib/core/os/files.ts'
-import {writeReport} from '../../lib/core/os/output-file.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {Archive} from '../../lib/core/system-api/archive.ts'
-import {describeProblem} from '../../lib/core/system-api/archive-format.ts'
-import type {Analysis} from '../../lib/topics/diagnosis/audit/analysis.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError, Exit, ExitCode, UsageError} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, count, examples, Flags, filterFlag, force} from '#core/flags/flags.ts'
+import {isStdout, readNamedFile} from '#core/os/files.ts'
+import {writeReport} from '#core/os/output-file.ts'
+import {counted} from '#core/output/human.ts'
+import {Archive} from '#core/system-api/archive.ts'
+import {describeProblem} from '#core/system-api/archive-format.ts'
+import type {Analysis} from '#topics/diagnosis/audit/analysis.ts'
 import {
   analyze,
   parseAnalysis,
   renderAnalysis,
   renderMarkdown,
-} from '../../lib/topics/diagnosis/audit/analysis.ts'
-import {CHECKS, SUITES} from '../../lib/topics/diagnosis/audit/checks.ts'
-import {readFacts} from '../../lib/topics/diagnosis/audit/facts.ts'
+} from '#topics/diagnosis/audit/analysis.ts'
+import {CHECKS, SUITES} from '#topics/diagnosis/audit/checks.ts'
+import {readFacts} from '#topics/diagnosis/audit/facts.ts'
 
 const NAMES = [...CHECKS.map(({code}) => code), ...Object.keys(SUITES)]
 

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {number} from '../../lib/core/output/human.ts'
-import {renderTable} from '../../lib/core/output/layout/table.ts'
-import {type CheckInfo, describeCheck} from '../../lib/topics/diagnosis/audit/analysis.ts'
-import {CHECKS} from '../../lib/topics/diagnosis/audit/checks.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {type CheckInfo, describeCheck} from '#topics/diagnosis/audit/analysis.ts'
+import {CHECKS} from '#topics/diagnosis/audit/checks.ts'
 
 export default class AuditChecks extends NatsCommand {
   readonly impact = 'reads'

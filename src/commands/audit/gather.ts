@@ -1,23 +1,23 @@
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
-import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {refuseStdout} from '../../lib/core/os/files.ts'
-import {watchReplacement, writeNamedFile} from '../../lib/core/os/output-file.ts'
-import {bytes, counted, fileTime} from '../../lib/core/output/human.ts'
-import {Progress} from '../../lib/core/output/live/progress.ts'
-import {UNNAMED} from '../../lib/core/system-api/answer.ts'
-import {type ArchiveFault, describeProblem} from '../../lib/core/system-api/archive-format.ts'
-import {collectAnswers} from '../../lib/core/system-api/servers.ts'
-import {ArchiveFile} from '../../lib/topics/diagnosis/audit/archive-file.ts'
-import {addMetadata, type Gathering, gather} from '../../lib/topics/diagnosis/audit/gather.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {emptyIsNone, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
+import {namesOfGiven} from '#core/flags/usage.ts'
+import {refuseStdout} from '#core/os/files.ts'
+import {watchReplacement, writeNamedFile} from '#core/os/output-file.ts'
+import {bytes, counted, fileTime} from '#core/output/human.ts'
+import {Progress} from '#core/output/live/progress.ts'
+import {UNNAMED} from '#core/system-api/answer.ts'
+import {type ArchiveFault, describeProblem} from '#core/system-api/archive-format.ts'
+import {collectAnswers} from '#core/system-api/servers.ts'
+import {ArchiveFile} from '#topics/diagnosis/audit/archive-file.ts'
+import {addMetadata, type Gathering, gather} from '#topics/diagnosis/audit/gather.ts'
 import {
   type GatherSettings,
   resolveGatherSettings,
   settingsFlags,
   toConfigFile,
-} from '../../lib/topics/diagnosis/audit/gather-settings.ts'
+} from '#topics/diagnosis/audit/gather-settings.ts'
 
 /** How long finishing the archive may take after an interruption. */
 const GRACE_MS = 10_000

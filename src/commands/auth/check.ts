@@ -1,10 +1,10 @@
-import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {renderFindings, worstFirst} from '../../lib/core/output/layout/findings.ts'
-import {CHECKS, checkStore} from '../../lib/topics/auth/check.ts'
-import {chooseOperator} from '../../lib/topics/auth/store/select.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, durationFlag, examples, withFallbacks} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {renderFindings, worstFirst} from '#core/output/layout/findings.ts'
+import {CHECKS, checkStore} from '#topics/auth/check.ts'
+import {chooseOperator} from '#topics/auth/store/select.ts'
 
 const TWO_WEEKS_MS = 14 * 86_400_000
 

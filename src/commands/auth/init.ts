@@ -1,40 +1,33 @@
 import {existsSync} from 'node:fs'
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {quoteForShell, shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {checkName, emptyContext} from '../../lib/core/connection/context-store/context.ts'
-import {contextExists, readContext} from '../../lib/core/connection/context-store/store.ts'
-import {updateContext} from '../../lib/core/connection/context-store/write.ts'
-import {
-  Args,
-  examples,
-  Flags,
-  override,
-  textFlag,
-  withFallbacks,
-} from '../../lib/core/flags/flags.ts'
-import {isStdout} from '../../lib/core/os/files.ts'
-import {type Row, renderRecord} from '../../lib/core/output/layout/record.ts'
-import {applyAccountFlags, UNLIMITED} from '../../lib/topics/auth/account/limits.ts'
-import {NO_LIMITS} from '../../lib/topics/auth/account/user-limits.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {quoteForShell, shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {checkName, emptyContext} from '#core/connection/context-store/context.ts'
+import {contextExists, readContext} from '#core/connection/context-store/store.ts'
+import {updateContext} from '#core/connection/context-store/write.ts'
+import {Args, examples, Flags, override, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {isStdout} from '#core/os/files.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {applyAccountFlags, UNLIMITED} from '#topics/auth/account/limits.ts'
+import {NO_LIMITS} from '#topics/auth/account/user-limits.ts'
 import {
   addSystemAccount,
   createAccount,
   createOperator,
   SYSTEM_ACCOUNT,
-} from '../../lib/topics/auth/change/change.ts'
-import {createUser} from '../../lib/topics/auth/change/user.ts'
-import {refuseExisting, writeCredentials, writeNew} from '../../lib/topics/auth/files.ts'
-import {serviceUrl} from '../../lib/topics/auth/flags.ts'
-import {serverConfig, untrustedAccounts} from '../../lib/topics/auth/resolver/server-config.ts'
-import {isSystem} from '../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/change.ts'
+import {createUser} from '#topics/auth/change/user.ts'
+import {refuseExisting, writeCredentials, writeNew} from '#topics/auth/files.ts'
+import {serviceUrl} from '#topics/auth/flags.ts'
+import {serverConfig, untrustedAccounts} from '#topics/auth/resolver/server-config.ts'
+import {isSystem} from '#topics/auth/store/select.ts'
 import {
   credsFile,
   listAccounts,
   readAccount,
   readOperator,
   readUser,
-} from '../../lib/topics/auth/store/store.ts'
+} from '#topics/auth/store/store.ts'
 
 const URL = 'nats://127.0.0.1:4222'
 

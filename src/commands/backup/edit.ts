@@ -1,12 +1,12 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, withGroups} from '../../lib/core/flags/flags.ts'
-import {editBackup} from '../../lib/topics/backup/edit/edit.ts'
-import {createFilter} from '../../lib/topics/backup/edit/filters.ts'
-import {editFlags} from '../../lib/topics/backup/edit/flags.ts'
-import {renderEditReport} from '../../lib/topics/backup/edit/report.ts'
-import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, withGroups} from '#core/flags/flags.ts'
+import {editBackup} from '#topics/backup/edit/edit.ts'
+import {createFilter} from '#topics/backup/edit/filters.ts'
+import {editFlags} from '#topics/backup/edit/flags.ts'
+import {renderEditReport} from '#topics/backup/edit/report.ts'
+import {progressFlag, StoredBackup} from '#topics/backup/inspect/stored.ts'
 
 const GROUPS = {
   'Choosing by position': [

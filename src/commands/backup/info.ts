@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
-import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
-import {readBackupContents} from '../../lib/topics/backup/inspect/contents.ts'
-import {renderBackupContents, renderSubjects} from '../../lib/topics/backup/inspect/render.ts'
-import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {listAccountStreams} from '#topics/backup/folder.ts'
+import {readEachBackup} from '#topics/backup/inspect/account.ts'
+import {readBackupContents} from '#topics/backup/inspect/contents.ts'
+import {renderBackupContents, renderSubjects} from '#topics/backup/inspect/render.ts'
+import {progressFlag, StoredBackup} from '#topics/backup/inspect/stored.ts'
 
 export default class BackupInfo extends NatsCommand {
   readonly impact = 'reads'

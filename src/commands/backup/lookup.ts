@@ -1,10 +1,10 @@
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {shortList} from '../../lib/core/output/human.ts'
-import {readKeyFile} from '../../lib/topics/backup/edit/key-file.ts'
-import {revealValue} from '../../lib/topics/backup/edit/tokens.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {shortList} from '#core/output/human.ts'
+import {readKeyFile} from '#topics/backup/edit/key-file.ts'
+import {revealValue} from '#topics/backup/edit/tokens.ts'
 
 export default class BackupLookup extends NatsCommand {
   readonly impact = 'reads'

@@ -1,5 +1,5 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {BackupStreamCommand} from '../../lib/topics/backup/commands/backup-stream.ts'
+import {examples} from '#core/flags/flags.ts'
+import {BackupStreamCommand} from '#topics/backup/commands/backup-stream.ts'
 
 export default class BackupStream extends BackupStreamCommand {
   protected readonly naming = 'by-format'

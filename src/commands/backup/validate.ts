@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {number} from '../../lib/core/output/human.ts'
-import {listAccountStreams} from '../../lib/topics/backup/folder.ts'
-import {readEachBackup} from '../../lib/topics/backup/inspect/account.ts'
-import {readBackupContents} from '../../lib/topics/backup/inspect/contents.ts'
-import {progressFlag, StoredBackup} from '../../lib/topics/backup/inspect/stored.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {number} from '#core/output/human.ts'
+import {listAccountStreams} from '#topics/backup/folder.ts'
+import {readEachBackup} from '#topics/backup/inspect/account.ts'
+import {readBackupContents} from '#topics/backup/inspect/contents.ts'
+import {progressFlag, StoredBackup} from '#topics/backup/inspect/stored.ts'
 
 export default class BackupValidate extends NatsCommand {
   readonly impact = 'reads'

@@ -1,11 +1,11 @@
 import {hostname} from 'node:os'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, textFlag} from '../../lib/core/flags/flags.ts'
-import {checkSubject} from '../../lib/core/message/subject.ts'
-import {limitFlags} from '../../lib/topics/bench/plan/flags.ts'
-import type {AgentEvent} from '../../lib/topics/bench/run/agent/agent.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, textFlag} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {limitFlags} from '#topics/bench/plan/flags.ts'
+import type {AgentEvent} from '#topics/bench/run/agent/agent.ts'
 
 export default class BenchAgent extends NatsCommand<AgentEvent> {
   readonly impact = 'writes'
@@ -36,7 +36,7 @@ export default class BenchAgent extends NatsCommand<AgentEvent> {
     }
 
     for (const pattern of subjects ?? []) checkSubject(pattern, '--subjects', {wildcards: true})
-    const {Agent} = await import('../../lib/topics/bench/run/agent/agent.ts')
+    const {Agent} = await import('#topics/bench/run/agent/agent.ts')
     const settings = await this.settings()
     const control = await (context === undefined
       ? this.connect()

@@ -1,8 +1,8 @@
-import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, textFlag} from '../../lib/core/flags/flags.ts'
-import {assertFlag} from '../../lib/topics/bench/plan/flags.ts'
-import {checkAll} from '../../lib/topics/bench/report/compare/check-all.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, textFlag} from '#core/flags/flags.ts'
+import {assertFlag} from '#topics/bench/plan/flags.ts'
+import {checkAll} from '#topics/bench/report/compare/check-all.ts'
 import {
   forReport,
   groupResults,
@@ -10,10 +10,10 @@ import {
   listUnmatched,
   renderComparison,
   toComparisonJson,
-} from '../../lib/topics/bench/report/compare/compare.ts'
-import {readResults} from '../../lib/topics/bench/report/compare/read.ts'
-import {openReports} from '../../lib/topics/bench/report/files.ts'
-import {describeFailed, parseAssertion} from '../../lib/topics/bench/result/assertions.ts'
+} from '#topics/bench/report/compare/compare.ts'
+import {readResults} from '#topics/bench/report/compare/read.ts'
+import {openReports} from '#topics/bench/report/files.ts'
+import {describeFailed, parseAssertion} from '#topics/bench/result/assertions.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../lib/topics/bench/commands/command.ts'
-import {latency} from '../../lib/topics/bench/kinds/latency.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {latency} from '#topics/bench/kinds/latency.ts'
 
 export default class BenchLatency extends KindCommand {
   readonly impact = 'writes'

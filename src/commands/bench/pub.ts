@@ -1,6 +1,6 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../lib/topics/bench/commands/command.ts'
-import {pub} from '../../lib/topics/bench/kinds/pub.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {pub} from '#topics/bench/kinds/pub.ts'
 
 export default class BenchPub extends KindCommand {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../lib/topics/bench/commands/command.ts'
-import {pubsub} from '../../lib/topics/bench/kinds/pubsub.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {pubsub} from '#topics/bench/kinds/pubsub.ts'
 
 export default class BenchPubsub extends KindCommand {
   readonly impact = 'writes'

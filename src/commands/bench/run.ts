@@ -1,20 +1,20 @@
-import {describeError, Exit, ExitCode} from '../../lib/core/base/errors.ts'
-import {Args, examples, Flags, force, textFlag} from '../../lib/core/flags/flags.ts'
-import {reportForecasts} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {addLosses} from '../../lib/core/jetstream/api/destructive/loss.ts'
-import {BenchCommand} from '../../lib/topics/bench/commands/command.ts'
-import {checkStreams} from '../../lib/topics/bench/commands/plan-file/check-streams.ts'
+import {describeError, Exit, ExitCode} from '#core/base/errors.ts'
+import {Args, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
+import {reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
+import {addLosses} from '#core/jetstream/api/destructive/loss.ts'
+import {BenchCommand} from '#topics/bench/commands/command.ts'
+import {checkStreams} from '#topics/bench/commands/plan-file/check-streams.ts'
 import {
   loadPlan,
   renderPlanFile,
   renderResults,
   selectStages,
-} from '../../lib/topics/bench/commands/plan-file/read.ts'
-import type {BenchmarkPlan} from '../../lib/topics/bench/kinds/index.ts'
-import {agentFlags} from '../../lib/topics/bench/plan/flags.ts'
-import {forReport, groupResults} from '../../lib/topics/bench/report/compare/compare.ts'
-import {listLeaderWarnings} from '../../lib/topics/bench/report/compare/leader.ts'
-import {openReports} from '../../lib/topics/bench/report/files.ts'
+} from '#topics/bench/commands/plan-file/read.ts'
+import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
+import {agentFlags} from '#topics/bench/plan/flags.ts'
+import {forReport, groupResults} from '#topics/bench/report/compare/compare.ts'
+import {listLeaderWarnings} from '#topics/bench/report/compare/leader.ts'
+import {openReports} from '#topics/bench/report/files.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'
@@ -75,7 +75,7 @@ export default class BenchRun extends BenchCommand {
       return result
     }
 
-    const {runStages} = await import('../../lib/topics/bench/commands/plan-file/run.ts')
+    const {runStages} = await import('#topics/bench/commands/plan-file/run.ts')
     const host = await this.host(flags)
     const announcement = await this.announcePlans(plans, flags)
     const observer = await this.showProgress()

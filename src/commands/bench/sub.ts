@@ -1,6 +1,6 @@
-import {examples} from '../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../lib/topics/bench/commands/command.ts'
-import {sub} from '../../lib/topics/bench/kinds/sub.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {sub} from '#topics/bench/kinds/sub.ts'
 
 export default class BenchSub extends KindCommand {
   readonly impact = 'reads'

@@ -1,37 +1,37 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, Flags, lossFlags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
-import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import type {ConsumerConfig, ConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import type {LossRecord} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {all, type PickOptions, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, Flags, lossFlags, textFlag, withGroups} from '#core/flags/flags.ts'
+import {namesOfGiven} from '#core/flags/usage.ts'
+import type {ConsumerConfig, ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
+import {all, type PickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   checkStreamOfFile,
   readConfigFile,
   withFile,
-} from '../../lib/core/jetstream/change/edit.ts'
-import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
-import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
-import {findConsumerWarnings} from '../../lib/core/jetstream/change/warnings.ts'
-import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {writeNamedFile} from '../../lib/core/os/output-file.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import type {Place} from '../../lib/topics/consumer/config/build.ts'
-import {addFlags, consumerGroups, contradictions} from '../../lib/topics/consumer/config/flags.ts'
-import {checkAnswers} from '../../lib/topics/consumer/config/questions.ts'
+} from '#core/jetstream/change/edit.ts'
+import {describeAdded} from '#core/jetstream/change/review.ts'
+import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
+import {findConsumerWarnings} from '#core/jetstream/change/warnings.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {writeNamedFile} from '#core/os/output-file.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import type {Place} from '#topics/consumer/config/build.ts'
+import {addFlags, consumerGroups, contradictions} from '#topics/consumer/config/flags.ts'
+import {checkAnswers} from '#topics/consumer/config/questions.ts'
 import {
   describeAssumed,
   fromFile,
   fromFlags,
   toWantedConsumer,
-} from '../../lib/topics/consumer/config/wanted.ts'
-import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
-import {consumerAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
+} from '#topics/consumer/config/wanted.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
+import {consumerAdvice} from '#topics/diagnosis/lint/catalog.ts'
 
 export default class ConsumerAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,31 +1,23 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
-import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
-import {
-  type ConsumerInfo,
-  consumerInfo,
-  pickConsumerInfo,
-} from '../../lib/core/jetstream/api/consumers.ts'
-import {all} from '../../lib/core/jetstream/api/pick.ts'
-import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
-import {addConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
-import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {toCopiedConfig} from '../../lib/core/jetstream/config/metadata.ts'
-import {ifSuccessful} from '../../lib/core/jetstream/hints/failure.ts'
-import {inboxPrefix} from '../../lib/core/wire/internals.ts'
-import {buildConsumer, withName} from '../../lib/topics/consumer/config/build.ts'
-import {
-  consumerFlags,
-  consumerGroups,
-  contradictions,
-} from '../../lib/topics/consumer/config/flags.ts'
-import {toWantedConsumer} from '../../lib/topics/consumer/config/wanted.ts'
-import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
+import {namesOfGiven} from '#core/flags/usage.ts'
+import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all} from '#core/jetstream/api/pick.ts'
+import {describeAdded} from '#core/jetstream/change/review.ts'
+import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
+import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
+import {inboxPrefix} from '#core/wire/internals.ts'
+import {buildConsumer, withName} from '#topics/consumer/config/build.ts'
+import {consumerFlags, consumerGroups, contradictions} from '#topics/consumer/config/flags.ts'
+import {toWantedConsumer} from '#topics/consumer/config/wanted.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
 export default class ConsumerCopy extends NatsCommand {
   readonly impact = 'writes'

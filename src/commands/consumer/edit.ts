@@ -1,11 +1,11 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, withGroups} from '../../lib/core/flags/flags.ts'
-import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {ifFound, type JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {isName} from '../../lib/core/jetstream/api/name.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
-import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, withGroups} from '#core/flags/flags.ts'
+import {namesOfGiven} from '#core/flags/usage.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {isName} from '#core/jetstream/api/name.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {
   CONSUMER,
   changeConfig,
@@ -14,20 +14,20 @@ import {
   checkStreamOfFile,
   type EditPreview,
   wantsEditor,
-} from '../../lib/core/jetstream/change/edit.ts'
-import {editConsumer} from '../../lib/core/jetstream/change/save-consumer.ts'
-import {CONSUMER_FIELDS} from '../../lib/core/jetstream/config/consumer-fields.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {readEditFile} from '../../lib/topics/apply/read/edit-file.ts'
-import {buildConsumer} from '../../lib/topics/consumer/config/build.ts'
+} from '#core/jetstream/change/edit.ts'
+import {editConsumer} from '#core/jetstream/change/save-consumer.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {readEditFile} from '#topics/apply/read/edit-file.ts'
+import {buildConsumer} from '#topics/consumer/config/build.ts'
 import {
   aboutField,
   consumerGroups,
   contradictions,
   editableFlags,
-} from '../../lib/topics/consumer/config/flags.ts'
-import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
+} from '#topics/consumer/config/flags.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
 export default class ConsumerEdit extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,13 +1,10 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {count, examples, withGroups} from '../../lib/core/flags/flags.ts'
-import {
-  describeMissingConsumers,
-  listReachableConsumers,
-} from '../../lib/core/jetstream/api/consumers.ts'
-import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {consumerFilter, findFlags, findGroups} from '../../lib/topics/consumer/find.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {count, examples, withGroups} from '#core/flags/flags.ts'
+import {describeMissingConsumers, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'

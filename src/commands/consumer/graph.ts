@@ -1,9 +1,9 @@
-import {growth} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {consumerInfo, pickBoth} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
-import {drawPlots, needTerminal} from '../../lib/core/output/live/live-screen.ts'
+import {growth} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
 
 export default class ConsumerGraph extends NatsCommand {
   readonly impact = 'reads'

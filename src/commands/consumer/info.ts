@@ -1,16 +1,16 @@
-import {shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
-import {LIMIT_BUFFERS, mayBufferTooMuch} from '../../lib/core/jetstream/health/advice.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
+import {LIMIT_BUFFERS, mayBufferTooMuch} from '#core/jetstream/health/advice.ts'
 import {
   consumerWarnings,
   countExhausted,
   countRedeliveries,
   describeGivingUp,
-} from '../../lib/core/jetstream/health/consumer.ts'
-import {renderConsumerInfo} from '../../lib/topics/consumer/info.ts'
+} from '#core/jetstream/health/consumer.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
 export default class ConsumerInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,18 +1,18 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags} from '../../lib/core/flags/flags.ts'
-import {consumerNames} from '../../lib/core/jetstream/api/consumers.ts'
-import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
-import {all, noSelect, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {styled} from '../../lib/core/output/sanitize.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {consumerNames} from '#core/jetstream/api/consumers.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {all, noSelect, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {styled} from '#core/output/sanitize.ts'
 import {
   filterConsumers,
   findConsumers,
   listFlags,
   needsState,
   refuseStream,
-} from '../../lib/topics/consumer/list.ts'
-import {renderConsumers} from '../../lib/topics/consumer/table.ts'
+} from '#topics/consumer/list.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
 
 export default class ConsumerLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,24 +1,20 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, durationFlag, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
-import {
-  consumerInfoIfPermitted,
-  isPush,
-  pickConsumerInfo,
-} from '../../lib/core/jetstream/api/consumers.ts'
-import {all} from '../../lib/core/jetstream/api/pick.ts'
-import type {Acknowledgement} from '../../lib/core/jetstream/consume/acknowledger.ts'
-import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
-import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, count, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
+import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all} from '#core/jetstream/api/pick.ts'
+import type {Acknowledgement} from '#core/jetstream/consume/acknowledger.ts'
+import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,
   commandFlags,
   readCommand,
-} from '../../lib/topics/subscribe/command-flags.ts'
-import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/delivered.ts'
+} from '#topics/subscribe/command-flags.ts'
+import {type DeliveredRecord, printMessages} from '#topics/subscribe/delivered.ts'
 
 const GROUPS = {
   'Receiving messages': ['count', 'wait', 'raw', 'format'],
@@ -89,7 +85,7 @@ ${COMMAND_HELP}`
     }
 
     if (command) {
-      const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
+      const {processMessages} = await import('#topics/subscribe/worker.ts')
       const {interruption, reporter} = this
       const env = () => this.connections.exportSettings()
       return processMessages(api, info, {

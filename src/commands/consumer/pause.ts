@@ -1,24 +1,24 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {CliError} from '../../lib/core/base/errors.ts'
-import type {Integer} from '../../lib/core/base/integers.ts'
-import {toRequirement} from '../../lib/core/base/server-versions.ts'
-import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {pickBoth} from '../../lib/core/jetstream/api/consumers.ts'
-import {offerAll, pickOptions} from '../../lib/core/jetstream/api/pick.ts'
-import {checkFeatures} from '../../lib/core/jetstream/api/requirements.ts'
-import {counted, dateTime, goDuration} from '../../lib/core/output/human.ts'
-import {askText} from '../../lib/core/output/prompt/ask.ts'
-import {pauseUntil} from '../../lib/topics/consumer/config/time.ts'
-import {renderConsumers} from '../../lib/topics/consumer/table.ts'
-import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {pickBoth} from '#core/jetstream/api/consumers.ts'
+import {offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {checkFeatures} from '#core/jetstream/api/requirements.ts'
+import {counted, dateTime, goDuration} from '#core/output/human.ts'
+import {askText} from '#core/output/prompt/ask.ts'
+import {pauseUntil} from '#topics/consumer/config/time.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/topics/stream/bulk/select.ts'
+} from '#topics/stream/bulk/select.ts'
 
 const HOUR = 3_600_000
 

@@ -1,24 +1,19 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {allInOrder} from '../../lib/core/base/concurrent.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, type FlagValues} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
-import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
-import {counted, number, shortList} from '../../lib/core/output/human.ts'
-import {toWarning} from '../../lib/core/output/reporter.ts'
-import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
-import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
-import {
-  filterConsumers,
-  findConsumers,
-  listFlags,
-  refuseStream,
-} from '../../lib/topics/consumer/list.ts'
-import {renderConsumerCsv, renderConsumerReport} from '../../lib/topics/consumer/report.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {allInOrder} from '#core/base/concurrent.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, type FlagValues} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
+import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
+import {counted, number, shortList} from '#core/output/human.ts'
+import {toWarning} from '#core/output/reporter.ts'
+import {join, styled, type Text} from '#core/output/sanitize.ts'
+import {csvAndWatch} from '#core/system-api/flags.ts'
+import {filterConsumers, findConsumers, listFlags, refuseStream} from '#topics/consumer/list.ts'
+import {renderConsumerCsv, renderConsumerReport} from '#topics/consumer/report.ts'
 
 export default class ConsumerReport extends NatsCommand {
   readonly impact = 'reads'
@@ -59,7 +54,7 @@ export default class ConsumerReport extends NatsCommand {
 
     const round = () => createReport(api, stream, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/core/output/live/watch.ts')
+      const {watchReport} = await import('#core/output/live/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,

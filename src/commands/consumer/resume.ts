@@ -1,18 +1,18 @@
-import {CliError} from '../../lib/core/base/errors.ts'
-import {confirmation} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {type ConsumerInfo, pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all} from '../../lib/core/jetstream/api/pick.ts'
-import {counted, dateTime} from '../../lib/core/output/human.ts'
-import {renderConsumers} from '../../lib/topics/consumer/table.ts'
-import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
+import {CliError} from '#core/base/errors.ts'
+import {confirmation} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all} from '#core/jetstream/api/pick.ts'
+import {counted, dateTime} from '#core/output/human.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/topics/stream/bulk/select.ts'
+} from '#topics/stream/bulk/select.ts'
 
 type Resumed = {
   stream: string

@@ -1,21 +1,21 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import {ifOnline, type JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {type ConsumerInfo, consumerInfo, pickBoth} from '../../lib/core/jetstream/api/consumers.ts'
-import {deleteConsumer} from '../../lib/core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions} from '../../lib/core/jetstream/api/pick.ts'
-import {forecastDeletedConsumers} from '../../lib/core/jetstream/loss/forecast.ts'
-import {checkSame, infoForRemoval, isRemovable} from '../../lib/core/jetstream/loss/remove.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {renderConsumers} from '../../lib/topics/consumer/table.ts'
-import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {confirmation, examples} from '#core/flags/flags.ts'
+import {ifOnline, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
+import {checkSame, infoForRemoval, isRemovable} from '#core/jetstream/loss/remove.ts'
+import {counted} from '#core/output/human.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
+import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
   areConsumers,
   consumersArgs,
   PATTERNS,
   refuseAll,
   selectConsumers,
-} from '../../lib/topics/stream/bulk/select.ts'
+} from '#topics/stream/bulk/select.ts'
 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
 

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs, noSelect} from '../../lib/core/jetstream/api/pick.ts'
-import {consumerWarnings} from '../../lib/core/jetstream/health/consumer.ts'
-import {renderConsumerState} from '../../lib/topics/consumer/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
+import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
+import {renderConsumerState} from '#topics/consumer/info.ts'
 
 export default class ConsumerState extends NatsCommand {
   readonly impact = 'reads'

@@ -1,18 +1,18 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {isPush, pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
-import {warnIfDeliveryDeletes} from '../../lib/core/jetstream/consume/no-ack.ts'
-import {goDuration} from '../../lib/core/output/human.ts'
-import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {emptyIsNone, examples, Flags} from '#core/flags/flags.ts'
+import {isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {goDuration} from '#core/output/human.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
 import {
   COMMAND_CONTRADICTIONS,
   COMMAND_HELP,
   commandFlags,
   readCommand,
-} from '../../lib/topics/subscribe/command-flags.ts'
-import {type DeliveredRecord, printMessages} from '../../lib/topics/subscribe/delivered.ts'
+} from '#topics/subscribe/command-flags.ts'
+import {type DeliveredRecord, printMessages} from '#topics/subscribe/delivered.ts'
 
 export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
   readonly impact = 'deletes'
@@ -45,7 +45,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     const {info} = await pickConsumerInfo(api, args, {all: flags.all})
 
     if (command) {
-      const {processMessages} = await import('../../lib/topics/subscribe/worker.ts')
+      const {processMessages} = await import('#topics/subscribe/worker.ts')
       const {interruption, reporter} = this
       const env = () => this.connections.exportSettings()
       const group = flags['deliver-group']

@@ -1,9 +1,9 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, force} from '../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
-import {askChoice} from '../../lib/core/output/prompt/ask.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, force} from '#core/flags/flags.ts'
+import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {askChoice} from '#core/output/prompt/ask.ts'
 
 export default class ConsumerUnpin extends NatsCommand {
   readonly impact = 'writes'

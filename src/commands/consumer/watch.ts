@@ -1,24 +1,20 @@
-import {after} from '../../lib/core/base/timer.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {sameConnection} from '../../lib/core/connection/same-connection.ts'
-import {examples, positiveDuration} from '../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '../../lib/core/jetstream/api/pick.ts'
-import {OutputStream} from '../../lib/core/output/pipe/stream.ts'
-import {isOutputTerminal} from '../../lib/core/output/terminal.ts'
+import {after} from '#core/base/timer.ts'
+import {NatsCommand} from '#core/command.ts'
+import {sameConnection} from '#core/connection/same-connection.ts'
+import {examples, positiveDuration} from '#core/flags/flags.ts'
+import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
 import {
   type AnswerEvent,
   type OverdueEvent,
   printJson,
   printLines,
   TerminalPrinter,
-} from '../../lib/topics/consumer/watch/events.ts'
-import {
-  renderSummary,
-  summarize,
-  type WatchSummary,
-} from '../../lib/topics/consumer/watch/summary.ts'
-import {ConsumerWatcher} from '../../lib/topics/consumer/watch/watcher.ts'
+} from '#topics/consumer/watch/events.ts'
+import {renderSummary, summarize, type WatchSummary} from '#topics/consumer/watch/summary.ts'
+import {ConsumerWatcher} from '#topics/consumer/watch/watcher.ts'
 
 export default class ConsumerWatch extends NatsCommand<AnswerEvent | OverdueEvent | WatchSummary> {
   readonly impact = 'reads'

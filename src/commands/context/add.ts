@@ -1,5 +1,5 @@
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {ContextCommand, saveFlags} from '../../lib/topics/context/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {ContextCommand, saveFlags} from '#topics/context/command.ts'
 
 export default class ContextAdd extends ContextCommand {
   readonly impact = 'writes'

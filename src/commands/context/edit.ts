@@ -1,12 +1,7 @@
-import {contextPath, readContext} from '../../lib/core/connection/context-store/store.ts'
-import {Args} from '../../lib/core/flags/flags.ts'
-import {
-  ContextCommand,
-  givenSettings,
-  pickContext,
-  saveFlags,
-} from '../../lib/topics/context/command.ts'
-import {editContext} from '../../lib/topics/context/edit.ts'
+import {contextPath, readContext} from '#core/connection/context-store/store.ts'
+import {Args} from '#core/flags/flags.ts'
+import {ContextCommand, givenSettings, pickContext, saveFlags} from '#topics/context/command.ts'
+import {editContext} from '#topics/context/edit.ts'
 
 export default class ContextEdit extends ContextCommand {
   readonly impact = 'writes'

@@ -1,4 +1,4 @@
-import {CliError} from '../../lib/core/base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 import {
   probeSections,
   type ShownLogin,
@@ -6,11 +6,11 @@ import {
   settingsSections,
   showLogins,
   showSettings,
-} from '../../lib/core/connection/explain.ts'
-import type {Probe} from '../../lib/core/connection/probe.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {renderRecord} from '../../lib/core/output/layout/record.ts'
-import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
+} from '#core/connection/explain.ts'
+import type {Probe} from '#core/connection/probe.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {renderRecord} from '#core/output/layout/record.ts'
+import {ContextBaseCommand} from '#topics/context/base-command.ts'
 
 type Explanation = {
   context: string | null
@@ -56,7 +56,7 @@ export default class ContextExplain extends ContextBaseCommand {
     }
     if (!flags.connect) return explained
 
-    const {probe, probeError} = await import('../../lib/core/connection/probe.ts')
+    const {probe, probeError} = await import('#core/connection/probe.ts')
     const servers = await probe(settings, this.reporter).catch((error) => {
       throw withResult(error, explained)
     })

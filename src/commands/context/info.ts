@@ -1,14 +1,10 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {
-  contextPath,
-  readContext,
-  selectedContext,
-} from '../../lib/core/connection/context-store/store.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import {connectionFailure, tryConnection} from '../../lib/topics/context/check.ts'
-import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {contextPath, readContext, selectedContext} from '#core/connection/context-store/store.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {connectionFailure, tryConnection} from '#topics/context/check.ts'
+import {ContextCommand, pickContext} from '#topics/context/command.ts'
 
 export default class ContextInfo extends ContextCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {previousContext} from '../../lib/core/connection/context-store/store.ts'
-import {ContextCommand} from '../../lib/topics/context/command.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {previousContext} from '#core/connection/context-store/store.ts'
+import {ContextCommand} from '#topics/context/command.ts'
 
 export default class ContextPrevious extends ContextCommand {
   readonly impact = 'writes'

@@ -1,11 +1,7 @@
-import {
-  contextExists,
-  notFound,
-  selectedContext,
-} from '../../lib/core/connection/context-store/store.ts'
-import {removeContext} from '../../lib/core/connection/context-store/write.ts'
-import {Args, confirmation, examples, override, yes} from '../../lib/core/flags/flags.ts'
-import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
+import {contextExists, notFound, selectedContext} from '#core/connection/context-store/store.ts'
+import {removeContext} from '#core/connection/context-store/write.ts'
+import {Args, confirmation, examples, override, yes} from '#core/flags/flags.ts'
+import {ContextCommand, pickContext} from '#topics/context/command.ts'
 
 export default class ContextRm extends ContextCommand {
   readonly impact = 'deletes'

@@ -1,5 +1,5 @@
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {ContextCommand, pickContext} from '../../lib/topics/context/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {ContextCommand, pickContext} from '#topics/context/command.ts'
 
 export default class ContextSelect extends ContextCommand {
   readonly impact = 'writes'

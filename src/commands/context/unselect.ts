@@ -1,6 +1,6 @@
-import {unselectContext} from '../../lib/core/connection/context-store/write.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
+import {unselectContext} from '#core/connection/context-store/write.ts'
+import {examples} from '#core/flags/flags.ts'
+import {ContextBaseCommand} from '#topics/context/base-command.ts'
 
 export default class ContextUnselect extends ContextBaseCommand {
   readonly impact = 'writes'

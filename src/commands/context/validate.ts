@@ -1,12 +1,8 @@
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {
-  contextExists,
-  contextNames,
-  notFound,
-} from '../../lib/core/connection/context-store/store.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {ContextBaseCommand} from '../../lib/topics/context/base-command.ts'
-import {type ContextCheck, checkContext, renderCheck} from '../../lib/topics/context/check.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {contextExists, contextNames, notFound} from '#core/connection/context-store/store.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {ContextBaseCommand} from '#topics/context/base-command.ts'
+import {type ContextCheck, checkContext, renderCheck} from '#topics/context/check.ts'
 
 export default class ContextValidate extends ContextBaseCommand {
   readonly impact = 'reads'

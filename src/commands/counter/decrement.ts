@@ -1,13 +1,7 @@
-import {minus} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {
-  addTo,
-  counterStream,
-  parseAmount,
-  subjectArg,
-  valueArg,
-} from '../../lib/topics/stream/counter.ts'
+import {minus} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/stream/counter.ts'
 
 export default class CounterDecrement extends NatsCommand {
   readonly impact = 'writes'

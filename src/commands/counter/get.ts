@@ -1,11 +1,6 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {
-  counterStream,
-  counterStreamFlag,
-  readCounter,
-  subjectArg,
-} from '../../lib/topics/stream/counter.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {counterStream, counterStreamFlag, readCounter, subjectArg} from '#topics/stream/counter.ts'
 
 export default class CounterGet extends NatsCommand {
   readonly impact = 'reads'

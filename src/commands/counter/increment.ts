@@ -1,12 +1,6 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {
-  addTo,
-  counterStream,
-  parseAmount,
-  subjectArg,
-  valueArg,
-} from '../../lib/topics/stream/counter.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/stream/counter.ts'
 
 export default class CounterIncrement extends NatsCommand {
   readonly impact = 'writes'

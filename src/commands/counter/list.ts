@@ -1,9 +1,9 @@
-import {CliError, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {listSubjects} from '../../lib/core/jetstream/read/subjects.ts'
-import {checkSubject, refusePartialWildcards} from '../../lib/core/message/subject.ts'
-import {counterStream, counterStreamFlag} from '../../lib/topics/stream/counter.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {listSubjects} from '#core/jetstream/read/subjects.ts'
+import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
+import {counterStream, counterStreamFlag} from '#topics/stream/counter.ts'
 
 export default class CounterList extends NatsCommand {
   readonly impact = 'reads'

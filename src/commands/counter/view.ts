@@ -1,12 +1,12 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
 import {
   counterStream,
   counterStreamFlag,
   readCounter,
   renderCounter,
   subjectArg,
-} from '../../lib/topics/stream/counter.ts'
+} from '#topics/stream/counter.ts'
 
 export default class CounterView extends NatsCommand {
   readonly impact = 'reads'

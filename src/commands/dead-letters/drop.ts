@@ -1,20 +1,20 @@
-import {CliError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {type Letter, messageKey} from '../../lib/topics/dead-letters/letters.ts'
-import {isStored, type LetterWithMessage} from '../../lib/topics/dead-letters/messages.ts'
-import type {LetterOrigin} from '../../lib/topics/dead-letters/origin.ts'
-import {stoppedAfter} from '../../lib/topics/dead-letters/problems.ts'
+import {CliError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, withGroups} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkDeletable} from '#core/jetstream/loss/remove.ts'
+import {counted} from '#core/output/human.ts'
+import {type Letter, messageKey} from '#topics/dead-letters/letters.ts'
+import {isStored, type LetterWithMessage} from '#topics/dead-letters/messages.ts'
+import type {LetterOrigin} from '#topics/dead-letters/origin.ts'
+import {stoppedAfter} from '#topics/dead-letters/problems.ts'
 import {
   checkAgain,
   GRACE_MS,
   type RemovalTarget,
   removeMessages,
   toLetterTarget,
-} from '../../lib/topics/dead-letters/remove.ts'
+} from '#topics/dead-letters/remove.ts'
 import {
   idArg,
   letterChangeFlags,
@@ -22,7 +22,7 @@ import {
   selectionFlags,
   selectionGroups,
   selector,
-} from '../../lib/topics/dead-letters/select.ts'
+} from '#topics/dead-letters/select.ts'
 
 /** A dead letter to delete, with the stream of its message if that is deleted, too. */
 type Item = {letter: Letter; origin?: LetterOrigin; held?: RemovalTarget}

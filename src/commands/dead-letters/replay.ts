@@ -1,26 +1,22 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
-import {checkSubject} from '../../lib/core/message/subject.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {SILENT} from '../../lib/core/output/reporter.ts'
-import {HELD_STREAM} from '../../lib/topics/dead-letters/held.ts'
-import {countEach, stoppedAfter} from '../../lib/topics/dead-letters/problems.ts'
-import {checkAgain, GRACE_MS} from '../../lib/topics/dead-letters/remove.ts'
-import {
-  type Missing,
-  type Original,
-  readOriginals,
-} from '../../lib/topics/dead-letters/replay/originals.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, textFlag, withGroups} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkDeletable} from '#core/jetstream/loss/remove.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {counted} from '#core/output/human.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {HELD_STREAM} from '#topics/dead-letters/held.ts'
+import {countEach, stoppedAfter} from '#topics/dead-letters/problems.ts'
+import {checkAgain, GRACE_MS} from '#topics/dead-letters/remove.ts'
+import {type Missing, type Original, readOriginals} from '#topics/dead-letters/replay/originals.ts'
 import {
   checkAsConfirmed,
   listDeleted,
   type Plan,
   planReplay,
-} from '../../lib/topics/dead-letters/replay/plan.ts'
-import {performReplay, type Replayed} from '../../lib/topics/dead-letters/replay/publish.ts'
-import {addPublished} from '../../lib/topics/dead-letters/replay/published.ts'
+} from '#topics/dead-letters/replay/plan.ts'
+import {performReplay, type Replayed} from '#topics/dead-letters/replay/publish.ts'
+import {addPublished} from '#topics/dead-letters/replay/published.ts'
 import {
   checkAllReplayed,
   describeEffect,
@@ -34,7 +30,7 @@ import {
   listRefused,
   toResult,
   warnOfLeftovers,
-} from '../../lib/topics/dead-letters/replay/report.ts'
+} from '#topics/dead-letters/replay/report.ts'
 import {
   idArg,
   letterChangeFlags,
@@ -43,7 +39,7 @@ import {
   selectionFlags,
   selectionGroups,
   selector,
-} from '../../lib/topics/dead-letters/select.ts'
+} from '#topics/dead-letters/select.ts'
 
 export default class DeadLettersReplay extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,28 +1,22 @@
-import {CliError, ExitCode} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {
-  count,
-  durationLimit,
-  examples,
-  sizeLimit,
-  withFallbacks,
-} from '../../lib/core/flags/flags.ts'
-import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
-import {listOpen} from '../../lib/core/jetstream/change/wanted.ts'
-import {newStream} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {deadLetterStreams} from '../../lib/core/jetstream/health/dead-letter-streams.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {count, durationLimit, examples, sizeLimit, withFallbacks} from '#core/flags/flags.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {addStream} from '#core/jetstream/change/save-stream.ts'
+import {listOpen} from '#core/jetstream/change/wanted.ts'
+import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {deadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
   CONSUMER_ADVISORIES,
   DEAD_LETTER_SUBJECTS,
   DEFAULT_STORE,
   findMissingSubjects,
   findStoreDefect,
-} from '../../lib/core/jetstream/health/dead-letters.ts'
-import {covers} from '../../lib/core/message/subject.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {describeLosses} from '../../lib/topics/dead-letters/losses.ts'
+} from '#core/jetstream/health/dead-letters.ts'
+import {covers} from '#core/message/subject.ts'
+import {counted} from '#core/output/human.ts'
+import {describeLosses} from '#topics/dead-letters/losses.ts'
 
 const MONTH = 30 * 86_400 * 1e9
 const SIZE = 64 * 2 ** 20

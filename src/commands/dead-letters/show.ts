@@ -1,10 +1,10 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags} from '../../lib/core/flags/flags.ts'
-import {type LetterRecord, toLetterRecord} from '../../lib/topics/dead-letters/record.ts'
-import {renderLetter} from '../../lib/topics/dead-letters/render.ts'
-import {idArg, selectionFlags, selector} from '../../lib/topics/dead-letters/select.ts'
-import {MessageWriter} from '../../lib/topics/stream/messages.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {type LetterRecord, toLetterRecord} from '#topics/dead-letters/record.ts'
+import {renderLetter} from '#topics/dead-letters/render.ts'
+import {idArg, selectionFlags, selector} from '#topics/dead-letters/select.ts'
+import {MessageWriter} from '#topics/stream/messages.ts'
 
 export default class DeadLettersShow extends NatsCommand<LetterRecord> {
   readonly impact = 'reads'

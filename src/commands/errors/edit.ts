@@ -1,21 +1,21 @@
 import {existsSync} from 'node:fs'
 import {LineCounter, stringify} from 'yaml'
-import {CliError} from '../../lib/core/base/errors.ts'
-import {largest} from '../../lib/core/base/integers.ts'
-import {isObject, toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {parseYaml} from '../../lib/core/documents/yaml.ts'
-import {Args, countArg, examples} from '../../lib/core/flags/flags.ts'
-import {writeReport} from '../../lib/core/os/output-file.ts'
-import {editText} from '../../lib/core/output/programs.ts'
-import {conform} from '../../lib/core/system-api/conform.ts'
+import {CliError} from '#core/base/errors.ts'
+import {largest} from '#core/base/integers.ts'
+import {isObject, toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {parseYaml} from '#core/documents/yaml.ts'
+import {Args, countArg, examples} from '#core/flags/flags.ts'
+import {writeReport} from '#core/os/output-file.ts'
+import {editText} from '#core/output/programs.ts'
+import {conform} from '#core/system-api/conform.ts'
 import {
   type ErrorCode,
   entryFaults,
   errorsFlag,
   NO_ERROR,
   readErrorCodes,
-} from '../../lib/topics/errors/table.ts'
+} from '#topics/errors/table.ts'
 
 export default class ErrorsEdit extends NatsCommand {
   readonly impact = 'writes'

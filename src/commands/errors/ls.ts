@@ -1,10 +1,10 @@
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {readPattern} from '../../lib/core/flags/pattern.ts'
-import {renderTable} from '../../lib/core/output/layout/table.ts'
-import {type ErrorCode, errorsFlag, readErrorCodes} from '../../lib/topics/errors/table.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {type ErrorCode, errorsFlag, readErrorCodes} from '#topics/errors/table.ts'
 
 /** Sort orders by the names of the Go client. */
 const ORDERS: {[name: string]: 'error_code' | 'code' | 'description'} = {

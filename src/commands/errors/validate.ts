@@ -1,9 +1,9 @@
-import {CliError, MissingArgument, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {entryFaults, errorsFlag, parseErrorCodes} from '../../lib/topics/errors/table.ts'
+import {CliError, MissingArgument, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {inputName, readInputText} from '#core/message/stdin.ts'
+import {counted} from '#core/output/human.ts'
+import {entryFaults, errorsFlag, parseErrorCodes} from '#topics/errors/table.ts'
 
 export default class ErrorsValidate extends NatsCommand {
   readonly impact = 'reads'

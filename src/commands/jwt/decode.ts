@@ -1,4 +1,4 @@
-import {DecodeCommand} from '../../lib/topics/auth/show/decode-command.ts'
+import {DecodeCommand} from '#topics/auth/show/decode-command.ts'
 
 export default class JwtDecode extends DecodeCommand {
   static override aliases = ['de', 'd']

@@ -1,11 +1,11 @@
-import type {Integer} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {confirmation, durationFlag, examples, withFallbacks} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {checkPurgeable} from '../../lib/topics/kv/check.ts'
-import {compact} from '../../lib/topics/kv/compact.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {confirmation, durationFlag, examples, withFallbacks} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {counted} from '#core/output/human.ts'
+import {checkPurgeable} from '#topics/kv/check.ts'
+import {compact} from '#topics/kv/compact.ts'
 
 const MARKER_AGE_MS = 30 * 60_000
 

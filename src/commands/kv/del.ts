@@ -1,17 +1,17 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, sequence} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {isWhole, KV, removalFlags} from '../../lib/core/jetstream/bucket/kind.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {SILENT} from '../../lib/core/output/reporter.ts'
-import {checkMarker} from '../../lib/topics/kv/check.ts'
-import {checkKey} from '../../lib/topics/kv/entry.ts'
-import {inspectKey} from '../../lib/topics/kv/removal.ts'
-import {checkRevision, deleteKey} from '../../lib/topics/kv/write.ts'
-import {deleteBucket} from '../../lib/topics/stream/delete-bucket.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, sequence} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {isWhole, KV, removalFlags} from '#core/jetstream/bucket/kind.ts'
+import {counted} from '#core/output/human.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {checkMarker} from '#topics/kv/check.ts'
+import {checkKey} from '#topics/kv/entry.ts'
+import {inspectKey} from '#topics/kv/removal.ts'
+import {checkRevision, deleteKey} from '#topics/kv/write.ts'
+import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
 export default class KvDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -65,7 +65,7 @@ export default class KvDel extends NatsCommand {
   }
 
   private async composeQuestion(api: JetStreamApi, name: string): Promise<string> {
-    const {countKeys} = await import('../../lib/topics/kv/scan.ts')
+    const {countKeys} = await import('#topics/kv/scan.ts')
     const keys = await countKeys(await Bucket.open(api, name), this.reporter)
     return `Delete bucket ${name}${keys === undefined ? '' : ` (${counted(keys, 'key')})`}?`
   }

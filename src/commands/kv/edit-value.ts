@@ -1,15 +1,15 @@
 import {isUtf8} from 'node:buffer'
-import {CliError} from '../../lib/core/base/errors.ts'
-import {readBodyKind} from '../../lib/core/codecs/kind.ts'
-import {loadCompressions} from '../../lib/core/codecs/load.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {MAX_FILE_SIZE} from '../../lib/core/os/files.ts'
-import {describesValue, type Entry, keyArg, TTL_NOTE} from '../../lib/topics/kv/entry.ts'
-import {currentValue} from '../../lib/topics/kv/read.ts'
-import {encodeValue, putValue} from '../../lib/topics/kv/write.ts'
+import {CliError} from '#core/base/errors.ts'
+import {readBodyKind} from '#core/codecs/kind.ts'
+import {loadCompressions} from '#core/codecs/load.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {MAX_FILE_SIZE} from '#core/os/files.ts'
+import {describesValue, type Entry, keyArg, TTL_NOTE} from '#topics/kv/entry.ts'
+import {currentValue} from '#topics/kv/read.ts'
+import {encodeValue, putValue} from '#topics/kv/write.ts'
 
 export default class KvEditValue extends NatsCommand {
   readonly impact = 'writes'
@@ -34,7 +34,7 @@ ${TTL_NOTE}`
     // Editors end a file with a newline, which the value of a key seldom has.
     const ending = value.at(-1) === NEWLINE ? '' : '\n'
     const text = `${value}${ending}`
-    const {editText} = await import('../../lib/core/output/programs.ts')
+    const {editText} = await import('#core/output/programs.ts')
     const revision = await editText(
       {file: `${key.replaceAll(/[^\w.-]/g, '_')}.txt`, text, what: `${bucket.name} > ${key}`},
       (edited) =>

@@ -1,19 +1,19 @@
-import {Exit, ExitCode} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
-import {confirmation, examples, withGroups} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import type {StreamConfig, StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {BUCKET_FIELDS} from '../../lib/core/jetstream/bucket/fields.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {bucketInfo, KV} from '../../lib/core/jetstream/bucket/kind.ts'
-import type {EditPreview} from '../../lib/core/jetstream/change/edit.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {OLD_PREFIX} from '../../lib/core/jetstream/config/metadata.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {BucketEditCommand} from '../../lib/topics/bucket/edit-command.ts'
-import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '../../lib/topics/kv/config.ts'
-import type {Lifetimes} from '../../lib/topics/kv/detach/originals.ts'
-import {countedEntries} from '../../lib/topics/kv/record.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {confirmation, examples, withGroups} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
+import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {bucketInfo, KV} from '#core/jetstream/bucket/kind.ts'
+import type {EditPreview} from '#core/jetstream/change/edit.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {OLD_PREFIX} from '#core/jetstream/config/metadata.ts'
+import {counted} from '#core/output/human.ts'
+import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
+import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '#topics/kv/config.ts'
+import type {Lifetimes} from '#topics/kv/detach/originals.ts'
+import {countedEntries} from '#topics/kv/record.ts'
 
 export default class KvEdit extends BucketEditCommand {
   readonly impact = 'deletes'
@@ -65,13 +65,13 @@ export default class KvEdit extends BucketEditCommand {
   }
 
   private async prepareRenaming(api: JetStreamApi, before: StreamInfo, config: StreamConfig) {
-    const {prepareRenaming} = await import('../../lib/topics/kv/detach/detach.ts')
+    const {prepareRenaming} = await import('#topics/kv/detach/detach.ts')
     return prepareRenaming(api, before, config, {reporter: this.reporter})
   }
 
   /** Stores the mirrored keys under the name of this bucket. */
   private async renameKeys(api: JetStreamApi, bucket: string, lifetimes?: Lifetimes) {
-    const {renameKeys} = await import('../../lib/topics/kv/detach/detach.ts')
+    const {renameKeys} = await import('#topics/kv/detach/detach.ts')
     const {interrupt, reporter} = this
     const {stored, removed} = await renameKeys(api, bucket, {interrupt, reporter}, lifetimes)
     if (stored > 0) this.notice(`Stored ${countedEntries(stored)} again, as keys of ${bucket}`)

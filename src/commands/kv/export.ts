@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {checkPattern, type EntryRecord, patternsArg} from '../../lib/topics/kv/entry.ts'
-import {exportBucket} from '../../lib/topics/kv/export.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, textFlag} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {counted} from '#core/output/human.ts'
+import {checkPattern, type EntryRecord, patternsArg} from '#topics/kv/entry.ts'
+import {exportBucket} from '#topics/kv/export.ts'
 
 export default class KvExport extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

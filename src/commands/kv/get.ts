@@ -1,19 +1,19 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import type {Printing} from '../../lib/core/codecs/printing.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, sequence} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import type {Printing} from '#core/codecs/printing.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, sequence} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {
   type EntryRecord,
   hasWildcards,
   patternArg,
   renderEntry,
   toRecord,
-} from '../../lib/topics/kv/entry.ts'
-import {decodeEntry, formatEntry} from '../../lib/topics/kv/print.ts'
-import {readShownValue} from '../../lib/topics/kv/read.ts'
+} from '#topics/kv/entry.ts'
+import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
+import {readShownValue} from '#topics/kv/read.ts'
 
 export default class KvGet extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'
@@ -71,7 +71,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
       )
     }
 
-    const {writeValues} = await import('../../lib/topics/kv/render.ts')
+    const {writeValues} = await import('#topics/kv/render.ts')
     const bucket = await Bucket.open(await this.jetstream(), name)
     await writeValues(bucket, pattern, printing, this.reporter)
   }

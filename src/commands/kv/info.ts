@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {readOrigin} from '../../lib/core/jetstream/api/streams.ts'
-import {chosenBucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {bucketInfo, KV, pickBucket} from '../../lib/core/jetstream/bucket/kind.ts'
-import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
-import {renderKvInfo} from '../../lib/topics/kv/config.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {readOrigin} from '#core/jetstream/api/streams.ts'
+import {chosenBucketArg} from '#core/jetstream/bucket/flags.ts'
+import {bucketInfo, KV, pickBucket} from '#core/jetstream/bucket/kind.ts'
+import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {renderKvInfo} from '#topics/kv/config.ts'
 
 export default class KvInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,22 +1,16 @@
-import {CliError, UsageError} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
-import {decodeFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, force, sequenceArg} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {
-  describesValue,
-  type Entry,
-  keyArg,
-  shownValue,
-  TTL_NOTE,
-} from '../../lib/topics/kv/entry.ts'
-import {decodeEntry} from '../../lib/topics/kv/print.ts'
-import {currentValue, newestEntry} from '../../lib/topics/kv/read.ts'
-import {type HistoryRow, historyRow, renderHistory} from '../../lib/topics/kv/render.ts'
-import {readHistory} from '../../lib/topics/kv/scan.ts'
-import {putValue} from '../../lib/topics/kv/write.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {decodeFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, force, sequenceArg} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {describesValue, type Entry, keyArg, shownValue, TTL_NOTE} from '#topics/kv/entry.ts'
+import {decodeEntry} from '#topics/kv/print.ts'
+import {currentValue, newestEntry} from '#topics/kv/read.ts'
+import {type HistoryRow, historyRow, renderHistory} from '#topics/kv/render.ts'
+import {readHistory} from '#topics/kv/scan.ts'
+import {putValue} from '#topics/kv/write.ts'
 
 export default class KvRevert extends NatsCommand {
   readonly impact = 'writes'

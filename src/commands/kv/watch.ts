@@ -1,18 +1,18 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, sequence, withFallbacks} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {Bucket} from '../../lib/core/jetstream/bucket/keys.ts'
-import {ChangeWriter} from '../../lib/core/jetstream/read/output.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, sequence, withFallbacks} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {ChangeWriter} from '#core/jetstream/read/output.ts'
 import {
   checkPattern,
   type Entry,
   type EntryRecord,
   entryLine,
   patternsArg,
-} from '../../lib/topics/kv/entry.ts'
-import {decodeEntry, formatEntry} from '../../lib/topics/kv/print.ts'
-import {watchKeys} from '../../lib/topics/kv/render.ts'
+} from '#topics/kv/entry.ts'
+import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
+import {watchKeys} from '#topics/kv/render.ts'
 
 export default class KvWatch extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

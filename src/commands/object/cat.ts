@@ -1,10 +1,10 @@
-import type {Integer} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {bucketArg, ignoreDigest} from '../../lib/core/jetstream/bucket/flags.ts'
-import {findObject} from '../../lib/topics/object/find.ts'
-import type {ObjectMeta} from '../../lib/topics/object/meta.ts'
-import {type ChunkSink, readObject, writeOutput} from '../../lib/topics/object/read.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {bucketArg, ignoreDigest} from '#core/jetstream/bucket/flags.ts'
+import {findObject} from '#topics/object/find.ts'
+import type {ObjectMeta} from '#topics/object/meta.ts'
+import {type ChunkSink, readObject, writeOutput} from '#topics/object/read.ts'
 
 export default class ObjectCat extends NatsCommand<ObjectMeta & {revision: Integer}> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   type confirmation,
@@ -9,34 +9,34 @@ import {
   Flags,
   type FlagValues,
   withFallbacks,
-} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
+} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {
   Announcement,
   LossFlags,
   LossPlan,
-} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
+} from '#core/jetstream/api/destructive/announcement.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {
   bucketInfo,
   isWhole,
   OBJECT,
   removalFlags,
   toStreamName,
-} from '../../lib/core/jetstream/bucket/kind.ts'
-import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
-import {bytes, counted, goDuration} from '../../lib/core/output/human.ts'
-import {removeMarkers, removeObject} from '../../lib/topics/object/commit.ts'
+} from '#core/jetstream/bucket/kind.ts'
+import {checkDeletable} from '#core/jetstream/loss/remove.ts'
+import {bytes, counted, goDuration} from '#core/output/human.ts'
+import {removeMarkers, removeObject} from '#topics/object/commit.ts'
 import {
   ABANDONED,
   findOrphanedChunks,
   readContents,
   refuseBroken,
   removeOrphans,
-} from '../../lib/topics/object/contents.ts'
-import {findMeta} from '../../lib/topics/object/find.ts'
-import {orphanedChunks, renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
-import {deleteBucket} from '../../lib/topics/stream/delete-bucket.ts'
+} from '#topics/object/contents.ts'
+import {findMeta} from '#topics/object/find.ts'
+import {orphanedChunks, renderObjectStoreInfo} from '#topics/object/render.ts'
+import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,6 +1,6 @@
-import {followsGoClient} from '../../lib/core/base/compat.ts'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   bytesFlag,
@@ -10,19 +10,19 @@ import {
   metadataMap,
   repeatable,
   textFlag,
-} from '../../lib/core/flags/flags.ts'
-import type {LossPlan} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {bucketArg, progress} from '../../lib/core/jetstream/bucket/flags.ts'
-import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
-import {type HeaderList, parseHeaders} from '../../lib/core/message/headers.ts'
-import {openStdin, readsStdin} from '../../lib/core/message/stdin.ts'
-import {bytes as formatBytes} from '../../lib/core/output/human.ts'
-import {Progress} from '../../lib/core/output/live/progress.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import {checkObjectName, findStored, nameOfFile} from '../../lib/topics/object/meta.ts'
-import {checkChunkSize, putObject} from '../../lib/topics/object/put.ts'
-import {renderObject} from '../../lib/topics/object/render.ts'
-import {openUploadSource, pipeSource, type UploadSource} from '../../lib/topics/object/source.ts'
+} from '#core/flags/flags.ts'
+import type {LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
+import {bucketArg, progress} from '#core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {type HeaderList, parseHeaders} from '#core/message/headers.ts'
+import {openStdin, readsStdin} from '#core/message/stdin.ts'
+import {bytes as formatBytes} from '#core/output/human.ts'
+import {Progress} from '#core/output/live/progress.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {checkObjectName, findStored, nameOfFile} from '#topics/object/meta.ts'
+import {checkChunkSize, putObject} from '#topics/object/put.ts'
+import {renderObject} from '#topics/object/render.ts'
+import {openUploadSource, pipeSource, type UploadSource} from '#topics/object/source.ts'
 
 export default class ObjectPut extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, force} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {bucketInfo, OBJECT} from '../../lib/core/jetstream/bucket/kind.ts'
-import {updateStream} from '../../lib/core/jetstream/change/send.ts'
-import {renderObjectStoreInfo} from '../../lib/topics/object/render.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, force} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
+import {updateStream} from '#core/jetstream/change/send.ts'
+import {renderObjectStoreInfo} from '#topics/object/render.ts'
 
 export default class ObjectSeal extends NatsCommand {
   readonly impact = 'writes'

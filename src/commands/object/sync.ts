@@ -1,18 +1,18 @@
 import {rmSync} from 'node:fs'
 import {resolve} from 'node:path'
-import {CliError, describeError, Exit, ExitCode, UsageError} from '../../lib/core/base/errors.ts'
-import {shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, force, repeatable} from '../../lib/core/flags/flags.ts'
-import type {LossFlags, LossPlan} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {OBJECT, toStreamName} from '../../lib/core/jetstream/bucket/kind.ts'
-import {refuseStdout} from '../../lib/core/os/files.ts'
-import {isAbandoned} from '../../lib/core/os/partial-file.ts'
-import {bytes, counted, shortList} from '../../lib/core/output/human.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import {forDeletion, readContents, refuseBroken} from '../../lib/topics/object/contents.ts'
-import {compileExcludes} from '../../lib/topics/object/exclude.ts'
+import {CliError, describeError, Exit, ExitCode, UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, force, repeatable} from '#core/flags/flags.ts'
+import type {LossFlags, LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {refuseStdout} from '#core/os/files.ts'
+import {isAbandoned} from '#core/os/partial-file.ts'
+import {bytes, counted, shortList} from '#core/output/human.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {forDeletion, readContents, refuseBroken} from '#topics/object/contents.ts'
+import {compileExcludes} from '#topics/object/exclude.ts'
 import {
   carryOut,
   isFolder,
@@ -23,8 +23,8 @@ import {
   type SyncAction,
   type SyncPlan,
   summarize,
-} from '../../lib/topics/object/sync.ts'
-import {findRefused} from '../../lib/topics/object/sync-check.ts'
+} from '#topics/object/sync.ts'
+import {findRefused} from '#topics/object/sync-check.ts'
 
 export default class ObjectSync extends NatsCommand<
   Pick<SyncAction, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}

@@ -1,12 +1,12 @@
-import type {Integer} from '../../lib/core/base/integers.ts'
-import {toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../lib/core/jetstream/bucket/flags.ts'
-import {ChangeWriter} from '../../lib/core/jetstream/read/output.ts'
-import {isRead, watchObjects} from '../../lib/topics/object/contents.ts'
-import type {ObjectMeta, StoredObject} from '../../lib/topics/object/meta.ts'
-import {describeContent} from '../../lib/topics/object/render.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {ChangeWriter} from '#core/jetstream/read/output.ts'
+import {isRead, watchObjects} from '#topics/object/contents.ts'
+import type {ObjectMeta, StoredObject} from '#topics/object/meta.ts'
+import {describeContent} from '#topics/object/render.ts'
 
 export default class ObjectWatch extends NatsCommand<
   ObjectMeta & {revision: Integer; time: string}

@@ -1,8 +1,8 @@
-import {shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {renderTable} from '../../lib/core/output/layout/table.ts'
-import {allPlugins} from '../../lib/topics/plugins/find.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {allPlugins} from '#topics/plugins/find.ts'
 
 export default class PluginsLs extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
 import {existsSync} from 'node:fs'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags, filterFlag} from '../../lib/core/flags/flags.ts'
-import {writeOwnFile} from '../../lib/core/os/files.ts'
-import {findProgram, pluginNameFault, registrationFile} from '../../lib/topics/plugins/find.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import {writeOwnFile} from '#core/os/files.ts'
+import {findProgram, pluginNameFault, registrationFile} from '#topics/plugins/find.ts'
 
 export default class PluginsRegister extends NatsCommand {
   readonly impact = 'writes'

@@ -1,10 +1,10 @@
 import {rmSync} from 'node:fs'
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {didYouMean} from '../../lib/core/base/flag-words.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, confirmation, examples} from '../../lib/core/flags/flags.ts'
-import {allPlugins, registrationFile} from '../../lib/topics/plugins/find.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {allPlugins, registrationFile} from '#topics/plugins/find.ts'
 
 export default class PluginsRm extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,9 +1,9 @@
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {didYouMean} from '../../lib/core/base/flag-words.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {Args, examples, mayBeEmpty} from '../../lib/core/flags/flags.ts'
-import {RunsPlugin} from '../../lib/topics/plugins/command.ts'
-import {allPlugins} from '../../lib/topics/plugins/find.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {quote} from '#core/base/text.ts'
+import {Args, examples, mayBeEmpty} from '#core/flags/flags.ts'
+import {RunsPlugin} from '#topics/plugins/command.ts'
+import {allPlugins} from '#topics/plugins/find.ts'
 
 export default class PluginsRun extends RunsPlugin {
   readonly impact = 'writes'

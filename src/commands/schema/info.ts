@@ -1,9 +1,9 @@
 import {stringify} from 'yaml'
-import {NotFoundError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {findType, loadSchema, suggestType} from '../../lib/topics/schema/types.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {findType, loadSchema, suggestType} from '#topics/schema/types.ts'
 
 export default class SchemaInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,7 +1,7 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {readPattern} from '../../lib/core/flags/pattern.ts'
-import {messageTypes} from '../../lib/topics/schema/types.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import {messageTypes} from '#topics/schema/types.ts'
 
 export default class SchemaSearch extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {parseDocument} from '../../lib/core/documents/json-file.ts'
-import {Args} from '../../lib/core/flags/flags.ts'
-import {inputName, readInputText} from '../../lib/core/message/stdin.ts'
-import {findType} from '../../lib/topics/schema/types.ts'
-import {listFaults, notValid, renderFaults} from '../../lib/topics/schema/validate.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {Args} from '#core/flags/flags.ts'
+import {inputName, readInputText} from '#core/message/stdin.ts'
+import {findType} from '#topics/schema/types.ts'
+import {listFaults, notValid, renderFaults} from '#topics/schema/validate.ts'
 
 export default class SchemaValidate extends NatsCommand {
   readonly impact = 'reads'

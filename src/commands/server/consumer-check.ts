@@ -1,12 +1,12 @@
-import {examples, filterFlag} from '../../lib/core/flags/flags.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
 import {
   checkFlags,
   formatNode,
   formatPeers,
   ReplicaCheck,
   type ReplicaFigure,
-} from '../../lib/topics/server/replica-check.ts'
-import {consumerReplicas, type Replica} from '../../lib/topics/server/replicas.ts'
+} from '#topics/server/replica-check.ts'
+import {consumerReplicas, type Replica} from '#topics/server/replicas.ts'
 
 /** Counters are not compared, because they are only exact on the leader. */
 const COMPARED = {

@@ -1,24 +1,18 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {Exit, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {withSystemLogin} from '../../lib/core/connection/login/local-login.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {Exit, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {withSystemLogin} from '#core/connection/login/local-login.ts'
 import {
   findAccountContext,
   findSystemContext,
   hasOwnLogin,
   withLoginOf,
-} from '../../lib/core/connection/settings/partner.ts'
-import {
-  durationFlag,
-  examples,
-  Flags,
-  valueFlag,
-  withFallbacks,
-} from '../../lib/core/flags/flags.ts'
-import {createApi} from '../../lib/core/jetstream/api/api.ts'
-import {sourceFlags} from '../../lib/core/system-api/flags.ts'
-import {LiveServers} from '../../lib/core/system-api/live.ts'
-import type {Servers} from '../../lib/core/system-api/servers.ts'
+} from '#core/connection/settings/partner.ts'
+import {durationFlag, examples, Flags, valueFlag, withFallbacks} from '#core/flags/flags.ts'
+import {createApi} from '#core/jetstream/api/api.ts'
+import {sourceFlags} from '#core/system-api/flags.ts'
+import {LiveServers} from '#core/system-api/live.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import {
   addContexts,
   CHECKS,
@@ -27,17 +21,17 @@ import {
   type OtherContexts,
   readWholeSystem,
   renderDiagnosis,
-} from '../../lib/topics/diagnosis/doctor/doctor.ts'
-import {addLeafConnections} from '../../lib/topics/diagnosis/doctor/leaf-nodes.ts'
-import {readOwnAccount} from '../../lib/topics/diagnosis/doctor/offline.ts'
-import {addSecondSample} from '../../lib/topics/diagnosis/doctor/progress.ts'
+} from '#topics/diagnosis/doctor/doctor.ts'
+import {addLeafConnections} from '#topics/diagnosis/doctor/leaf-nodes.ts'
+import {readOwnAccount} from '#topics/diagnosis/doctor/offline.ts'
+import {addSecondSample} from '#topics/diagnosis/doctor/progress.ts'
 import {
   addAddresses,
   addUnchecked,
   omitTooLarge,
   readMonitoredSystem,
-} from '../../lib/topics/diagnosis/doctor/unchecked.ts'
-import type {System} from '../../lib/topics/diagnosis/system/system.ts'
+} from '#topics/diagnosis/doctor/unchecked.ts'
+import type {System} from '#topics/diagnosis/system/system.ts'
 
 const NAMES = Object.keys(CHECKS) as DoctorCheckName[]
 const TWO_WEEKS_MS = 14 * 86_400_000

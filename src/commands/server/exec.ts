@@ -1,17 +1,17 @@
 import {randomUUID} from 'node:crypto'
-import {PassedOnExit, UsageError} from '../../lib/core/base/errors.ts'
-import {Args, examples, Flags, mayBeEmpty, port} from '../../lib/core/flags/flags.ts'
-import {runCommand} from '../../lib/core/output/programs.ts'
-import {isErrorTerminal} from '../../lib/core/output/terminal.ts'
-import {AnyLogin} from '../../lib/topics/server-run/any-login.ts'
-import {withExecEnvironment} from '../../lib/topics/server-run/environment.ts'
+import {PassedOnExit, UsageError} from '#core/base/errors.ts'
+import {Args, examples, Flags, mayBeEmpty, port} from '#core/flags/flags.ts'
+import {runCommand} from '#core/output/programs.ts'
+import {isErrorTerminal} from '#core/output/terminal.ts'
+import {AnyLogin} from '#topics/server-run/any-login.ts'
+import {withExecEnvironment} from '#topics/server-run/environment.ts'
 import {
   describeProcess,
   LaunchCommand,
   launch,
   serverFlags,
   showLog,
-} from '../../lib/topics/server-run/launch.ts'
+} from '#topics/server-run/launch.ts'
 
 export default class ServerExec extends LaunchCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
 import {constants, existsSync} from 'node:fs'
 import {access} from 'node:fs/promises'
 import {join} from 'node:path'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {quote, quoteForShell, shellLine} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   examples,
@@ -12,17 +12,17 @@ import {
   textFlag,
   valueFlag,
   withFallbacks,
-} from '../../lib/core/flags/flags.ts'
-import {writeOwnFile} from '../../lib/core/os/files.ts'
-import {askChoice, askText} from '../../lib/core/output/prompt/ask.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
+} from '#core/flags/flags.ts'
+import {writeOwnFile} from '#core/os/files.ts'
+import {askChoice, askText} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {
   basics,
   type TemplateName,
   type TemplateServer,
   type TemplateServers,
   templates,
-} from '../../lib/topics/server/templates.ts'
+} from '#topics/server/templates.ts'
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
@@ -131,8 +131,8 @@ export default class ServerGenerate extends NatsCommand {
   private async findOperator(flags: {operator?: string; force?: boolean}) {
     if (flags.operator !== undefined) return flags.operator
 
-    const {ignoreBroken, operators} = await import('../../lib/topics/auth/store/store.ts')
-    const {selectedOperator} = await import('../../lib/topics/auth/store/select.ts')
+    const {ignoreBroken, operators} = await import('#topics/auth/store/store.ts')
+    const {selectedOperator} = await import('#topics/auth/store/select.ts')
     const names = operators(ignoreBroken).map(({name}) => name)
     const usual = names.find((name) => name === selectedOperator()) ?? names[0]
     if (usual === undefined) return undefined
@@ -156,11 +156,9 @@ export default class ServerGenerate extends NatsCommand {
     server: TemplateServer,
     isInMemory: boolean,
   ): Promise<Record<string, string>> {
-    const {chooseOperator} = await import('../../lib/topics/auth/store/select.ts')
-    const {listAccounts} = await import('../../lib/topics/auth/store/store.ts')
-    const {serverConfig, untrustedAccounts} = await import(
-      '../../lib/topics/auth/resolver/server-config.ts'
-    )
+    const {chooseOperator} = await import('#topics/auth/store/select.ts')
+    const {listAccounts} = await import('#topics/auth/store/store.ts')
+    const {serverConfig, untrustedAccounts} = await import('#topics/auth/resolver/server-config.ts')
     const operator = await chooseOperator(this.reporter, name)
     const accounts = listAccounts(operator)
     for (const problem of untrustedAccounts(accounts)) this.inform(problem)

@@ -1,9 +1,9 @@
-import {growth, plus} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {drawPlots, needTerminal} from '../../lib/core/output/live/live-screen.ts'
-import {conform} from '../../lib/core/system-api/conform.ts'
-import {askOne, byNameOrId, onlyServer} from '../../lib/core/system-api/servers.ts'
+import {growth, plus} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {askOne, byNameOrId, onlyServer} from '#core/system-api/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {

@@ -1,17 +1,17 @@
-import type {Varz} from '../../api-types/monitoring.ts'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {getServerInfo} from '../../lib/core/connection/settings/servers.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import type {Answer} from '../../lib/core/system-api/answer.ts'
-import {sourceFlags} from '../../lib/core/system-api/flags.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {sourceFlags} from '#core/system-api/flags.ts'
 import {
   byNameOrId,
   collectAnswers,
   requireAllServers,
   type ServerSelection,
-} from '../../lib/core/system-api/servers.ts'
-import {renderServerInfo} from '../../lib/topics/server/info.ts'
+} from '#core/system-api/servers.ts'
+import {renderServerInfo} from '#topics/server/info.ts'
+import type {Varz} from '../../api-types/monitoring.ts'
 
 export default class ServerInfo extends NatsCommand {
   readonly impact = 'reads'

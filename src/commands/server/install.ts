@@ -1,10 +1,10 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {quote} from '../../lib/core/base/text.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {resolveTimeout} from '../../lib/core/connection/settings/settings.ts'
-import {examples, Flags, textFlag} from '../../lib/core/flags/flags.ts'
-import {DEBIAN_SUITES, type Suite} from '../../lib/topics/server-run/apt.ts'
-import {installServer} from '../../lib/topics/server-run/install.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {resolveTimeout} from '#core/connection/settings/settings.ts'
+import {examples, Flags, textFlag} from '#core/flags/flags.ts'
+import {DEBIAN_SUITES, type Suite} from '#topics/server-run/apt.ts'
+import {installServer} from '#topics/server-run/install.ts'
 
 export default class ServerInstall extends NatsCommand {
   readonly impact = 'writes'

@@ -1,13 +1,13 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {ExitCode} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {countArg, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {number} from '../../lib/core/output/human.ts'
-import {styled} from '../../lib/core/output/sanitize.ts'
-import type {Answer, ServerInfo} from '../../lib/core/system-api/answer.ts'
-import {selected, selection, sourceFlags} from '../../lib/core/system-api/flags.ts'
-import {describeUnchecked, requireAllServers} from '../../lib/core/system-api/servers.ts'
-import type {Statsz} from '../../lib/topics/server/answers.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {countArg, examples, Flags} from '#core/flags/flags.ts'
+import {number} from '#core/output/human.ts'
+import {styled} from '#core/output/sanitize.ts'
+import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
+import {selected, selection, sourceFlags} from '#core/system-api/flags.ts'
+import {describeUnchecked, requireAllServers} from '#core/system-api/servers.ts'
+import type {Statsz} from '#topics/server/answers.ts'
 import {
   LIST_ORDERS,
   orderServers,
@@ -16,7 +16,7 @@ import {
   type ServerRow,
   serversCsv,
   toServerRow,
-} from '../../lib/topics/server/list.ts'
+} from '#topics/server/list.ts'
 
 export default class ServerList extends NatsCommand {
   readonly impact = 'reads'

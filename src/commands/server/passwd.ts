@@ -1,13 +1,13 @@
-import {UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Flags, valueFlag, withFallbacks, withVariable} from '../../lib/core/flags/flags.ts'
-import {askSecret} from '../../lib/core/output/prompt/ask.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Flags, valueFlag, withFallbacks, withVariable} from '#core/flags/flags.ts'
+import {askSecret} from '#core/output/prompt/ask.ts'
 import {
   findPasswordProblem,
   generatePassword,
   hashPassword,
   readPassword,
-} from '../../lib/topics/server/password.ts'
+} from '#topics/server/password.ts'
 
 const DEFAULT_COST = 11
 const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>

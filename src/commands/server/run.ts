@@ -2,26 +2,22 @@ import {once} from 'node:events'
 import {mkdtemp, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {CliError} from '../../lib/core/base/errors.ts'
-import {examples, port, textFlag, withFallbacks} from '../../lib/core/flags/flags.ts'
-import type {Reporter} from '../../lib/core/output/reporter.ts'
-import type {Operator} from '../../lib/topics/auth/store/store.ts'
-import {
-  checkContexts,
-  type SavedContexts,
-  saveContexts,
-} from '../../lib/topics/server-run/contexts.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError} from '#core/base/errors.ts'
+import {examples, port, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import type {Operator} from '#topics/auth/store/store.ts'
+import {checkContexts, type SavedContexts, saveContexts} from '#topics/server-run/contexts.ts'
 import {
   describeProcess,
   LaunchCommand,
   launch,
   serverFlags,
   showLog,
-} from '../../lib/topics/server-run/launch.ts'
-import {guard} from '../../lib/topics/server-run/processes.ts'
-import {MAX_STOP_MS} from '../../lib/topics/server-run/start.ts'
-import {SystemUser} from '../../lib/topics/server-run/system-user.ts'
+} from '#topics/server-run/launch.ts'
+import {guard} from '#topics/server-run/processes.ts'
+import {MAX_STOP_MS} from '#topics/server-run/start.ts'
+import {SystemUser} from '#topics/server-run/system-user.ts'
 
 /** Allow the servers to stop after a signal. */
 const GRACE_MS = MAX_STOP_MS + 2000
@@ -108,7 +104,7 @@ export default class ServerRun extends LaunchCommand<
 
     let saved: SavedContexts | undefined
     const {currentSelection, removeTemporaryContexts} = await import(
-      '../../lib/core/connection/context-store/write.ts'
+      '#core/connection/context-store/write.ts'
     )
 
     const selection = currentSelection()
@@ -152,12 +148,12 @@ export default class ServerRun extends LaunchCommand<
 }
 
 const findOperator = async (reporter: Reporter, name: string) =>
-  (await import('../../lib/topics/auth/store/select.ts')).chooseOperator(reporter, name)
+  (await import('#topics/auth/store/select.ts')).chooseOperator(reporter, name)
 
 /** Writes a configuration for the users of an operator, which is removed when this program ends. */
 async function createOperatorConfig(operator: Operator): Promise<string> {
-  const {listAccounts} = await import('../../lib/topics/auth/store/store.ts')
-  const {serverConfig} = await import('../../lib/topics/auth/resolver/server-config.ts')
+  const {listAccounts} = await import('#topics/auth/store/store.ts')
+  const {serverConfig} = await import('#topics/auth/resolver/server-config.ts')
   const folder = await mkdtemp(join(tmpdir(), 'nats-operator-'))
   guard({folder})
 

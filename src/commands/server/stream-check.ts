@@ -1,11 +1,6 @@
-import {examples, filterFlag} from '../../lib/core/flags/flags.ts'
-import {
-  checkFlags,
-  formatNode,
-  formatPeers,
-  ReplicaCheck,
-} from '../../lib/topics/server/replica-check.ts'
-import {streamReplicas} from '../../lib/topics/server/replicas.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
+import {checkFlags, formatNode, formatPeers, ReplicaCheck} from '#topics/server/replica-check.ts'
+import {streamReplicas} from '#topics/server/replicas.ts'
 
 const COMPARED = {
   messages: 'Messages',

@@ -1,8 +1,8 @@
-import {allInOrder} from '../../lib/core/base/concurrent.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {emptyIsNone, examples, Flags} from '../../lib/core/flags/flags.ts'
-import {readPattern} from '../../lib/core/flags/pattern.ts'
-import {findMinWait} from '../../lib/core/message/requester.ts'
+import {allInOrder} from '#core/base/concurrent.ts'
+import {NatsCommand} from '#core/command.ts'
+import {emptyIsNone, examples, Flags} from '#core/flags/flags.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import {findMinWait} from '#core/message/requester.ts'
 import {
   instanceArgs,
   instanceFlags,
@@ -10,8 +10,8 @@ import {
   renderInfo,
   selectInstances,
   withEndpoints,
-} from '../../lib/topics/service/info.ts'
-import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
+} from '#topics/service/info.ts'
+import {failIfIncomplete, Services} from '#topics/service/services.ts'
 
 export default class ServiceInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import {findMinWait} from '../../lib/core/message/requester.ts'
-import {renderInstances} from '../../lib/topics/service/info.ts'
-import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {findMinWait} from '#core/message/requester.ts'
+import {renderInstances} from '#topics/service/info.ts'
+import {failIfIncomplete, Services} from '#topics/service/services.ts'
 
 export default class ServiceList extends NatsCommand {
   readonly impact = 'reads'

@@ -1,11 +1,11 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {ExitCode} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import {findMinWait} from '../../lib/core/message/requester.ts'
-import {goDuration} from '../../lib/core/output/human.ts'
-import {failIfIncomplete, type Info, Services} from '../../lib/topics/service/services.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {findMinWait} from '#core/message/requester.ts'
+import {goDuration} from '#core/output/human.ts'
+import {failIfIncomplete, type Info, Services} from '#topics/service/services.ts'
 
 const LABEL_WIDTH = 50
 

@@ -1,12 +1,8 @@
-import {Args, Flags, mayBeEmpty, withGroups} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import {readServiceError} from '../../lib/core/message/service-error.ts'
-import {
-  RequestCommand,
-  requestFlags,
-  requestGroups,
-} from '../../lib/topics/publish/request-command.ts'
-import {findEndpoint, Services} from '../../lib/topics/service/services.ts'
+import {Args, Flags, mayBeEmpty, withGroups} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {readServiceError} from '#core/message/service-error.ts'
+import {RequestCommand, requestFlags, requestGroups} from '#topics/publish/request-command.ts'
+import {findEndpoint, Services} from '#topics/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {
   readonly impact = 'writes'

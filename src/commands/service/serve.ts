@@ -1,4 +1,4 @@
-import {NatsCommand} from '../../lib/core/command.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   durationFlag,
@@ -8,15 +8,15 @@ import {
   header,
   mayBeEmpty,
   withFallback,
-} from '../../lib/core/flags/flags.ts'
-import {warnOfFileBody} from '../../lib/core/message/body-notes.ts'
-import {encodeFlags} from '../../lib/core/message/encoding.ts'
-import type {Message} from '../../lib/core/message/headers.ts'
-import {encodeRecord, type MessageRecord} from '../../lib/core/message/record.ts'
-import {clock} from '../../lib/core/output/human.ts'
-import {write} from '../../lib/core/output/stdout.ts'
-import {compileAnswer, MAX_COMMANDS} from '../../lib/topics/service/responder.ts'
-import {checkServiceName, serve} from '../../lib/topics/service/serve.ts'
+} from '#core/flags/flags.ts'
+import {warnOfFileBody} from '#core/message/body-notes.ts'
+import {encodeFlags} from '#core/message/encoding.ts'
+import type {Message} from '#core/message/headers.ts'
+import {encodeRecord, type MessageRecord} from '#core/message/record.ts'
+import {clock} from '#core/output/human.ts'
+import {write} from '#core/output/stdout.ts'
+import {compileAnswer, MAX_COMMANDS} from '#topics/service/responder.ts'
+import {checkServiceName, serve} from '#topics/service/serve.ts'
 
 export default class ServiceServe extends NatsCommand<MessageRecord> {
   readonly impact = 'writes'

@@ -1,13 +1,8 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {findMinWait} from '../../lib/core/message/requester.ts'
-import {
-  instanceArgs,
-  instanceFlags,
-  renderStats,
-  selectInstances,
-} from '../../lib/topics/service/info.ts'
-import {failIfIncomplete, Services} from '../../lib/topics/service/services.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {findMinWait} from '#core/message/requester.ts'
+import {instanceArgs, instanceFlags, renderStats, selectInstances} from '#topics/service/info.ts'
+import {failIfIncomplete, Services} from '#topics/service/services.ts'
 
 export default class ServiceStats extends NatsCommand {
   readonly impact = 'reads'

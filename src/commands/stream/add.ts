@@ -1,5 +1,5 @@
-import {toJson} from '../../lib/core/base/json.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   examples,
@@ -8,31 +8,26 @@ import {
   lossFlags,
   textFlag,
   withGroups,
-} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import type {StreamConfig} from '../../lib/core/jetstream/api/streams.ts'
+} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withFile,
-} from '../../lib/core/jetstream/change/edit.ts'
-import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
-import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
-import {findStreamWarnings} from '../../lib/core/jetstream/change/warnings.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {writeNamedFile} from '../../lib/core/os/output-file.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
-import {
-  addFlags,
-  contradictions,
-  createDraft,
-  streamGroups,
-} from '../../lib/topics/stream/config/flags.ts'
-import {fromFile, fromFlags} from '../../lib/topics/stream/config/wanted.ts'
-import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
+} from '#core/jetstream/change/edit.ts'
+import {describeAdded} from '#core/jetstream/change/review.ts'
+import {addStream} from '#core/jetstream/change/save-stream.ts'
+import {findStreamWarnings} from '#core/jetstream/change/warnings.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {writeNamedFile} from '#core/os/output-file.ts'
+import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
+import {addFlags, contradictions, createDraft, streamGroups} from '#topics/stream/config/flags.ts'
+import {fromFile, fromFlags} from '#topics/stream/config/wanted.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags, withGroups} from '../../lib/core/flags/flags.ts'
-import {writeMessages} from '../../lib/core/jetstream/read/output.ts'
-import type {Receiver} from '../../lib/core/wire/receiver.ts'
-import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, count, examples, Flags, withGroups} from '#core/flags/flags.ts'
+import {writeMessages} from '#core/jetstream/read/output.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
+import {openSource} from '#topics/backup/stream-or-backup.ts'
 import {
   MessageWriter,
   messageGroups,
@@ -11,7 +11,7 @@ import {
   rangeFlags,
   type StoredRecord,
   toStored,
-} from '../../lib/topics/stream/messages.ts'
+} from '#topics/stream/messages.ts'
 
 export default class StreamCat extends NatsCommand<StoredRecord> {
   readonly impact = 'reads'

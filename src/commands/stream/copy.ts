@@ -1,25 +1,25 @@
-import {InvalidArgument, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, lossFlags, withGroups} from '../../lib/core/flags/flags.ts'
-import {checkName} from '../../lib/core/jetstream/api/name.ts'
-import {all} from '../../lib/core/jetstream/api/pick.ts'
-import {pickStreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {describeAdded} from '../../lib/core/jetstream/change/review.ts'
-import {addStream} from '../../lib/core/jetstream/change/save-stream.ts'
-import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {toCopiedConfig} from '../../lib/core/jetstream/config/metadata.ts'
-import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {listOrigins} from '../../lib/core/jetstream/loss/origins.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
+import {InvalidArgument, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {all} from '#core/jetstream/api/pick.ts'
+import {pickStreamInfo} from '#core/jetstream/api/streams.ts'
+import {describeAdded} from '#core/jetstream/change/review.ts'
+import {addStream} from '#core/jetstream/change/save-stream.ts'
+import {listOpenInFile} from '#core/jetstream/change/wanted.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {listOrigins} from '#core/jetstream/loss/origins.ts'
+import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
 import {
   buildStream,
   contradictions,
   newStreamFlags,
   streamGroups,
-} from '../../lib/topics/stream/config/flags.ts'
-import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
+} from '#topics/stream/config/flags.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamCopy extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, withGroups} from '../../lib/core/flags/flags.ts'
-import {namesOfGiven} from '../../lib/core/flags/usage.ts'
-import {all, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {pickStreamInfo, type StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, withGroups} from '#core/flags/flags.ts'
+import {namesOfGiven} from '#core/flags/usage.ts'
+import {all, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   changeConfig,
   changeDescription,
@@ -10,14 +10,14 @@ import {
   type EditPreview,
   STREAM,
   wantsEditor,
-} from '../../lib/core/jetstream/change/edit.ts'
-import {editStream} from '../../lib/core/jetstream/change/save-stream.ts'
-import {listOpenInFile} from '../../lib/core/jetstream/change/wanted.ts'
-import {withFieldNames} from '../../lib/core/jetstream/config/field-names.ts'
-import {checkConfig} from '../../lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../lib/core/jetstream/config/stream-fields.ts'
-import {readEditFile} from '../../lib/topics/apply/read/edit-file.ts'
-import {streamAdvice} from '../../lib/topics/diagnosis/lint/catalog.ts'
+} from '#core/jetstream/change/edit.ts'
+import {editStream} from '#core/jetstream/change/save-stream.ts'
+import {listOpenInFile} from '#core/jetstream/change/wanted.ts'
+import {withFieldNames} from '#core/jetstream/config/field-names.ts'
+import {checkConfig} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {readEditFile} from '#topics/apply/read/edit-file.ts'
+import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
 import {
   aboutField,
   buildStream,
@@ -25,8 +25,8 @@ import {
   editOnlyFlags,
   streamFlags,
   streamGroups,
-} from '../../lib/topics/stream/config/flags.ts'
-import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
+} from '#topics/stream/config/flags.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamEdit extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,10 +1,10 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {count, examples, Flags, ignoredAll, withGroups} from '../../lib/core/flags/flags.ts'
-import {checkComplete} from '../../lib/core/jetstream/api/pages.ts'
-import {styled} from '../../lib/core/output/sanitize.ts'
-import {findFlags, findGroups, findStreams} from '../../lib/topics/stream/find.ts'
-import {renderStreams} from '../../lib/topics/stream/report.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {count, examples, Flags, ignoredAll, withGroups} from '#core/flags/flags.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {styled} from '#core/output/sanitize.ts'
+import {findFlags, findGroups, findStreams} from '#topics/stream/find.ts'
+import {renderStreams} from '#topics/stream/report.ts'
 
 export default class StreamFind extends NatsCommand {
   readonly impact = 'reads'

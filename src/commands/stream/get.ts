@@ -1,21 +1,14 @@
-import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
-import {decodeFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {
-  Args,
-  examples,
-  Flags,
-  filterFlag,
-  sequenceArg,
-  textFlag,
-} from '../../lib/core/flags/flags.ts'
-import {ErrorCode} from '../../lib/core/jetstream/api/error-codes.ts'
-import {all, askSequence, pickStream} from '../../lib/core/jetstream/api/pick.ts'
-import {getMessage} from '../../lib/core/jetstream/read/get.ts'
-import {toMessage, withMessage} from '../../lib/core/jetstream/read/stored-message.ts'
-import {Translation} from '../../lib/core/message/program.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import {renderItem} from '../../lib/topics/stream/messages.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {decodeFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, filterFlag, sequenceArg, textFlag} from '#core/flags/flags.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import {all, askSequence, pickStream} from '#core/jetstream/api/pick.ts'
+import {getMessage} from '#core/jetstream/read/get.ts'
+import {toMessage, withMessage} from '#core/jetstream/read/stored-message.ts'
+import {Translation} from '#core/message/program.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {renderItem} from '#topics/stream/messages.ts'
 
 export default class StreamGet extends NatsCommand {
   readonly impact = 'reads'

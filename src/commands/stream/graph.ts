@@ -1,9 +1,9 @@
-import {growth, minus} from '../../lib/core/base/integers.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {all, pickStream, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {drawPlots, needTerminal} from '../../lib/core/output/live/live-screen.ts'
+import {growth, minus} from '#core/base/integers.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
 
 export default class StreamGraph extends NatsCommand {
   readonly impact = 'reads'

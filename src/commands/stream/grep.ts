@@ -1,12 +1,12 @@
-import {CliError, MissingArgument, UsageError} from '../../lib/core/base/errors.ts'
-import {expression, PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, count, examples, Flags, textFlag, withGroups} from '../../lib/core/flags/flags.ts'
-import {writeMessages} from '../../lib/core/jetstream/read/output.ts'
-import type {Message} from '../../lib/core/message/headers.ts'
-import type {Receiver} from '../../lib/core/wire/receiver.ts'
-import {openSource} from '../../lib/topics/backup/stream-or-backup.ts'
-import {compileMatcher, contextWindow, type GrepPlace} from '../../lib/topics/stream/grep.ts'
+import {CliError, MissingArgument, UsageError} from '#core/base/errors.ts'
+import {expression, PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, count, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
+import {writeMessages} from '#core/jetstream/read/output.ts'
+import type {Message} from '#core/message/headers.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
+import {openSource} from '#topics/backup/stream-or-backup.ts'
+import {compileMatcher, contextWindow, type GrepPlace} from '#topics/stream/grep.ts'
 import {
   MessageWriter,
   messageGroups,
@@ -14,7 +14,7 @@ import {
   rangeFlags,
   type StoredRecord,
   toStored,
-} from '../../lib/topics/stream/messages.ts'
+} from '#topics/stream/messages.ts'
 
 const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
 

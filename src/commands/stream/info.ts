@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags} from '../../lib/core/flags/flags.ts'
-import {all, noSelect, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/api/streams.ts'
-import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
-import {renderStreamInfo, renderStreamState} from '../../lib/topics/stream/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {all, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
+import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {renderStreamInfo, renderStreamState} from '#topics/stream/info.ts'
 
 export default class StreamInfo extends NatsCommand {
   readonly impact = 'reads'

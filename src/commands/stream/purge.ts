@@ -1,23 +1,20 @@
-import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
-import {type Integer, plus} from '../../lib/core/base/integers.ts'
-import {CONCURRENCY} from '../../lib/core/base/limits.ts'
-import {confirmation, examples, sequence, textFlag} from '../../lib/core/flags/flags.ts'
-import {type JetStreamApi, withErrorPrefix} from '../../lib/core/jetstream/api/api.ts'
-import type {Announcement} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {
-  type PurgeSelection,
-  purgeStream,
-} from '../../lib/core/jetstream/api/destructive/requests.ts'
-import {pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
-import {type StreamInfo, streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {correctSelection, countPurged} from '../../lib/core/jetstream/loss/purge.ts'
-import {checkAsShown, checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
-import {warnIfBeyond} from '../../lib/core/jetstream/read/check-sequence.ts'
-import {findSequence} from '../../lib/core/jetstream/read/find-sequence.ts'
-import {positionFlag} from '../../lib/core/jetstream/read/position.ts'
-import {checkSubject} from '../../lib/core/message/subject.ts'
-import {counted} from '../../lib/core/output/human.ts'
-import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
+import {mapConcurrently} from '#core/base/concurrent.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {confirmation, examples, sequence, textFlag} from '#core/flags/flags.ts'
+import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
+import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
+import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {correctSelection, countPurged} from '#core/jetstream/loss/purge.ts'
+import {checkAsShown, checkDeletable} from '#core/jetstream/loss/remove.ts'
+import {warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
+import {findSequence} from '#core/jetstream/read/find-sequence.ts'
+import {positionFlag} from '#core/jetstream/read/position.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {counted} from '#core/output/human.ts'
+import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
   matchAll,
   PATTERNS,
@@ -25,9 +22,9 @@ import {
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
-} from '../../lib/topics/stream/bulk/select.ts'
-import {renderStreamState} from '../../lib/topics/stream/info.ts'
-import {renderSelected} from '../../lib/topics/stream/selected.ts'
+} from '#topics/stream/bulk/select.ts'
+import {renderStreamState} from '#topics/stream/info.ts'
+import {renderSelected} from '#topics/stream/selected.ts'
 
 /** A time that another machine has just printed may be this far ahead. */
 const CLOCK_MS = 60_000

@@ -1,19 +1,19 @@
-import type {GoClient} from '../../lib/core/base/compat.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples, Flags, type FlagValues, filterFlag, textFlag} from '../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../lib/core/jetstream/api/api.ts'
-import {isSystemStream} from '../../lib/core/jetstream/api/name.ts'
-import {checkComplete, describeMissing} from '../../lib/core/jetstream/api/pages.ts'
-import {listReachableStreams} from '../../lib/core/jetstream/api/streams.ts'
-import {countLeaders, renderLeaders} from '../../lib/core/jetstream/cluster/leaders.ts'
-import {listConsumerWarnings} from '../../lib/core/jetstream/health/all-consumers.ts'
-import {findMirrorOrigin} from '../../lib/core/jetstream/health/mirror.ts'
-import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
-import {streamAt} from '../../lib/core/os/files.ts'
-import {shortList} from '../../lib/core/output/human.ts'
-import {toWarning} from '../../lib/core/output/reporter.ts'
-import {join, styled, type Text} from '../../lib/core/output/sanitize.ts'
-import {csvAndWatch} from '../../lib/core/system-api/flags.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, type FlagValues, filterFlag, textFlag} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {checkComplete, describeMissing} from '#core/jetstream/api/pages.ts'
+import {listReachableStreams} from '#core/jetstream/api/streams.ts'
+import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
+import {listConsumerWarnings} from '#core/jetstream/health/all-consumers.ts'
+import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
+import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {streamAt} from '#core/os/files.ts'
+import {shortList} from '#core/output/human.ts'
+import {toWarning} from '#core/output/reporter.ts'
+import {join, styled, type Text} from '#core/output/sanitize.ts'
+import {csvAndWatch} from '#core/system-api/flags.ts'
 import {
   listReplications,
   renderReplication,
@@ -21,7 +21,7 @@ import {
   renderReportCsv,
   sortStreams,
   toDot,
-} from '../../lib/topics/stream/report.ts'
+} from '#topics/stream/report.ts'
 
 export default class StreamReport extends NatsCommand {
   readonly impact = 'reads'
@@ -57,7 +57,7 @@ export default class StreamReport extends NatsCommand {
 
     const round = () => createReport(api, flags)
     if (flags.watch !== undefined) {
-      const {watchReport} = await import('../../lib/core/output/live/watch.ts')
+      const {watchReport} = await import('#core/output/live/watch.ts')
       await watchReport(round, {
         interval: flags.watch,
         interrupt: this.interrupt,
@@ -69,7 +69,7 @@ export default class StreamReport extends NatsCommand {
 
     const {text, result, warnings, unreachable} = await round()
     if (flags.dot) {
-      const {writeNamedFile} = await import('../../lib/core/os/output-file.ts')
+      const {writeNamedFile} = await import('#core/os/output-file.ts')
       writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
     }
     const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1

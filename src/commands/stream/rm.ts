@@ -1,21 +1,21 @@
-import {mapConcurrently} from '../../lib/core/base/concurrent.ts'
-import {UsageError} from '../../lib/core/base/errors.ts'
-import type {Integer} from '../../lib/core/base/integers.ts'
-import {CONCURRENCY} from '../../lib/core/base/limits.ts'
-import {confirmation, examples} from '../../lib/core/flags/flags.ts'
-import type {Announcement} from '../../lib/core/jetstream/api/destructive/announcement.ts'
-import {deleteStream} from '../../lib/core/jetstream/api/destructive/requests.ts'
-import {pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
-import type {StreamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {forecastCopiers} from '../../lib/core/jetstream/loss/copiers.ts'
-import {forecastDeletedStream} from '../../lib/core/jetstream/loss/forecast.ts'
+import {mapConcurrently} from '#core/base/concurrent.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {confirmation, examples} from '#core/flags/flags.ts'
+import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
+import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
+import {forecastDeletedStream} from '#core/jetstream/loss/forecast.ts'
 import {
   describeStreamContent,
   infoForRemoval,
   isRemovable,
   removeStream,
-} from '../../lib/core/jetstream/loss/remove.ts'
-import {BulkCommand, type BulkStep} from '../../lib/topics/stream/bulk/command.ts'
+} from '#core/jetstream/loss/remove.ts'
+import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
   matchAll,
   PATTERNS,
@@ -23,8 +23,8 @@ import {
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
-} from '../../lib/topics/stream/bulk/select.ts'
-import {describeStreams, renderSelected} from '../../lib/topics/stream/selected.ts'
+} from '#topics/stream/bulk/select.ts'
+import {describeStreams, renderSelected} from '#topics/stream/selected.ts'
 
 type Removed = {stream: string; deleted: boolean; messages?: Integer; dry_run?: boolean}
 /** Deletes a stream, and returns its last state if that is known. */

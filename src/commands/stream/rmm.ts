@@ -1,19 +1,19 @@
-import {NotFoundError, UsageError} from '../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
-import {confirmation, examples, sequenceArg} from '../../lib/core/flags/flags.ts'
-import {ApiError} from '../../lib/core/jetstream/api/api.ts'
-import {deleteMessage} from '../../lib/core/jetstream/api/destructive/requests.ts'
-import {ErrorCode} from '../../lib/core/jetstream/api/error-codes.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {confirmation, examples, sequenceArg} from '#core/flags/flags.ts'
+import {ApiError} from '#core/jetstream/api/api.ts'
+import {deleteMessage} from '#core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {
   askSequence,
   offerAll,
   pickOptions,
   pickStream,
   streamArg,
-} from '../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {checkDeletable} from '../../lib/core/jetstream/loss/remove.ts'
-import {hasMessage} from '../../lib/core/jetstream/read/get.ts'
+} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {checkDeletable} from '#core/jetstream/loss/remove.ts'
+import {hasMessage} from '#core/jetstream/read/get.ts'
 
 export default class StreamRmm extends NatsCommand {
   readonly impact = 'deletes'

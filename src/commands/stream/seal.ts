@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {Args, examples, force} from '../../lib/core/flags/flags.ts'
-import {offerAll, pickOptions, pickStream} from '../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../lib/core/jetstream/api/streams.ts'
-import {updateStream} from '../../lib/core/jetstream/change/send.ts'
-import {renderStreamInfo} from '../../lib/topics/stream/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, force} from '#core/flags/flags.ts'
+import {offerAll, pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {updateStream} from '#core/jetstream/change/send.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamSeal extends NatsCommand {
   readonly impact = 'writes'

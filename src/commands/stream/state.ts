@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../lib/core/command.ts'
-import {examples} from '../../lib/core/flags/flags.ts'
-import {all, noSelect, streamArg} from '../../lib/core/jetstream/api/pick.ts'
-import {pickStreamInfo, readOrigin} from '../../lib/core/jetstream/api/streams.ts'
-import {streamWarnings} from '../../lib/core/jetstream/health/stream.ts'
-import {renderStreamState} from '../../lib/topics/stream/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {all, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
+import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {renderStreamState} from '#topics/stream/info.ts'
 
 export default class StreamState extends NatsCommand {
   readonly impact = 'reads'

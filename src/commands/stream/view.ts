@@ -1,6 +1,6 @@
-import {plus} from '../../lib/core/base/integers.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '../../lib/core/codecs/flags.ts'
-import {NatsCommand} from '../../lib/core/command.ts'
+import {plus} from '#core/base/integers.ts'
+import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   countArg,
@@ -9,17 +9,17 @@ import {
   Flags,
   filterFlag,
   sequence,
-} from '../../lib/core/flags/flags.ts'
-import {all, pickStream} from '../../lib/core/jetstream/api/pick.ts'
-import {checkSequence} from '../../lib/core/jetstream/read/check-sequence.ts'
-import type {Position} from '../../lib/core/jetstream/read/position.ts'
-import {readSlice} from '../../lib/core/jetstream/read/reader.ts'
-import {Translation} from '../../lib/core/message/program.ts'
-import {askYes} from '../../lib/core/output/prompt/ask.ts'
-import {shouldAsk} from '../../lib/core/output/prompt/questions.ts'
-import {isOutputTerminal} from '../../lib/core/output/terminal.ts'
-import type {Receiver} from '../../lib/core/wire/receiver.ts'
-import {findUnfinished} from '../../lib/topics/stream/consumer-range.ts'
+} from '#core/flags/flags.ts'
+import {all, pickStream} from '#core/jetstream/api/pick.ts'
+import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
+import type {Position} from '#core/jetstream/read/position.ts'
+import {readSlice} from '#core/jetstream/read/reader.ts'
+import {Translation} from '#core/message/program.ts'
+import {askYes} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
+import {findUnfinished} from '#topics/stream/consumer-range.ts'
 import {
   consumerFlag,
   MessageWriter,
@@ -27,7 +27,7 @@ import {
   type StoredRecord,
   type StreamMessage,
   toStored,
-} from '../../lib/topics/stream/messages.ts'
+} from '#topics/stream/messages.ts'
 
 const MAX_PAGE = 25
 /** Without a terminal, messages are read and printed in batches, which these limit. */

@@ -1,12 +1,16 @@
-import {followsGoClient} from './base/compat.ts'
-import {CliError, Exit, ExitCode} from './base/errors.ts'
-import type {Announcement, LossFlags, LossPlan} from './jetstream/api/destructive/announcement.ts'
-import type {Replacement} from './output/layout/replaced.ts'
-import {type QuestionKind, shouldAsk} from './output/prompt/questions.ts'
-import type {Reporter} from './output/reporter.ts'
-import {styled, type Text} from './output/sanitize.ts'
-import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from './output/stdout.ts'
-import {isErrorTerminal, isOutputTerminal} from './output/terminal.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
+import type {
+  Announcement,
+  LossFlags,
+  LossPlan,
+} from '#core/jetstream/api/destructive/announcement.ts'
+import type {Replacement} from '#core/output/layout/replaced.ts'
+import {type QuestionKind, shouldAsk} from '#core/output/prompt/questions.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {styled, type Text} from '#core/output/sanitize.ts'
+import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from '#core/output/stdout.ts'
+import {isErrorTerminal, isOutputTerminal} from '#core/output/terminal.ts'
 
 type CommandOutput = {
   log(text: Text): void
@@ -95,12 +99,12 @@ export class Changes {
     const text = this.withTarget(question)
     const isConfirmed =
       kind === 'timed'
-        ? await (await import('./output/prompt/ask-timed.ts')).askTimed(
+        ? await (await import('#core/output/prompt/ask-timed.ts')).askTimed(
             text,
             flag,
             this.output.reporter,
           )
-        : await (await import('./output/prompt/ask.ts')).askYes(text, flag)
+        : await (await import('#core/output/prompt/ask.ts')).askYes(text, flag)
     if (!isConfirmed) throw new CliError('aborted, nothing changed')
     return true
   }
@@ -124,7 +128,7 @@ export class Changes {
    */
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
-    const {describeReplacement, hasUnnamed} = await import('./output/layout/replaced.ts')
+    const {describeReplacement, hasUnnamed} = await import('#core/output/layout/replaced.ts')
     this.reporter.warn(describeReplacement(replacement))
     return hasUnnamed(replacement)
   }
@@ -151,7 +155,7 @@ export class Changes {
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
     if (await this.showReplacement(replacement)) plan.asks ??= 'timed'
-    const {Announcement} = await import('./jetstream/api/destructive/announcement.ts')
+    const {Announcement} = await import('#core/jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),
       reporter: this.reporter,

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {checkCompatVariable, chooseExitCode, type Ending, type GoClient} from './base/compat.ts'
+import {checkCompatVariable, chooseExitCode, type Ending, type GoClient} from '#core/base/compat.ts'
 import {
   CliError,
   describeError,
@@ -9,27 +9,27 @@ import {
   Exit,
   ExitCode,
   UsageError,
-} from './base/errors.ts'
-import {toJson} from './base/json.ts'
-import {Changes} from './changes.ts'
-import {Codecs} from './codecs/codecs.ts'
-import {Connections} from './connection/connections.ts'
-import {type Impact, type ImpactOfFlags, resolveImpact} from './connection/settings/impact.ts'
-import type {Settings} from './connection/settings/settings.ts'
-import {checkFlags, checkLocalTimes} from './flags/check-line.ts'
-import {globalFlags} from './flags/flags.ts'
-import {config} from './flags/oclif-config.ts'
-import {parseWords} from './flags/parse-words.ts'
-import type {RedundantFlags} from './flags/redundant.ts'
-import type {ArgumentAdvice} from './flags/syntax.ts'
-import type {Token} from './flags/tokens.ts'
-import type {Contradictions} from './flags/usage.ts'
-import type {JetStreamApi} from './jetstream/api/api.ts'
-import {closeQueues} from './os/pipe-queue.ts'
-import {Interruption} from './os/signals.ts'
-import {type Notice, Reporter} from './output/reporter.ts'
-import type {Text} from './output/sanitize.ts'
-import {styled, useColorScheme} from './output/sanitize.ts'
+} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {Changes} from '#core/changes.ts'
+import {Codecs} from '#core/codecs/codecs.ts'
+import {Connections} from '#core/connection/connections.ts'
+import {type Impact, type ImpactOfFlags, resolveImpact} from '#core/connection/settings/impact.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {checkFlags, checkLocalTimes} from '#core/flags/check-line.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {config} from '#core/flags/oclif-config.ts'
+import {parseWords} from '#core/flags/parse-words.ts'
+import type {RedundantFlags} from '#core/flags/redundant.ts'
+import type {ArgumentAdvice} from '#core/flags/syntax.ts'
+import type {Token} from '#core/flags/tokens.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {closeQueues} from '#core/os/pipe-queue.ts'
+import {Interruption} from '#core/os/signals.ts'
+import {type Notice, Reporter} from '#core/output/reporter.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import {styled, useColorScheme} from '#core/output/sanitize.ts'
 import {
   checkOutput,
   finishOutput,
@@ -40,10 +40,10 @@ import {
   watchOutput,
   write,
   writeError,
-} from './output/stdout.ts'
-import {writeNotice} from './output/write-notice.ts'
-import type {RunningProgram} from './program.ts'
-import type {AskedAs, ServerSource, Servers} from './system-api/servers.ts'
+} from '#core/output/stdout.ts'
+import {writeNotice} from '#core/output/write-notice.ts'
+import type {RunningProgram} from '#core/program.ts'
+import type {AskedAs, ServerSource, Servers} from '#core/system-api/servers.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: oclif's own signatures use it
 type Loose = any
@@ -117,7 +117,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
    * @throws an error with the exit code in `oclif.exit`, after the command has printed its own
    */
   static override async run(argv = process.argv.slice(2)): Promise<Loose> {
-    const {runForOclif} = await import('./flags/oclif-run.ts')
+    const {runForOclif} = await import('#core/flags/oclif-run.ts')
     return runForOclif(this, argv)
   }
 
@@ -193,7 +193,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     if (error instanceof Exit) return error.exitCode
 
-    const {explainFailure} = await import('./failure.ts')
+    const {explainFailure} = await import('#core/failure.ts')
     const {ctor, globals, tokens, lostWildcard, connections, reporter} = this
     const run = {command: ctor, globals, tokens, lostWildcard, connections, reporter}
     const described = await explainFailure(error, run)
@@ -215,7 +215,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     A extends Interfaces.OutputArgs<Loose>,
   >(_options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
     await checkLocalTimes(this.argv, this.impact === 'deletes', this.reporter)
-    const loadHints = () => import('./jetstream/hints/fields.ts')
+    const loadHints = () => import('#core/jetstream/hints/fields.ts')
     const parsed = await parseWords(this.argv, this.ctor, loadHints)
     this.tokens = parsed.tokens
     this.lostWildcard = parsed.lostWildcard
@@ -276,7 +276,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** @param other the settings of another context, which gets its own connection */
   protected async jetstream(other?: Settings): Promise<JetStreamApi> {
     const connection = await (other ? this.connections.open(other) : this.connect())
-    const {createApi} = await import('./jetstream/api/api.ts')
+    const {createApi} = await import('#core/jetstream/api/api.ts')
     return createApi(connection, other ?? (await this.settings()))
   }
 
@@ -294,7 +294,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     source: ServerSource = {},
     account: AskedAs = 'system',
   ): Promise<Servers> {
-    const {openServers} = await import('./system-api/open.ts')
+    const {openServers} = await import('#core/system-api/open.ts')
     return openServers(source, account, this.connections, this.reporter)
   }
 

@@ -4,12 +4,12 @@ import {
   ExitCode,
   InvalidLiteralSubject,
   UsageError,
-} from './base/errors.ts'
-import {quoteForShell} from './base/text.ts'
-import type {ConnectionFlags, Connections} from './connection/connections.ts'
-import type {Syntax} from './flags/syntax.ts'
-import type {Token} from './flags/tokens.ts'
-import type {Reporter} from './output/reporter.ts'
+} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import type {ConnectionFlags, Connections} from '#core/connection/connections.ts'
+import type {Syntax} from '#core/flags/syntax.ts'
+import type {Token} from '#core/flags/tokens.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type FailedRun = {
   command: Syntax
@@ -26,7 +26,7 @@ type FailedRun = {
 export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
   const {connections, lostWildcard} = run
   if (connections?.isUsed) {
-    const {addConnectionFlags, explainApiError} = await import('./jetstream/hints/explain.ts')
+    const {addConnectionFlags, explainApiError} = await import('#core/jetstream/hints/explain.ts')
     await explainApiError(error, run.command, connections.isMinimal)
     addConnectionFlags(error, run.globals, connections.target !== undefined)
   }
@@ -49,8 +49,8 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
 }
 
 async function describeUsageError(error: UsageError, run: FailedRun): Promise<ErrorDescription> {
-  const {addUsage, withTypedNames} = await import('./flags/parse-error.ts')
-  const {explainRedirection} = await import('./flags/altered-words.ts')
+  const {addUsage, withTypedNames} = await import('#core/flags/parse-error.ts')
+  const {explainRedirection} = await import('#core/flags/altered-words.ts')
   addUsage(error, run.command)
   const described = describeError(error)
   described.message = withTypedNames(described.message, run.tokens)

@@ -1,4 +1,4 @@
-import type {ConnectionPool} from './connection/connections.ts'
+import type {ConnectionPool} from '#core/connection/connections.ts'
 
 /** Information about the program for commands such as `cheat`. */
 export type RunningProgram = {

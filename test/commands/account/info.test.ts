@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {certificateAuthority, tlsConfig} from '../../support/fixtures/certs.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = `
   jetstream: {max_mem: 100MB, max_file: 2GB}

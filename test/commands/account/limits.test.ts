@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // An account limited to 100 KB, one stream and one consumer.
 

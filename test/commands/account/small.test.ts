@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {startServer} from '../../support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const account = (name: string, size: string) =>
   `${name} {jetstream: {max_file: ${size}, max_mem: 0, max_streams: 0, max_bytes_required: true}, users: [{user: ${name}, password: p}]}`

@@ -3,16 +3,16 @@ import {readFileSync} from 'node:fs'
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
 import {beforeAll, expect, test} from 'vitest'
-import {readStaple} from '../../../src/lib/topics/account/certificates.ts'
 import {
   type Authority,
   type Certificate,
   certificateAuthority,
   tlsConfig,
-} from '../../support/fixtures/certs.ts'
-import {atEnd} from '../../support/lifetime.ts'
-import {type Nats, nats} from '../../support/run/cli.ts'
-import {startServer} from '../../support/servers/server.ts'
+} from '#support/fixtures/certs.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {type Nats, nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
+import {readStaple} from '#topics/account/certificates.ts'
 
 let authority: Authority
 let certificate: Certificate

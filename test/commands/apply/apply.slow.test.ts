@@ -2,20 +2,20 @@ import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {parse} from 'yaml'
-import {CONSUMER_FIELDS} from '../../../src/lib/core/jetstream/config/consumer-fields.ts'
-import type {Fields} from '../../../src/lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../src/lib/core/jetstream/config/stream-fields.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {ROOT} from '../../support/program/build.ts'
-import {startHoldingProxy} from '../../support/proxies/hold.ts'
-import type {Client} from '../../support/servers/client.ts'
-import {connectTo} from '../../support/servers/client.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {startHoldingProxy} from '#support/proxies/hold.ts'
+import type {Client} from '#support/servers/client.ts'
+import {connectTo} from '#support/servers/client.ts'
 import {
   accountsConfig,
   createAccountPicker,
   startServer,
   type TestServer,
-} from '../../support/servers/server.ts'
+} from '#support/servers/server.ts'
 
 const SECOND = 1e9
 

@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startVersionProxy} from '../../support/proxies/version.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 test('changes replicas and placement in two updates', async () => {
   const {nats, url} = await startCluster(3)

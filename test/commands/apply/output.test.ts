@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testOnLinux} from '../../support/linux.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
 
 const next = createAccountPicker(
   await startServer({config: `jetstream: enabled\n${accountsConfig(3)}`}),

@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
 
 const SECOND = 1e9
 

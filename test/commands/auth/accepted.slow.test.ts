@@ -3,13 +3,13 @@ import {dirname, join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import type {Claims} from '../../../src/lib/topics/auth/jwt/claims.ts'
-import {readJwt, signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
-import {extractKey, getSeed, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
-import {place, saying, signOld} from '../../support/fixtures/auth-store.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
+import {place, saying, signOld} from '#support/fixtures/auth-store.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import type {Claims} from '#topics/auth/jwt/claims.ts'
+import {readJwt, signJwt} from '#topics/auth/jwt/jwt.ts'
+import {extractKey, getSeed, newKey} from '#topics/auth/jwt/nkeys.ts'
 
 /** Functions that write JWTs and seeds to a store, as other tools do. */
 function toolFor({file}: ReturnType<typeof place>) {
@@ -110,10 +110,7 @@ test('tags are in lower case, and those of earlier releases are found in any cas
   const tool = toolFor(store)
   const path = 'stores/O/accounts/A/users/u.jwt'
   tool.change(path, {tags: ['Team:Blue', 'Old']}, tool.key(tool.read(path).iss))
-  const {stdout} = await (await import('../../support/run/cli.ts')).nats(
-    'auth check',
-    store.options,
-  )
+  const {stdout} = await (await import('#support/run/cli.ts')).nats('auth check', store.options)
   expect(stdout).toContain('user u of A: Team:Blue, Old')
   await run('auth user edit u A --no-tags old')
   expect(await tagsOf()).toEqual(['team:blue'])

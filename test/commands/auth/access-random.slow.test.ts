@@ -3,10 +3,10 @@ import {join} from 'node:path'
 import {AuthorizationError, PermissionViolationError} from '@nats-io/nats-core'
 import {connect, credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {matcher} from '../../../src/lib/core/message/subject.ts'
-import {startOperator} from '../../support/fixtures/auth-operator.ts'
-import {seeded} from '../../support/random/manifests.ts'
-import {nats} from '../../support/run/cli.ts'
+import {matcher} from '#core/message/subject.ts'
+import {startOperator} from '#support/fixtures/auth-operator.ts'
+import {seeded} from '#support/random/manifests.ts'
+import {nats} from '#support/run/cli.ts'
 
 /*
  * Makes random edits, and asks a server what each user can do before and after. Whatever became

@@ -1,18 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CALLOUT_SUBJECT} from '../../../src/lib/topics/auth/callout/response.ts'
-import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
-import {getSeed, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
-import {
-  listen,
-  startConfigured,
-  startWithOperator,
-  stop,
-} from '../../support/fixtures/auth-callout.ts'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {listen, startConfigured, startWithOperator, stop} from '#support/fixtures/auth-callout.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {CALLOUT_SUBJECT} from '#topics/auth/callout/response.ts'
+import {signJwt} from '#topics/auth/jwt/jwt.ts'
+import {getSeed, newKey} from '#topics/auth/jwt/nkeys.ts'
 
 // Who gets access through `auth callout serve`, and what `auth callout watch` says about it.
 

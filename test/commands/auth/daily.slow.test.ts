@@ -3,10 +3,10 @@
 import {existsSync, mkdirSync, readFileSync, renameSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {createAuthFixture} from '../../support/fixtures/auth-examples.ts'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {nats} from '../../support/run/cli.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
+import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {nats} from '#support/run/cli.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 
 const {home, options, server, run, codes, json, fails, file} = await createAuthFixture({
   jetstream: true,

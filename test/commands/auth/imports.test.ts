@@ -2,9 +2,9 @@ import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {createAuthFixture} from '../../support/fixtures/auth-examples.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
+import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
 
 const {server, home, options, run, json, fails} = await createAuthFixture()
 await run(

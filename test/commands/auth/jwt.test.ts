@@ -1,9 +1,9 @@
 import {expect, test} from 'vitest'
-import type {Claims} from '../../../src/lib/topics/auth/jwt/claims.ts'
-import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
-import {getSeed, type KeyKind, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
-import {operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
-import {nats} from '../../support/run/cli.ts'
+import {operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import type {Claims} from '#topics/auth/jwt/claims.ts'
+import {signJwt} from '#topics/auth/jwt/jwt.ts'
+import {getSeed, type KeyKind, newKey} from '#topics/auth/jwt/nkeys.ts'
 
 const auth = operatorAuth()
 

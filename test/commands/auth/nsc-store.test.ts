@@ -2,8 +2,8 @@
 import {existsSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {nats} from '../../support/run/cli.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {nats} from '#support/run/cli.ts'
 
 const fromNow = (seconds: number) => Math.floor(Date.now() / 1000) + seconds
 const DAY = 86_400

@@ -1,10 +1,10 @@
 // Servers 2.15.4 and later refuse a JWT that is older than theirs, or than the account's deletion.
 import {cpSync, rmSync} from 'node:fs'
 import {expect, test} from 'vitest'
-import {startOperator} from '../../support/fixtures/auth-operator.ts'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {startStrictResolver} from '../../support/proxies/strict-resolver.ts'
-import {nats} from '../../support/run/cli.ts'
+import {startOperator} from '#support/fixtures/auth-operator.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {startStrictResolver} from '#support/proxies/strict-resolver.ts'
+import {nats} from '#support/run/cli.ts'
 
 const SIGNED_AGAIN = 'signed account APP again'
 

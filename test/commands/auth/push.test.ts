@@ -1,9 +1,9 @@
 import {cpSync, rmSync} from 'node:fs'
 import {expect, test} from 'vitest'
-import {startOperator} from '../../support/fixtures/auth-operator.ts'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {nats} from '../../support/run/cli.ts'
-import {stopTimer} from '../../support/run/typing.ts'
+import {startOperator} from '#support/fixtures/auth-operator.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {nats} from '#support/run/cli.ts'
+import {stopTimer} from '#support/run/typing.ts'
 
 const QUIET = {code: 0, stderr: ''}
 

@@ -9,9 +9,9 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {place, saying} from '../../support/fixtures/auth-store.ts'
-import {type Nats, nats} from '../../support/run/cli.ts'
-import {until} from '../../support/servers/client.ts'
+import {place, saying} from '#support/fixtures/auth-store.ts'
+import {type Nats, nats} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
 
 describe('the store', () => {
   test('has the folders, the contents and the file modes of nsc', async () => {
@@ -89,8 +89,8 @@ describe('the store', () => {
 
     // Add unknown fields, as a newer tool does, and sign them with the key in the store.
     const {key} = await json('auth operator info O --secrets')
-    const {signJwt} = await import('../../../src/lib/topics/auth/jwt/jwt.ts')
-    const {extractKey} = await import('../../../src/lib/topics/auth/jwt/nkeys.ts')
+    const {signJwt} = await import('#topics/auth/jwt/jwt.ts')
+    const {extractKey} = await import('#topics/auth/jwt/nkeys.ts')
     const claims = JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString())
     const more = {...claims.nats.limits, streams: 9223372036854775807n, novel: {deep: [1]}}
     const theirs = signJwt(
@@ -156,8 +156,8 @@ describe('the store', () => {
 
   test('of another tool can be edited, with signing keys and unknown rules', async () => {
     const {file, run, json} = place()
-    const {signJwt} = await import('../../../src/lib/topics/auth/jwt/jwt.ts')
-    const {newKey, getSeed} = await import('../../../src/lib/topics/auth/jwt/nkeys.ts')
+    const {signJwt} = await import('#topics/auth/jwt/jwt.ts')
+    const {newKey, getSeed} = await import('#topics/auth/jwt/nkeys.ts')
     const [operator, signer, account, second, user] = (
       ['operator', 'operator', 'account', 'account', 'user'] as const
     ).map(newKey)
@@ -333,8 +333,8 @@ test('auth check finds lists that were stored as one subject', async () => {
   await run('auth init O', 'auth account keys add APP r --pub-deny a,b.{{tag(x,y)}}')
   expect((await run('auth check'))[0]).not.toContain('comma')
 
-  const {readJwt, signJwt} = await import('../../../src/lib/topics/auth/jwt/jwt.ts')
-  const {extractKey} = await import('../../../src/lib/topics/auth/jwt/nkeys.ts')
+  const {readJwt, signJwt} = await import('#topics/auth/jwt/jwt.ts')
+  const {extractKey} = await import('#topics/auth/jwt/nkeys.ts')
   const {key, users} = await json('auth account info APP --secrets')
   const {claims} = readJwt<object>(users[0].token, 'the user')
   const listed = {...claims, nats: {...claims.nats, pub: {deny: ['admin.>,billing.>']}}}
@@ -361,8 +361,8 @@ test('auth check finds JWTs and imports that servers would reject', async () => 
   )
 
   // A user that is signed with a key that its account does not have.
-  const {signJwt} = await import('../../../src/lib/topics/auth/jwt/jwt.ts')
-  const {newKey} = await import('../../../src/lib/topics/auth/jwt/nkeys.ts')
+  const {signJwt} = await import('#topics/auth/jwt/jwt.ts')
+  const {newKey} = await import('#topics/auth/jwt/nkeys.ts')
   const stranger = newKey('account')
   const user = newKey('user')
 

@@ -1,8 +1,8 @@
 import {cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {nats} from '../../support/run/cli.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {nats} from '#support/run/cli.ts'
 
 /** A HOME with the operator O in the usual folder, whose nsc.json names the folder `repo`. */
 async function prepare() {

@@ -3,11 +3,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {RESTORE_END, startPausingProxy} from '../../support/proxies/pause.ts'
-import {startVersionProxy} from '../../support/proxies/version.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {RESTORE_END, startPausingProxy} from '#support/proxies/pause.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const cluster = await startCluster(3)
 const client = await connectTo(cluster.url)

@@ -2,10 +2,10 @@ import {createHash, createHmac} from 'node:crypto'
 import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {s2} from '../../../src/lib/core/codecs/compressions/s2.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, type ToStore, until} from '../../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
+import {s2} from '#core/codecs/compressions/s2.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, type ToStore, until} from '#support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
 
 // A real server restores each edited backup.
 

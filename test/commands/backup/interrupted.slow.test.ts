@@ -2,12 +2,12 @@
 import {existsSync, readdirSync, readFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startDroppingProxy} from '../../support/proxies/drop.ts'
-import {RESTORE_CHUNK, startPausingProxy} from '../../support/proxies/pause.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer, waitForPlacement} from '../../support/servers/server.ts'
-import {findMetaLeader, startSystem} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startDroppingProxy} from '#support/proxies/drop.ts'
+import {RESTORE_CHUNK, startPausingProxy} from '#support/proxies/pause.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer, waitForPlacement} from '#support/servers/server.ts'
+import {findMetaLeader, startSystem} from '#support/servers/system.ts'
 
 test('before 2.15, a backup fails if the server cannot read a block', async () => {
   const [store, cwd] = [temporaryFolder(), temporaryFolder()]

@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startPausingProxy} from '../../support/proxies/pause.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startPausingProxy} from '#support/proxies/pause.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const cwd = temporaryFolder()
 const origin = await startServer({jetstream: true})

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 test('before 2.15, a backup names the consumers that it lacks', async () => {
   const {nats, url} = await startCluster(3, {version: '2.10'})

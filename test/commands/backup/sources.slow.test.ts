@@ -3,11 +3,11 @@
 import {readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../src/lib/core/jetstream/api/consumers.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
-import type {ServerVersion} from '../../support/servers/versions.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 const ADD_ORIGIN = 'stream add ORDERS --subjects orders.* --defaults'
 

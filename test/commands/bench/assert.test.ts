@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {createLatency, createResult, createRun} from '../../support/fixtures/bench-results.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {createLatency, createResult, createRun} from '#support/fixtures/bench-results.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
 

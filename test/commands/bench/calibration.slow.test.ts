@@ -4,13 +4,13 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {KINDS, kinds} from '../../../src/lib/topics/bench/kinds/index.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startDelayingProxy} from '../../support/proxies/delay.ts'
-import {splitOperations} from '../../support/proxies/operations.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {bench} from '../../support/run/bench.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startDelayingProxy} from '#support/proxies/delay.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {bench} from '#support/run/bench.ts'
+import {startServer} from '#support/servers/server.ts'
+import {KINDS, kinds} from '#topics/bench/kinds/index.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

@@ -1,11 +1,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
-import {createResult, createRun, tail} from '../../support/fixtures/bench-results.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
+import {createResult, createRun, tail} from '#support/fixtures/bench-results.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const requests = (rates: number[], median = 1) =>
   createResult(

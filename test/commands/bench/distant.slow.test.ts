@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {bench} from '../../support/run/bench.ts'
-import {freePorts, startServer, waitForMessages} from '../../support/servers/server.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {bench} from '#support/run/bench.ts'
+import {freePorts, startServer, waitForMessages} from '#support/servers/server.ts'
 
 const DELAY_MS = 150
 

@@ -1,12 +1,12 @@
 // Compares runs of the same kind that end differently, which needs no expected figures.
 
 import {expect, test} from 'vitest'
-import {KINDS} from '../../../src/lib/topics/bench/kinds/index.ts'
-import {startSlowProxy} from '../../support/proxies/slow.ts'
-import {startStallingProxy} from '../../support/proxies/stall.ts'
-import {bench} from '../../support/run/bench.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {startSlowProxy} from '#support/proxies/slow.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
+import {bench} from '#support/run/bench.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {KINDS} from '#topics/bench/kinds/index.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

@@ -1,9 +1,9 @@
 import {describe, expect, onTestFinished, test} from 'vitest'
-import {type Benchmark, bench, readBenchmark} from '../../support/run/bench.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {freePorts, startCluster, startServer} from '../../support/servers/server.ts'
+import {type Benchmark, bench, readBenchmark} from '#support/run/bench.ts'
+import type {Running} from '#support/run/cli.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startCluster, startServer} from '#support/servers/server.ts'
 
 const server = await startServer({
   jetstream: true,

@@ -3,17 +3,12 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {toCsv} from '../../../src/lib/topics/bench/report/files.ts'
-import {
-  FIGURES,
-  type FigureName,
-  figure,
-  summarizeFigure,
-} from '../../../src/lib/topics/bench/result/figures.ts'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {toCsv} from '#topics/bench/report/files.ts'
+import {FIGURES, type FigureName, figure, summarizeFigure} from '#topics/bench/result/figures.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const JOBS = {
   delivery: {kind: 'js pubsub', subject: 'news', stream: 'NEWS', create: true, rate: 50, msgs: 200},

@@ -2,11 +2,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {ROOT} from '../../support/program/build.ts'
-import {splitWords} from '../../support/run/shell-words.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {splitWords} from '#support/run/shell-words.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const SHORT = '--find-rate --duration 200ms --rate 50'

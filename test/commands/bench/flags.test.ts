@@ -1,10 +1,10 @@
-import {startStallingProxy} from '../../support/proxies/stall.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
 // What the flags of benchmarks change in their traffic, as another client sees it.
 
 import {expect, test} from 'vitest'
-import {bench, counts} from '../../support/run/bench.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts} from '#support/run/bench.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats, url} = server

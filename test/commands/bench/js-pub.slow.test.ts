@@ -1,8 +1,8 @@
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
-import {bench, counts, expectNotAhead} from '../../support/run/bench.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts, expectNotAhead} from '#support/run/bench.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

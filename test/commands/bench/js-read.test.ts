@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, doubts, readBenchmark} from '../../support/run/bench.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts, doubts, readBenchmark} from '#support/run/bench.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

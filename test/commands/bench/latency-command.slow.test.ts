@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {freePorts, startLeafNode, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {freePorts, startLeafNode, startServer} from '#support/servers/server.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const {hub, leaf} = await startLeafNode()
 const {nats} = hub

@@ -1,7 +1,7 @@
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 

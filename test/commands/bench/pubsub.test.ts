@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectNotAhead} from '../../support/run/bench.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts, expectNotAhead} from '#support/run/bench.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer()
 const client = await connectTo(url)

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {bench, readBenchmark} from '../../support/run/bench.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startLeafNode, startServer} from '../../support/servers/server.ts'
+import {bench, readBenchmark} from '#support/run/bench.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startLeafNode, startServer} from '#support/servers/server.ts'
 
 /** Flags that make a benchmark last long enough for a restart of the server. */
 const SLOW = '--msgs 100 --sleep 30ms --idle-timeout 20s'

@@ -1,13 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {ROOT} from '../../support/program/build.ts'
-import type {Options} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import type {Options} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, expectNotAhead, readBenchmark} from '../../support/run/bench.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts, expectNotAhead, readBenchmark} from '#support/run/bench.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats, url} = server

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {bench} from '../../support/run/bench.ts'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench} from '#support/run/bench.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats} = server

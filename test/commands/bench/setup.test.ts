@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {stopTimer} from '../../support/run/typing.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {stopTimer} from '#support/run/typing.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

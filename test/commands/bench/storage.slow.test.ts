@@ -1,13 +1,13 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import type {BenchmarkResult} from '../../../src/lib/topics/bench/result/result.ts'
-import {toOfferedPlan} from '../../../src/lib/topics/bench/run/agent/offer.ts'
-import {createPlan} from '../../../src/lib/topics/bench/run/create-plan.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {bench} from '../../support/run/bench.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {bench} from '#support/run/bench.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {toOfferedPlan} from '#topics/bench/run/agent/offer.ts'
+import {createPlan} from '#topics/bench/run/create-plan.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

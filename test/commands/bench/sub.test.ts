@@ -1,10 +1,10 @@
 import {describe, expect, test} from 'vitest'
-import {bench, counts, readBenchmark} from '../../support/run/bench.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {bench, counts, readBenchmark} from '#support/run/bench.ts'
+import type {Running} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats, url} = server

@@ -3,14 +3,14 @@
 // the parts, but not the sums.
 
 import {expect, test} from 'vitest'
-import {KINDS, kinds} from '../../../src/lib/topics/bench/kinds/index.ts'
-import type {Run} from '../../../src/lib/topics/bench/result/result.ts'
-import {startDelayingProxy} from '../../support/proxies/delay.ts'
-import {startSlowProxy} from '../../support/proxies/slow.ts'
-import {startStallingProxy} from '../../support/proxies/stall.ts'
-import {bench, readBenchmark} from '../../support/run/bench.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {startDelayingProxy} from '#support/proxies/delay.ts'
+import {startSlowProxy} from '#support/proxies/slow.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
+import {bench, readBenchmark} from '#support/run/bench.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {KINDS, kinds} from '#topics/bench/kinds/index.ts'
+import type {Run} from '#topics/bench/result/result.ts'
 
 type Sender = {
   words: string

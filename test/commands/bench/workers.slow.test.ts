@@ -3,9 +3,9 @@ import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 async function start() {
   const server = await startServer({jetstream: true})

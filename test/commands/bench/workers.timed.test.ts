@@ -1,7 +1,7 @@
 // Workers whose true figures are known.
 import {describe, expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 async function start() {
   const server = await startServer({jetstream: true})

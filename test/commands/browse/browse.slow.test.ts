@@ -1,11 +1,11 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
-import {nats} from '../../support/run/cli.ts'
-import {Viewer} from '../../support/run/screen.ts'
-import type {Size} from '../../support/run/terminal.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {echo, offer} from '../../support/servers/services.ts'
+import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import type {Size} from '#support/run/terminal.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {echo, offer} from '#support/servers/services.ts'
 
 const CONFIG = `
   accounts {

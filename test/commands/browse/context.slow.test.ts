@@ -1,10 +1,10 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {Viewer} from '../../support/run/screen.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 // Actions reach the servers on the screen, and no others.
 

@@ -1,11 +1,11 @@
 import {stripVTControlCharacters} from 'node:util'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {KEYS} from '../../../src/lib/topics/browse/view.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {Viewer} from '../../support/run/screen.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
+import {KEYS} from '#topics/browse/view.ts'
 
 // No key deletes, consumes or changes anything without announcing it.
 

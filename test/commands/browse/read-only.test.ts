@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {Viewer} from '../../support/run/screen.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('browse --read-only refuses to purge a stream', async () => {
   const {nats, url} = await startServer({jetstream: true})

@@ -1,8 +1,8 @@
 import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 
 test('lists the topics', async () => {
   const {topics} = await nats.json('cheat')

@@ -1,12 +1,12 @@
 import {mkdirSync, readdirSync, statSync, utimesSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Options} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {startSystem} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Options} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const {nats: run, name: server, ...controls} = await startServer({jetstream: true})
 const client = await connectTo(controls.url)

@@ -1,12 +1,12 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats, startProgram} from '../../support/run/cli.ts'
-import {wrapInTerminal} from '../../support/run/terminal.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {findProgram} from '../../support/tools/programs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats, startProgram} from '#support/run/cli.ts'
+import {wrapInTerminal} from '#support/run/terminal.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {findProgram} from '#support/tools/programs.ts'
 
 // Types command lines with Tab into real shells, and checks the arguments that the program
 // receives.

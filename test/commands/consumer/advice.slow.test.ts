@@ -3,12 +3,12 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
-import {atEnd} from '../../support/lifetime.ts'
-import {follow} from '../../support/run/follow.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import type {ServerVersion} from '../../support/servers/versions.ts'
+import {countDeliveries, startWatch, startWorker} from '#support/fixtures/workers.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {follow} from '#support/run/follow.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 const SECOND = 1e9
 type Workers = {ms: number; count?: number; batch?: number}

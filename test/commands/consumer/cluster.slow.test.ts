@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const create = (name: string, config: object = {}, stream = 'R3') =>
   client.api(`CONSUMER.CREATE.${stream}.${name}`, {

@@ -1,8 +1,8 @@
 // Changes after which a server deletes messages later, or from another stream.
 
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const cluster = await startCluster(3)
 const {nats} = cluster

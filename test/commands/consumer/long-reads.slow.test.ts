@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const create = (stream: string, name: string, config: object = {}) =>
   client.api(`CONSUMER.CREATE.${stream}.${name}`, {

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const create = (stream: string, name: string, config: object = {}) =>
   client.api(`CONSUMER.CREATE.${stream}.${name}`, {

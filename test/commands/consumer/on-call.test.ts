@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as bare} from '../../support/run/cli.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as bare} from '#support/run/cli.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({
   jetstream: true,

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // Deny requests for information about streams and consumers, which most commands do not need.
 const permissions = {

@@ -1,4 +1,4 @@
-import {testRefusals} from '../../support/run/refusals.ts'
+import {testRefusals} from '#support/run/refusals.ts'
 
 testRefusals('consumer', [
   ['add S X Y Z', 'unexpected argument "Y"'],

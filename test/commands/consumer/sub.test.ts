@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true, http: true})
 const {nats, url} = server

@@ -2,9 +2,9 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {countDeliveries, startWatch, startWorker} from '#support/fixtures/workers.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const SECOND = 1e9
 const SHORT = {ack_wait: SECOND / 2}

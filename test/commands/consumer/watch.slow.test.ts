@@ -1,16 +1,11 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
-import {startDroppingProxy} from '../../support/proxies/drop.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {
-  freePorts,
-  startCluster,
-  startServer,
-  waitForMessages,
-} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {countDeliveries, startWatch, startWorker} from '#support/fixtures/workers.ts'
+import {startDroppingProxy} from '#support/proxies/drop.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startCluster, startServer, waitForMessages} from '#support/servers/server.ts'
 
 const SECOND = 1e9
 const acknowledge = (message: Msg) => message.respond('+ACK')

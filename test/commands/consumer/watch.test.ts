@@ -1,9 +1,9 @@
 import type {Msg} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {countDeliveries, startWatch, startWorker} from '../../support/fixtures/workers.ts'
-import {findMismatches} from '../../support/program/shapes.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {countDeliveries, startWatch, startWorker} from '#support/fixtures/workers.ts'
+import {findMismatches} from '#support/program/shapes.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

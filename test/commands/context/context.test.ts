@@ -1,12 +1,12 @@
 import {mkdirSync, readdirSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {nkeyAuth, operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../../support/fixtures/certs.ts'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {nkeyAuth, operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
 import {Store} from './support.ts'
 
 testRefusals('context add', [

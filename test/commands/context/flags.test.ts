@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
 import {Store} from './support.ts'
 
 const OLD = 'nats://old.invalid'

@@ -1,8 +1,8 @@
 import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {expect} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats, type Options, type Result} from '../../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats, type Options, type Result} from '#support/run/cli.ts'
 
 /** A HOME with saved contexts, and functions that run `nats context` in it. */
 export class Store {

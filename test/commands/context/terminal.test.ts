@@ -1,7 +1,7 @@
 import {existsSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
+import {nats} from '#support/run/cli.ts'
 import {Store} from './support.ts'
 
 const ENTER = '\r'

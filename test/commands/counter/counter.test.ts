@@ -1,9 +1,9 @@
 import {beforeAll, expect, test} from 'vitest'
-import {type Permissions, passwordAuth} from '../../support/fixtures/auth.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {startLeafNode, startServer, type TestServer} from '../../support/servers/server.ts'
+import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client

@@ -1,13 +1,13 @@
 import {beforeAll, beforeEach, expect, test} from 'vitest'
-import {Viewer} from '../../support/run/screen.ts'
-import {unwrap} from '../../support/run/terminal.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {unwrap} from '#support/run/terminal.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
 import {
   startCluster,
   startLeafNode,
   startServer,
   type TestCluster,
-} from '../../support/servers/server.ts'
+} from '#support/servers/server.ts'
 
 const GIVEN_UP = '$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES'
 

@@ -1,15 +1,10 @@
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startDroppingProxy} from '../../support/proxies/drop.ts'
-import {RUNS_ALL} from '../../support/random/seeds.ts'
-import type {Nats} from '../../support/run/cli.ts'
-import {type Client, connectTo, type ToStore, until} from '../../support/servers/client.ts'
-import {
-  freePorts,
-  startCluster,
-  startServer,
-  waitForMessages,
-} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startDroppingProxy} from '#support/proxies/drop.ts'
+import {RUNS_ALL} from '#support/random/seeds.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {type Client, connectTo, type ToStore, until} from '#support/servers/client.ts'
+import {freePorts, startCluster, startServer, waitForMessages} from '#support/servers/server.ts'
 
 const REPLAY = 'dead-letters replay --all --force'
 const ADVISORIES = '$JS.EVENT.ADVISORY.CONSUMER'

@@ -2,12 +2,12 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {createAccount, createUser} from '@nats-io/nkeys'
 import {beforeAll, describe, expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import type {Claims} from '#topics/auth/jwt/claims.ts'
+import {signJwt} from '#topics/auth/jwt/jwt.ts'
 import {DECODED, REFUSED} from '../../../benchmarks/large-bodies.mjs'
-import type {Claims} from '../../../src/lib/topics/auth/jwt/claims.ts'
-import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -1,4 +1,4 @@
-import {testRefusals} from '../../support/run/refusals.ts'
+import {testRefusals} from '#support/run/refusals.ts'
 
 testRefusals('errors', [
   ['ls (', 'MATCH: "(" is not a regular expression'],

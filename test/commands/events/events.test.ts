@@ -1,9 +1,9 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {Nats, Options, Running} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {subscribed} from '../../support/run/subscribing.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import type {Nats, Options, Running} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {subscribed} from '#support/run/subscribing.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let app: Client

@@ -1,12 +1,12 @@
 import {errors, type Msg} from '@nats-io/nats-core'
 import {beforeAll, expect, test} from 'vitest'
-import {readEvent} from '../../../src/lib/topics/events/event.ts'
-import {listFaults} from '../../../src/lib/topics/schema/validate.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as program, type Running} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {ACCOUNTS, startSystem} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as program, type Running} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {ACCOUNTS, startSystem} from '#support/servers/system.ts'
+import {readEvent} from '#topics/events/event.ts'
+import {listFaults} from '#topics/schema/validate.ts'
 
 // Real servers send each of these events.
 

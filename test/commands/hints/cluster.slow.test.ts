@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {followHint, readHint} from '../../support/run/hints.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startServer, waitForPlacement} from '../../support/servers/server.ts'
+import {followHint, readHint} from '#support/run/hints.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer, waitForPlacement} from '#support/servers/server.ts'
 
 const VERSIONS = ['newest', '2.10', '2.9'] as const
 

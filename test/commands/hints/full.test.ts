@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {readHint} from '../../support/run/hints.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {readHint} from '#support/run/hints.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = passwordAuth([
   {user: 'admin', password: 'p', permissions: {}},

@@ -1,9 +1,9 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {followHint, readHint} from '../../support/run/hints.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {followHint, readHint} from '#support/run/hints.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const LIMITS = {
   add: 'max_file: 10MB',

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {readHint} from '../../support/run/hints.ts'
-import {until} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {readHint} from '#support/run/hints.ts'
+import {until} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const VERSIONS = ['newest', '2.10', '2.9'] as const
 

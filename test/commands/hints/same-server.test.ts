@@ -1,9 +1,9 @@
 // A command in a hint must not act on the selected context instead of the server that has failed.
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {url} = await startServer({
   jetstream: true,

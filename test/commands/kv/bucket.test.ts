@@ -1,14 +1,9 @@
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {
-  freePorts,
-  startServer,
-  type TestServer,
-  waitForMessages,
-} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {freePorts, startServer, type TestServer, waitForMessages} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client

@@ -1,9 +1,9 @@
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
-import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
-import {type Nats, nats as program} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startLeafNode, startServer, type TestServer} from '../../support/servers/server.ts'
+import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {type Nats, nats as program} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
 
 // Commands that read or write many keys: while connections are lost, while other clients write, and
 // with mirrors, other domains and older servers.

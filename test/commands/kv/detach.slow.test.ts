@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {killAt, signalAt} from '../../support/proxies/stop.ts'
-import {connectTo, type ToStore, until} from '../../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {killAt, signalAt} from '#support/proxies/stop.ts'
+import {connectTo, type ToStore, until} from '#support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true, config: accountsConfig(40)})
 const pickAccount = createAccountPicker(server)

@@ -1,7 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startLeafNode} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startLeafNode} from '#support/servers/server.ts'
 
 const {hub, leaf} = await startLeafNode({jetstream: true})
 const {nats} = leaf

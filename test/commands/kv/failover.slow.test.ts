@@ -1,7 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, type TestCluster} from '../../support/servers/server.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startCluster, type TestCluster} from '#support/servers/server.ts'
 
 let cluster: TestCluster
 let client: Client

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {startCountingProxy} from '../../support/proxies/round-trips.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {startCountingProxy} from '#support/proxies/round-trips.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const cluster = await startCluster(3)
 const client = await connectTo(cluster.url)

@@ -1,7 +1,7 @@
 import {beforeAll, expect, test} from 'vitest'
-import {type Permissions, passwordAuth} from '../../support/fixtures/auth.ts'
-import {nats} from '../../support/run/cli.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const deny = (...subjects: string[]): Permissions => ({publish: {deny: subjects}})
 const users: Record<string, Permissions> = {

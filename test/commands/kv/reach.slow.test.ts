@@ -1,9 +1,9 @@
 import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
-import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const lines = (text: string) =>
   text === ''

@@ -1,10 +1,10 @@
 import {Kvm} from '@nats-io/kv'
 import type {MsgHdrs} from '@nats-io/nats-core'
 import {beforeAll, expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client

@@ -1,10 +1,10 @@
 import {Kvm} from '@nats-io/kv'
 import {headers} from '@nats-io/transport-node'
 import {beforeAll, expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const objects = (text: string) =>
   text

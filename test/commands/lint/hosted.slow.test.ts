@@ -1,8 +1,8 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const store = place()
 const tier = (replicas: number) => `--js-tier ${replicas} --js-disk 1MiB --js-streams 10`

@@ -3,9 +3,9 @@ import {AckPolicy, jetstream, jetstreamManager} from '@nats-io/jetstream'
 import {Kvm} from '@nats-io/kv'
 import {Objm} from '@nats-io/obj'
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 const TTL_MS = 30 * 60_000
 

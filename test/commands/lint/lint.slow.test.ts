@@ -1,9 +1,9 @@
 import {beforeAll, expect, test} from 'vitest'
-import type {LintReport} from '../../../src/lib/topics/diagnosis/lint/lint-report.ts'
-import {leadsWithDeletion} from '../../support/program/advice.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {startCluster, startLeafNode} from '../../support/servers/server.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {leadsWithDeletion} from '#support/program/advice.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {startCluster, startLeafNode} from '#support/servers/server.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
+import type {LintReport} from '#topics/diagnosis/lint/lint-report.ts'
 import {waitForConsumer} from './scenarios/load.ts'
 
 let system: System

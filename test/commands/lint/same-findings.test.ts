@@ -1,7 +1,7 @@
 import {beforeAll, expect, test} from 'vitest'
-import {Viewer} from '../../support/run/screen.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 // All commands that show problems of streams and consumers report the same ones.
 

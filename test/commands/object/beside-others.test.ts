@@ -2,12 +2,12 @@ import {mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {deferred} from '@nats-io/nats-core'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {splitOperations} from '../../support/proxies/operations.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {startStallingProxy} from '../../support/proxies/stall.ts'
-import {until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
+import {until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

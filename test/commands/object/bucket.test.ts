@@ -1,10 +1,10 @@
 import {Objm} from '@nats-io/obj'
 import {beforeAll, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client

@@ -3,10 +3,10 @@ import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {until} from '../../support/servers/client.ts'
-import {objectsOn, sha256} from '../../support/servers/objects.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {until} from '#support/servers/client.ts'
+import {objectsOn, sha256} from '#support/servers/objects.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const MB = 1024 * 1024
 const servers = await startCluster(3)

@@ -1,8 +1,8 @@
 import {Objm} from '@nats-io/obj'
 import {headers} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const client = await connectTo(url)

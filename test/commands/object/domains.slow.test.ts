@@ -2,11 +2,11 @@ import {randomBytes} from 'node:crypto'
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {sha256} from '../../support/servers/objects.ts'
-import {startLeafNode, startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {sha256} from '#support/servers/objects.ts'
+import {startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
 
 const cwd = temporaryFolder()
 const data = randomBytes(1_000_000)

@@ -3,12 +3,12 @@ import {readdirSync, readFileSync} from 'node:fs'
 import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startDisconnectingProxy} from '../../support/proxies/disconnect.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {until} from '../../support/servers/client.ts'
-import {objectsOn, sha256} from '../../support/servers/objects.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
+import {objectsOn, sha256} from '#support/servers/objects.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

@@ -1,10 +1,10 @@
 import {randomBytes} from 'node:crypto'
 import {expect, test} from 'vitest'
-import {type Permissions, passwordAuth} from '../../support/fixtures/auth.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {objectsOn} from '../../support/servers/objects.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {objectsOn} from '#support/servers/objects.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const deny = (...subjects: string[]): Permissions => ({publish: {deny: subjects}})
 const users: Record<string, Permissions> = {

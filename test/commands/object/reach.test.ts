@@ -2,10 +2,10 @@ import {randomBytes} from 'node:crypto'
 import {mkdirSync, readdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {objectsOn, sha256} from '../../support/servers/objects.ts'
-import {startLeafNode, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {objectsOn, sha256} from '#support/servers/objects.ts'
+import {startLeafNode, startServer} from '#support/servers/server.ts'
 
 /** Creates a folder with the file `dir/big`, which is stored in 16 chunks. */
 function createFolder() {

@@ -11,11 +11,11 @@ import {
 } from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {until} from '../../support/servers/client.ts'
-import {objectsOn, sha256} from '../../support/servers/objects.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {until} from '#support/servers/client.ts'
+import {objectsOn, sha256} from '#support/servers/objects.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

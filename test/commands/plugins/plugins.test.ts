@@ -1,4 +1,4 @@
-import {testRefusals} from '../../support/run/refusals.ts'
+import {testRefusals} from '#support/run/refusals.ts'
 
 testRefusals('plugins register', [
   ['stream sh', '"stream" is a command of nats already'],

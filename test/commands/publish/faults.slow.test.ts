@@ -1,12 +1,12 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import type {Nats} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
 import {
   startCluster,
   startServer,
   type TestCluster,
   type TestServer,
-} from '../../support/servers/server.ts'
+} from '#support/servers/server.ts'
 
 const LINES = 24_000
 const text = Array.from({length: LINES}, (_, i) => `${i + 1}\n`).join('')

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import type {Nats} from '../../support/run/cli.ts'
-import {startLeafNode, startServer} from '../../support/servers/server.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {startLeafNode, startServer} from '#support/servers/server.ts'
 
 const ADD = "stream add JOBS --subjects 'jobs.>' --allow-schedules --defaults"
 

@@ -1,6 +1,6 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, type TestCluster} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, type TestCluster} from '#support/servers/server.ts'
 
 const LINES = 3000
 const lines = (from: number, to: number) =>

@@ -1,7 +1,7 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {headerBlock, publishRaw} from '../../support/servers/raw.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {headerBlock, publishRaw} from '#support/servers/raw.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true, http: true})
 const copy = await startServer({jetstream: true})

@@ -1,11 +1,11 @@
 import {randomBytes} from 'node:crypto'
 import {expect, test} from 'vitest'
-import {encodeRecord} from '../../../src/lib/core/message/record.ts'
-import {waitBefore} from '../../../src/lib/topics/publish/flags.ts'
-import type {Options} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {encodeRecord} from '#core/message/record.ts'
+import type {Options} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {waitBefore} from '#topics/publish/flags.ts'
 
 let count = 0
 const server = await startServer({http: true})

@@ -1,12 +1,12 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
+import {ROOT} from '#support/program/build.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {headerBlock, publishRaw} from '#support/servers/raw.ts'
+import {startServer} from '#support/servers/server.ts'
+import {offer} from '#support/servers/services.ts'
 import type {Output} from '../../../src/help/help-json.ts'
-import {ROOT} from '../../support/program/build.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {headerBlock, publishRaw} from '../../support/servers/raw.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {offer} from '../../support/servers/services.ts'
 
 const server = await startServer({jetstream: true, http: true})
 const {nats, port} = server

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const config = `authorization {users: [
   {user: all, password: p}

@@ -1,7 +1,7 @@
 import {beforeEach, describe, expect, test} from 'vitest'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 let client: Client
 let stream = ''

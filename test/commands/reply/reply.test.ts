@@ -1,11 +1,11 @@
 import {setTimeout as delay} from 'node:timers/promises'
 import {headers} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Options, Running} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Options, Running} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 let count = 0
 const server = await startServer()

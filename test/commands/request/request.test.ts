@@ -1,8 +1,8 @@
 import type {Msg} from '@nats-io/transport-node'
 import {beforeEach, expect, test} from 'vitest'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true, http: true})
 const {nats} = server

@@ -1,7 +1,7 @@
 import type {Msg} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer()
 const {nc} = await connectTo(url)

@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import {statistics} from '../../../src/lib/core/connection/rtt.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {until} from '../../support/servers/client.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
+import {statistics} from '#core/connection/rtt.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {until} from '#support/servers/client.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
 
 const server = await startServer()
 const {nats} = server

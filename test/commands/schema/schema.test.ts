@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -1,9 +1,9 @@
 import {renameSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 const NATS = `"${process.execPath}" "${process.cwd()}/bin/nats.js"`

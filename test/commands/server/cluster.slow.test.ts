@@ -1,6 +1,6 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
 
 // The tests share a system, and damage it more and more from top to bottom.
 

@@ -1,8 +1,8 @@
 import {beforeAll, expect, test} from 'vitest'
-import {finds} from '../../support/run/doctor.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {finds} from '#support/run/doctor.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
 
 // A healthy system, whose servers fail one after the other.
 

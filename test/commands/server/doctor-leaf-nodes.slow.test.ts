@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {freePorts, startServer, type TestServerOptions} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startServer, type TestServerOptions} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 const DOCTOR = 'server doctor --check leafnodes'
 

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {until} from '../../support/servers/client.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS, startSystem} from '../../support/servers/system.ts'
+import {until} from '#support/servers/client.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import {ACCOUNTS, startSystem} from '#support/servers/system.ts'
 
 test('requests of the system account act in the named domain only', async () => {
   const [port] = await freePorts(1)

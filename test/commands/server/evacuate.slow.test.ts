@@ -1,10 +1,10 @@
 import {jetstream} from '@nats-io/jetstream'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {findMismatches} from '../../support/program/shapes.ts'
-import {screenAfter} from '../../support/run/screen.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {findMismatches} from '#support/program/shapes.ts'
+import {screenAfter} from '#support/run/screen.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
 
 // The tests share a cluster, and damage it more and more from top to bottom.
 describe('a cluster of four', () => {

@@ -2,9 +2,9 @@ import {randomUUID} from 'node:crypto'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 

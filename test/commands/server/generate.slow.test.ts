@@ -3,12 +3,12 @@ import {readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {createServer} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {certificateAuthority} from '../../support/fixtures/certs.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {certificateAuthority} from '#support/fixtures/certs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 

@@ -2,12 +2,12 @@ import {existsSync} from 'node:fs'
 import {readdir, symlink} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {serverVersion} from '../../../src/lib/topics/server-run/find.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {packRelease, serveRelease} from '../../support/servers/releases.ts'
-import {freePorts} from '../../support/servers/server.ts'
-import {isDebian, needDebian} from '../../support/tools/needs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {packRelease, serveRelease} from '#support/servers/releases.ts'
+import {freePorts} from '#support/servers/server.ts'
+import {isDebian, needDebian} from '#support/tools/needs.ts'
+import {serverVersion} from '#topics/server-run/find.ts'
 
 const release = await packRelease()
 const path = temporaryFolder()

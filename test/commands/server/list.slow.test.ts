@@ -1,13 +1,13 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {writeArchive} from '../../support/fixtures/archive.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Options} from '../../support/run/cli.ts'
-import {until} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
+import {writeArchive} from '#support/fixtures/archive.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Options} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS, type System, startSystem} from '#support/servers/system.ts'
 
 let system: System
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
 
 test('maps a subject', async () => {
   const {stdout, stderr, code} = await nats("server mappings 'a.*.*' 'b.$2.$1' a.x.y")

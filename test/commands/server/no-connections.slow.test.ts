@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {startSystem} from '../../support/servers/system.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const {nats, app} = await startSystem()
 const GO = {env: {NATS_COMPAT: 'go'}}

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 // JetStream is enabled only on the command line, so that a reload of the configuration disables it.
 const server = await startServer({

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {operatorAuth, secretFile} from '../../support/fixtures/auth.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('accounts of an operator are found by their names', async () => {
   const auth = operatorAuth()

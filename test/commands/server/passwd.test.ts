@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const HASH = /^\$2a\$11\$[\w./]{53}\n$/
 

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {nats} from '../../support/run/cli.ts'
+import {nats} from '#support/run/cli.ts'
 
 /** A response without `meta_cluster`, from a member of a group that `oak` leads. */
 function respond(name: string, position: number, peers: string[] = []): string {

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {startSystem} from '../../support/servers/system.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 test.each(['2.9', '2.10', 'newest'] as const)(
   'a healthy cluster of version %s is in sync',

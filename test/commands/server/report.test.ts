@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {connectClients} from '../../support/servers/raw.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {connectClients} from '#support/servers/raw.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS, type System, startSystem} from '#support/servers/system.ts'
 
 let system: System
 

@@ -1,12 +1,12 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS, type System, startSystem} from '../../support/servers/system.ts'
-import type {ServerVersion} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import {ACCOUNTS, type System, startSystem} from '#support/servers/system.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: the answers are of many shapes
 type Data = any

@@ -1,9 +1,9 @@
 import {chmodSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const binary = installedServer('newest')
 const WAIT = {timeout: 30_000}

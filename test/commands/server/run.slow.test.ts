@@ -4,11 +4,11 @@ import {join} from 'node:path'
 import {jetstreamManager} from '@nats-io/jetstream'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats, type Options} from '../../support/run/cli.ts'
-import {Viewer} from '../../support/run/screen.ts'
-import {freePorts, startServer} from '../../support/servers/server.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats, type Options} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {freePorts, startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 

@@ -1,11 +1,11 @@
 import {existsSync, mkdirSync, realpathSync, rmSync, symlinkSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {findStoreUser} from '../../../src/lib/topics/server-run/store-users.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testOnLinux} from '../../support/linux.ts'
-import {nats} from '../../support/run/cli.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {nats} from '#support/run/cli.ts'
+import {installedServer} from '#support/servers/versions.ts'
+import {findStoreUser} from '#topics/server-run/store-users.ts'
 
 const binary = installedServer('newest')
 const CONFIG = '--config conf/dev.conf'

@@ -1,13 +1,13 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test, vi} from 'vitest'
-import {LiveServers} from '../../../src/lib/core/system-api/live.ts'
-import {Poller} from '../../../src/lib/topics/server/watch.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {connectAsCommand} from '../../support/servers/connection.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {LiveServers} from '#core/system-api/live.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Running} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
+import {Poller} from '#topics/server/watch.ts'
 
 let system: System
 

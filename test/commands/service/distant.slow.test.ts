@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {startDelayingProxy} from '../../support/proxies/delay.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {startDelayingProxy} from '#support/proxies/delay.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const DELAY_MS = 900
 const server = await startServer()

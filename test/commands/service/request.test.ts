@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {echo, offer} from '../../support/servers/services.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {echo, offer} from '#support/servers/services.ts'
 
 const {nats, url} = await startServer({config: 'max_payload: 1000'})
 const {nc} = await connectTo(url)

@@ -1,9 +1,9 @@
 import type {Service} from '@nats-io/services'
 import {beforeAll, expect, test} from 'vitest'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
-import {echo, offer} from '../../support/servers/services.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
+import {echo, offer} from '#support/servers/services.ts'
 
 const account = createAccountPicker(await startServer({config: accountsConfig(2)}))
 const {nats, url} = account()

@@ -1,10 +1,10 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 /** A cluster in operator mode, with an account that has limits for one number of replicas. */
 async function startHosted(tier: number) {

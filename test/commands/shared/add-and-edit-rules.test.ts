@@ -2,11 +2,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const MIB = 2 ** 20
 const HOSTED = `{max_file: ${100 * MIB}, max_bytes_required: true}`

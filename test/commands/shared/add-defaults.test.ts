@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {startServer} from '../../support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
 describe.each(['2.9', '2.10', 'newest'] as const)('without a terminal, on %s', async (version) => {
   const {nats} = await startServer({jetstream: true, version})

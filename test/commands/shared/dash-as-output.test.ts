@@ -1,7 +1,7 @@
 import {readdirSync} from 'node:fs'
 import {expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // `-` is never the name of a file or folder to write.
 

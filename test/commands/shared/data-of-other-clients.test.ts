@@ -3,9 +3,9 @@ import {createHash} from 'node:crypto'
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = passwordAuth([
   {user: 'admin', password: 'p', permissions: {}},

@@ -2,8 +2,8 @@ import {spawnSync} from 'node:child_process'
 import * as fs from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {atEnd, temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats} = await startServer({jetstream: true})
 await nats.each(['object add O', 'kv add K', 'kv put K content 1'])

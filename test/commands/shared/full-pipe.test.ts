@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {READER_EVENT, testOnLinux} from '../../support/linux.ts'
-import {startWithPipe} from '../../support/run/stalled.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {READER_EVENT, testOnLinux} from '#support/linux.ts'
+import {startWithPipe} from '#support/run/stalled.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

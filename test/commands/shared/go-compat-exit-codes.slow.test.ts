@@ -1,8 +1,8 @@
 import {beforeAll, expect, test, vi} from 'vitest'
-import {chooseExitCode} from '../../../src/lib/core/base/compat.ts'
-import {commandClasses} from '../../support/program/classes.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {chooseExitCode} from '#core/base/compat.ts'
+import {commandClasses} from '#support/program/classes.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const {nats} = server

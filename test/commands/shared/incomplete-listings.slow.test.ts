@@ -1,9 +1,9 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {type System, startSystem} from '../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
 
 /**
  * A cluster without the only server that had the stream LOST, the bucket GONE and the consumer COPY

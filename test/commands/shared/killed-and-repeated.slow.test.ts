@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {killAt} from '../../support/proxies/stop.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {accountsConfig, createAccountPicker, startServer} from '../../support/servers/server.ts'
+import {killAt} from '#support/proxies/stop.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {accountsConfig, createAccountPicker, startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true, config: accountsConfig(150)})
 const pickAccount = createAccountPicker(server)

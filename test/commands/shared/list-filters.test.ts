@@ -1,8 +1,8 @@
 // Filters are exact: each has a stream or consumer just inside and just outside of its limit.
 
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -1,5 +1,5 @@
 import {beforeAll, expect, test} from 'vitest'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const long = 'x'.repeat(100_000)
 let server: TestServer

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
 
 // The GitHub workflow runs this file with other versions in NATS_SERVER_BIN.
 

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {plain, typist} from '../../support/run/typing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {plain, typist} from '#support/run/typing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const ENTER = '\r'
 

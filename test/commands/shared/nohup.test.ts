@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {startServer} from '../../support/servers/server.ts'
-import {installedServer} from '../../support/servers/versions.ts'
+import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 const {nats} = await startServer()
 

@@ -1,11 +1,11 @@
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {splitOperations} from '../../support/proxies/operations.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {startVersionProxy} from '../../support/proxies/version.ts'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startLeafNode, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {startVersionProxy} from '#support/proxies/version.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startLeafNode, startServer} from '#support/servers/server.ts'
 
 const ADD = 'stream add S --subjects s.* --defaults'
 const FILL = ['a', 'b', 'c'].map((name) => `publish s.${name} ${name} --jetstream`)

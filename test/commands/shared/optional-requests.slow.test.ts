@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {type Permissions, passwordAuth} from '../../support/fixtures/auth.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServerOptions} from '../../support/servers/server.ts'
+import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServerOptions} from '#support/servers/server.ts'
 
 const allowApi = (...subjects: string[]): Permissions => ({
   publish: {allow: subjects.map((subject) => `$JS.API.${subject}`)},

@@ -1,15 +1,10 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {
-  freePorts,
-  startCluster,
-  startServer,
-  type TestServer,
-} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
 const page = readFileSync(new URL('../../../docs/guides/permissions.md', import.meta.url), 'utf8')
 const roles = new Map(

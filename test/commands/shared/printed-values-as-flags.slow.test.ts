@@ -1,16 +1,16 @@
 // Each value that `info`, --json and `export` print for a setting is accepted by its flag.
 
 import {expect, test} from 'vitest'
-import type {Json} from '../../../src/lib/core/base/json.ts'
-import {formatNanoseconds} from '../../../src/lib/core/base/units.ts'
-import {CONSUMER_FIELDS} from '../../../src/lib/core/jetstream/config/consumer-fields.ts'
-import type {Field, Fields} from '../../../src/lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../src/lib/core/jetstream/config/stream-fields.ts'
-import {bytes, number, span} from '../../../src/lib/core/output/human.ts'
-import {PUSH_ONLY} from '../../../src/lib/topics/consumer/config/flags.ts'
-import {formatPolicy} from '../../../src/lib/topics/consumer/info.ts'
-import {commandClasses, parseWith} from '../../support/program/classes.ts'
-import {startServer} from '../../support/servers/server.ts'
+import type {Json} from '#core/base/json.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {Field, Fields} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {bytes, number, span} from '#core/output/human.ts'
+import {commandClasses, parseWith} from '#support/program/classes.ts'
+import {startServer} from '#support/servers/server.ts'
+import {PUSH_ONLY} from '#topics/consumer/config/flags.ts'
+import {formatPolicy} from '#topics/consumer/info.ts'
 
 const {nats} = await startServer({jetstream: true})
 await nats.each(['stream add S --subjects s.* --defaults'])

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import type {Nats} from '../../support/run/cli.ts'
-import {plain} from '../../support/run/typing.ts'
-import {startServer} from '../../support/servers/server.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {plain} from '#support/run/typing.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const ENTER = '\r'
 const UP = '\u001b[A'

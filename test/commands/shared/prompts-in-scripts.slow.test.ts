@@ -1,11 +1,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testOnLinux} from '../../support/linux.ts'
-import {plain, stopTimer, typist} from '../../support/run/typing.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {needProgram} from '../../support/tools/needs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {plain, stopTimer, typist} from '#support/run/typing.ts'
+import {startServer} from '#support/servers/server.ts'
+import {needProgram} from '#support/tools/needs.ts'
 
 const {nats} = await startServer({jetstream: true})
 

@@ -1,9 +1,9 @@
 // In a pipe, /dev/stdout gets the data and no status line, like `-`.
 import {expect, test} from 'vitest'
-import {place} from '../../support/fixtures/auth-store.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import {place} from '#support/fixtures/auth-store.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 const {nats} = await startServer({jetstream: true})
 const {options, run} = place()

@@ -1,11 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, beforeEach, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {type Running, nats as unconnected} from '../../support/run/cli.ts'
-import {plain, typist} from '../../support/run/typing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {type Running, nats as unconnected} from '#support/run/cli.ts'
+import {plain, typist} from '#support/run/typing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let here: TestServer
 let there: TestServer

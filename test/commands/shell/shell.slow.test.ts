@@ -3,12 +3,12 @@ import {randomUUID} from 'node:crypto'
 import {readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {savedForm} from '../../../src/lib/topics/shell/saved-lines.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {screenAfter} from '../../support/run/screen.ts'
-import {typist} from '../../support/run/typing.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {needProgram} from '../../support/tools/needs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {screenAfter} from '#support/run/screen.ts'
+import {typist} from '#support/run/typing.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {needProgram} from '#support/tools/needs.ts'
+import {savedForm} from '#topics/shell/saved-lines.ts'
 
 let server: TestServer
 

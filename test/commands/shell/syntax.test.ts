@@ -1,6 +1,6 @@
 import {spawnSync} from 'node:child_process'
 import {beforeEach, describe, expect, test, vi} from 'vitest'
-import {CommandReader, parseLine, wordsBefore} from '../../../src/lib/topics/shell/syntax.ts'
+import {CommandReader, parseLine, wordsBefore} from '#topics/shell/syntax.ts'
 
 beforeEach(() => {
   vi.stubEnv('ENVIRONMENT', 'prod')

@@ -4,12 +4,12 @@ import {cp} from 'node:fs/promises'
 import {join} from 'node:path'
 import type {Msg} from '@nats-io/nats-core'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startHoldingProxy} from '../../support/proxies/hold.ts'
-import type {Nats} from '../../support/run/cli.ts'
-import {connectTo, numbers, type ToStore, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {SERVERS, type ServerVersion} from '../../support/servers/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startHoldingProxy} from '#support/proxies/hold.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {connectTo, numbers, type ToStore, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {SERVERS, type ServerVersion} from '#support/servers/versions.ts'
 
 /**
  * Subject tokens and consumer names with characters that are special in file names or in a shell.

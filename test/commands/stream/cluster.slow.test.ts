@@ -1,13 +1,13 @@
 import {describe, expect, test, vi} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
-import {streamInfo} from '../../../src/lib/core/jetstream/api/streams.ts'
-import {countLeaders} from '../../../src/lib/core/jetstream/cluster/leaders.ts'
-import {stepDown, streamGroup} from '../../../src/lib/core/jetstream/cluster/step-down.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {connectAsCommand} from '../../support/servers/connection.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {countLeaders} from '#core/jetstream/cluster/leaders.ts'
+import {stepDown, streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const STREAMS = ['B1', 'B2', 'B3', 'B4', 'B5', 'B6']
 const WAIT = {timeout: 100_000}

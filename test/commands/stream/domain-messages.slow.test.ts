@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startLeafNode} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startLeafNode} from '#support/servers/server.ts'
 
 const {hub, leaf} = await startLeafNode({jetstream: true})
 const {nats} = leaf

@@ -1,9 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startLeafNode} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startLeafNode} from '#support/servers/server.ts'
 
 const {hub, leaf} = await startLeafNode({jetstream: true})
 const {nats} = leaf

@@ -2,10 +2,10 @@ import {randomBytes} from 'node:crypto'
 import {existsSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startHoldingProxy} from '../../support/proxies/hold.ts'
-import {type Client, connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startCluster, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startHoldingProxy} from '#support/proxies/hold.ts'
+import {type Client, connectTo, numbers, until} from '#support/servers/client.ts'
+import {startCluster, type TestServer} from '#support/servers/server.ts'
 
 const KILOBYTE = 1000
 const servers = await startCluster(3)

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
 
 const MIB = 1024 * 1024
 const CONFIG = `

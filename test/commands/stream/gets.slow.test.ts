@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const CREATE = '$JS.API.CONSUMER.CREATE.>'
 const GET = '$JS.API.STREAM.MSG.GET.>'

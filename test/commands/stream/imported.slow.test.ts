@@ -1,7 +1,7 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startLeafNode, startServer, type TestServer} from '../../support/servers/server.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
 
 // An import passes only responses to requests. Messages that a consumer sends to a deliver subject
 // stay in the account of the stream.

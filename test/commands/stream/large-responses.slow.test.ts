@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startCluster, startServer, waitForMessages} from '../../support/servers/server.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer, waitForMessages} from '#support/servers/server.ts'
 
 // A low max_payload needs less data than the default of 1 MiB.
 const MAX_PAYLOAD = 65_536

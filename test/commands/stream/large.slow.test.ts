@@ -1,9 +1,9 @@
 import {connect} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
-import {streamInfo} from '../../../src/lib/core/jetstream/api/streams.ts'
-import {connectAsCommand} from '../../support/servers/connection.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const connection = await connect({servers: url})

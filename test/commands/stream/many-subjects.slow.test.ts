@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 /** More than the 100,000 subjects of one response. */
 const SUBJECTS = 101_000

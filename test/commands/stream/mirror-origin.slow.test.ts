@@ -1,10 +1,10 @@
 import {describe, expect, test} from 'vitest'
-import type {Finding} from '../../../src/lib/core/output/layout/findings.ts'
-import {nats} from '../../support/run/cli.ts'
-import {Viewer} from '../../support/run/screen.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startLeafNode, startServer} from '../../support/servers/server.ts'
-import {ACCOUNTS} from '../../support/servers/system.ts'
+import type {Finding} from '#core/output/layout/findings.ts'
+import {nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startLeafNode, startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 /** Creates a stream with 20 messages, and waits until its mirror NAME_COPY has them. */
 async function createMirrored(client: Client, name: string, mirror = {}, copier = client) {

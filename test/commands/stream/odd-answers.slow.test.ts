@@ -1,6 +1,6 @@
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {startServer} from '../../support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
 let answer: string
 

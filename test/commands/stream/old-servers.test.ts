@@ -1,8 +1,8 @@
 import {writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startServer} from '#support/servers/server.ts'
 
 describe.each(['2.9', '2.10'] as const)('nats-server %s', async (version) => {
   const {nats} = await startServer({jetstream: true, version})

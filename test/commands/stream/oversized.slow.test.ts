@@ -1,8 +1,8 @@
 // A hub that allows larger messages than its leaf node.
 import {describe, expect, test} from 'vitest'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer, waitForMessages} from '../../support/servers/server.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer, waitForMessages} from '#support/servers/server.ts'
 
 const FITS = 40_000
 const TOO_LARGE = 100_000

@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {type Permissions, passwordAuth} from '../../support/fixtures/auth.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo, numbers} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo, numbers} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const denied = (...deny: string[]): Permissions => ({publish: {deny}})
 const allowed = (...allow: string[]): Permissions => ({

@@ -1,12 +1,12 @@
 // Compares each flag that takes a position with a list of the messages of a stream with gaps.
 
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {generator} from '../../support/random/random.ts'
-import {listSeeds} from '../../support/random/seeds.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 type Stored = {seq: number; subject: string; time: string}
 

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
   test.each(['file', 'memory'])('--keep counts only existing messages in %s', async (storage) => {

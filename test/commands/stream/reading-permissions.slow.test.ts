@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer, type TestServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
 const api = (...subjects: string[]) => subjects.map((subject) => `$JS.API.${subject}`)
 const CONSUMERS = api('STREAM.INFO.*', 'CONSUMER.CREATE.*.*.>', 'CONSUMER.DELETE.>')

@@ -1,4 +1,4 @@
-import {testRefusals} from '../../support/run/refusals.ts'
+import {testRefusals} from '#support/run/refusals.ts'
 
 testRefusals('stream', [
   ['add BAD.NAME --subjects x --defaults', '"BAD.NAME" is not a valid stream name'],

@@ -1,10 +1,10 @@
 import {cpSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Running} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const BUCKET = {subjects: ['$KV.B.>'], max_msgs_per_subject: 1, allow_direct: true}
 

@@ -3,11 +3,11 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {cp} from 'node:fs/promises'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {type HoldingProxy, startHoldingProxy} from '../../support/proxies/hold.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {type HoldingProxy, startHoldingProxy} from '#support/proxies/hold.ts'
+import type {Running} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
 const MEGABYTE = 1_000_000
 /**

@@ -2,10 +2,10 @@ import {randomBytes} from 'node:crypto'
 import {cpSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 /** Starts a server, and backs up its stream S, whose archive has several blocks. */
 async function createBackup(version: '2.10' | 'newest') {

@@ -1,9 +1,9 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {type Client, connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startCluster, startServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {type Client, connectTo, numbers, until} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 
 const [server, cluster] = await Promise.all([startServer({jetstream: true}), startCluster(3)])
 const [client, clustered] = await Promise.all([connectTo(server.url), connectTo(cluster.url)])

@@ -1,9 +1,9 @@
 // Servers before 2.11.17, 2.12.15 and 2.14.0 omit messages for some combinations of filters.
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const CONSUMERS_ONLY = [
   '$JS.API.STREAM.INFO.>',

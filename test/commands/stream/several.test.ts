@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {unwrap} from '../../support/run/terminal.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {unwrap} from '#support/run/terminal.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const {api, createStream} = await connectTo(url)

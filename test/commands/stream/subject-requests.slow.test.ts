@@ -1,10 +1,10 @@
 // For each list of subjects, a server sorts all of them while other requests wait.
 import type {Socket} from 'node:net'
 import {expect, test} from 'vitest'
-import {splitOperations} from '../../support/proxies/operations.ts'
-import {startProxy} from '../../support/proxies/proxy.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startCluster, startServer, type TestServer} from '../../support/servers/server.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startCluster, startServer, type TestServer} from '#support/servers/server.ts'
 
 const LIST = 'stream subjects DEVICES --names --timeout 60s'
 const LISTED = {code: 0, stdout: 'devices.a\n'}

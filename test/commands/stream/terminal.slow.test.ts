@@ -2,12 +2,12 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {connect} from '@nats-io/transport-node'
 import {describe, expect, test} from 'vitest'
-import {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {connectAsCommand} from '../../support/servers/connection.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import type {Running} from '#support/run/cli.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {url, nats} = await startServer({jetstream: true})
 const api = new JetStreamApi(await connectAsCommand(url), {timeout: 5000})

@@ -1,11 +1,11 @@
 import {setTimeout as sleep} from 'node:timers/promises'
 import {expect, test} from 'vitest'
-import {createJobProgram, range} from '../../support/fixtures/jobs.ts'
-import {generator} from '../../support/random/random.ts'
-import type {Running} from '../../support/run/cli.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
-import {startClusterWithSlowRoutes} from '../../support/servers/slow-routes.ts'
+import {createJobProgram, range} from '#support/fixtures/jobs.ts'
+import {generator} from '#support/random/random.ts'
+import type {Running} from '#support/run/cli.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {startClusterWithSlowRoutes} from '#support/servers/slow-routes.ts'
 
 const REPLACEMENTS = 20
 const DRAIN = '--drain-timeout 2m'

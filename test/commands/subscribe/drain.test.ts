@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {createJobProgram, range} from '../../support/fixtures/jobs.ts'
-import {createGate} from '../../support/run/gate.ts'
-import {startWithPipe} from '../../support/run/stalled.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {createJobProgram, range} from '#support/fixtures/jobs.ts'
+import {createGate} from '#support/run/gate.ts'
+import {startWithPipe} from '#support/run/stalled.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)

@@ -3,12 +3,12 @@ import {createServer} from 'node:net'
 import {join} from 'node:path'
 import type {NatsConnection} from '@nats-io/nats-core'
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {testOnLinux} from '../../support/linux.ts'
-import {subscribe, subscribed, three} from '../../support/run/subscribing.ts'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {subscribe, subscribed, three} from '#support/run/subscribing.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats} = server

@@ -1,11 +1,11 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {type Client, connectTo, numbers, until} from '../../support/servers/client.ts'
+import {type Client, connectTo, numbers, until} from '#support/servers/client.ts'
 import {
   startCluster,
   startServer,
   type TestCluster,
   type TestServer,
-} from '../../support/servers/server.ts'
+} from '#support/servers/server.ts'
 
 describe('a server that restarts', () => {
   test('causes no gaps or duplicates', async () => {

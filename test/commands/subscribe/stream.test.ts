@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {createGate} from '../../support/run/gate.ts'
-import {connectTo, numbers, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {createGate} from '#support/run/gate.ts'
+import {connectTo, numbers, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const connect = () => connectTo(server.url)
 

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {subscribe, subscribed, subscribeInTerminal, three} from '../../support/run/subscribing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {subscribe, subscribed, subscribeInTerminal, three} from '#support/run/subscribing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const {nats} = server

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {passwordAuth} from '../../support/fixtures/auth.ts'
-import {readHint} from '../../support/run/hints.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {passwordAuth} from '#support/fixtures/auth.ts'
+import {readHint} from '#support/run/hints.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const allow = ['$JS.API.CONSUMER.MSG.NEXT.>', '$JS.ACK.>']
 const config = passwordAuth([

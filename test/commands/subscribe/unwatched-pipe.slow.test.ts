@@ -1,8 +1,8 @@
 // On macOS and Windows, only a write shows that the reader of a pipe has exited. The same holds on
 // Linux for a socket, which is what a spawned process gets as its stdout.
 import {expect, test} from 'vitest'
-import {connectTo, until} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({jetstream: true})
 const client = await connectTo(server.url)

@@ -1,11 +1,11 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
-import {testRefusals} from '../../support/run/refusals.ts'
-import {subscribe} from '../../support/run/subscribing.ts'
-import {type Client, connectTo} from '../../support/servers/client.ts'
-import {NOWHERE} from '../../support/servers/nowhere.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {testRefusals} from '#support/run/refusals.ts'
+import {subscribe} from '#support/run/subscribing.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 const OFFLINE = ['-s', NOWHERE]
 

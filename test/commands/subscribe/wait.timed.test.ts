@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {subscribe} from '../../support/run/subscribing.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {subscribe} from '#support/run/subscribing.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const server = await startServer({http: true})
 const client = await connectTo(server.url)

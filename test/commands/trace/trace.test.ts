@@ -1,8 +1,8 @@
 import {beforeAll, expect, test} from 'vitest'
-import {nats as program} from '../../support/run/cli.ts'
-import {type Client, connectTo, until} from '../../support/servers/client.ts'
-import {startServer, type TestServer} from '../../support/servers/server.ts'
-import {startSystem} from '../../support/servers/system.ts'
+import {nats as program} from '#support/run/cli.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 /** The accounts of a server. `allow` contains `allow_trace`, which servers before 2.11 reject. */
 const accounts = (allow: string) => `

@@ -1,10 +1,10 @@
 import {cpSync, readFileSync, statSync, truncateSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect} from 'vitest'
-import {BackupWriter} from '../../../src/lib/topics/backup/archive/writer.ts'
-import {archivePath} from '../../../src/lib/topics/backup/folder.ts'
-import {nats} from '../../support/run/cli.ts'
-import {connectTo} from '../../support/servers/client.ts'
+import {nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {BackupWriter} from '#topics/backup/archive/writer.ts'
+import {archivePath} from '#topics/backup/folder.ts'
 
 /** The number of messages in each backup that has some, by the name of its stream. */
 export const SAVED_MESSAGES: {[stream: string]: number} = {SAVED: 10, EXPIRED: 4, MISSPELT: 4}

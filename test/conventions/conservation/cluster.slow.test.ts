@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../support/servers/client.ts'
-import {startSystem} from '../../support/servers/system.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startSystem} from '#support/servers/system.ts'
 import {LINES} from './lines.ts'
 import {EVACUATIONS} from './obstacles.ts'
 import {findWrongPreview, runPreview} from './preview.ts'

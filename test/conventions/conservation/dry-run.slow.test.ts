@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../support/lifetime.ts'
-import {nats} from '../../support/run/cli.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 import {countAnnounced} from './messages.ts'
 import {LOCAL_LINES, OBSTACLES} from './obstacles.ts'
 import {findWrongPreview, runPreview} from './preview.ts'

@@ -1,8 +1,8 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {writeExampleFiles} from '../../support/fixtures/examples.ts'
-import {type Command, commands, listExamples, typed} from '../../support/program/build.ts'
-import {UNKNOWN_HOST} from '../../support/servers/nowhere.ts'
+import {writeExampleFiles} from '#support/fixtures/examples.ts'
+import {type Command, commands, listExamples, typed} from '#support/program/build.ts'
+import {UNKNOWN_HOST} from '#support/servers/nowhere.ts'
 
 // Creates command lines for all commands from their declarations: a new command is covered if its
 // arguments and flags have the names that others use, and otherwise by the examples in its help.

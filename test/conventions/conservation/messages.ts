@@ -1,4 +1,4 @@
-import {type Client, until} from '../../support/servers/client.ts'
+import {type Client, until} from '#support/servers/client.ts'
 
 type Stored = {seq: number; time: string; data?: string}
 

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {commands, typed} from '../../support/program/build.ts'
+import {commands, typed} from '#support/program/build.ts'
 import {findImpact, LINES} from './lines.ts'
 import {LOCAL_LINES, RESUMING} from './obstacles.ts'
 import {isAccepted} from './preview.ts'

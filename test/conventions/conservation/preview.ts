@@ -1,4 +1,4 @@
-import type {Result} from '../../support/run/cli.ts'
+import type {Result} from '#support/run/cli.ts'
 import {countAnnounced} from './messages.ts'
 
 /** The dry run of a line, made just before the line itself. */

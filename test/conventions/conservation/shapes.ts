@@ -1,8 +1,8 @@
 import {Kvm} from '@nats-io/kv'
 import {Objm} from '@nats-io/obj'
 import {createInbox} from '@nats-io/transport-node'
+import {type Client, until} from '#support/servers/client.ts'
 import {waitForConsumer} from '../../commands/lint/scenarios/load.ts'
-import {type Client, until} from '../../support/servers/client.ts'
 
 /** A kind of stream on which commands are tried. */
 export type Shape = {

@@ -1,9 +1,9 @@
 import {mkdirSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
-import {signJwt} from '../../../src/lib/topics/auth/jwt/jwt.ts'
-import {getSeed, newKey} from '../../../src/lib/topics/auth/jwt/nkeys.ts'
-import {createResult} from '../../support/fixtures/bench-results.ts'
-import {temporaryFolder} from '../../support/lifetime.ts'
+import {createResult} from '#support/fixtures/bench-results.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {signJwt} from '#topics/auth/jwt/jwt.ts'
+import {getSeed, newKey} from '#topics/auth/jwt/nkeys.ts'
 import {ACCOUNT, EVIL, OPERATOR, SLY, STREAM, USER} from './text.ts'
 
 /**

@@ -1,4 +1,4 @@
-import {KINDS} from '../../../src/lib/topics/events/event.ts'
+import {KINDS} from '#topics/events/event.ts'
 import {EVIL, SLY} from './text.ts'
 
 /** Adds hostile text wherever a server or another user could put it. */

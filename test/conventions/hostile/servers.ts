@@ -1,8 +1,8 @@
 import {createServer} from 'node:net'
 import {headers} from '@nats-io/transport-node'
-import {atEnd} from '../../support/lifetime.ts'
-import {connectTo} from '../../support/servers/client.ts'
-import {startServer} from '../../support/servers/server.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 import {evilEvents, serverAnswer, serviceAnswer, withHostileText} from './responses.ts'
 import {CONSUMER, EVIL, KEY, OBJECT, SLY, STREAM} from './text.ts'
 

@@ -9,11 +9,11 @@ import {
   pullOne,
   push,
   type Source,
-} from '../../support/faults/consumers.ts'
-import {expectBodies} from '../../support/faults/links/bodies.ts'
-import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
-import {expectTimelyAcknowledgements} from '../../support/faults/links/patience.ts'
-import type {LinkTrial} from '../../support/faults/links/trial.ts'
+} from '#support/faults/consumers.ts'
+import {expectBodies} from '#support/faults/links/bodies.ts'
+import {type LinkScenario, overLinks} from '#support/faults/links/matrix.ts'
+import {expectTimelyAcknowledgements} from '#support/faults/links/patience.ts'
+import type {LinkTrial} from '#support/faults/links/trial.ts'
 
 /** The server would count it in real time, and flood the link on a busy machine. */
 const ACK_WAIT_MS = 3_600_000

@@ -1,10 +1,10 @@
 import {expect} from 'vitest'
-import {publishOne} from '../../../src/lib/core/jetstream/publish/one.ts'
-import {Composer} from '../../../src/lib/core/message/composer.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
-import type {PublishFlags} from '../../../src/lib/topics/publish/flags.ts'
-import {type PublishRecord, store} from '../../../src/lib/topics/publish/store.ts'
-import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
+import {publishOne} from '#core/jetstream/publish/one.ts'
+import {Composer} from '#core/message/composer.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {type LinkScenario, overLinks} from '#support/faults/links/matrix.ts'
+import type {PublishFlags} from '#topics/publish/flags.ts'
+import {type PublishRecord, store} from '#topics/publish/store.ts'
 
 const pipelined = (name: string, given: Partial<PublishFlags>): LinkScenario => ({
   name,

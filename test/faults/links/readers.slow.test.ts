@@ -1,6 +1,6 @@
-import {expectBodies} from '../../support/faults/links/bodies.ts'
-import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
-import {cat, listValues, type Read, subscribe, watch} from '../../support/faults/readers.ts'
+import {expectBodies} from '#support/faults/links/bodies.ts'
+import {type LinkScenario, overLinks} from '#support/faults/links/matrix.ts'
+import {cat, listValues, type Read, subscribe, watch} from '#support/faults/readers.ts'
 
 type Options = {config?: object; isNew?: boolean; follows?: boolean}
 

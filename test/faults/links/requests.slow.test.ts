@@ -1,10 +1,10 @@
 import {expect} from 'vitest'
-import {describeError, ExitCode} from '../../../src/lib/core/base/errors.ts'
-import type {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
-import {streamInfo} from '../../../src/lib/core/jetstream/api/streams.ts'
-import type {Direction} from '../../support/faults/links/cases.ts'
-import {type LinkScenario, overLinks} from '../../support/faults/links/matrix.ts'
-import type {LinkTrial} from '../../support/faults/links/trial.ts'
+import {describeError, ExitCode} from '#core/base/errors.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import type {Direction} from '#support/faults/links/cases.ts'
+import {type LinkScenario, overLinks} from '#support/faults/links/matrix.ts'
+import type {LinkTrial} from '#support/faults/links/trial.ts'
 
 /** Timers look at the connection only now and then. */
 const SLACK_MS = 500

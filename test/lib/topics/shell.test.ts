@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {CmdScript} from '../../../src/lib/topics/shell/cmd.ts'
-import {parseLine} from '../../../src/lib/topics/shell/syntax.ts'
+import {CmdScript} from '#topics/shell/cmd.ts'
+import {parseLine} from '#topics/shell/syntax.ts'
 
 function parseOnWindows(text: string) {
   const cmd = new CmdScript(['C:\\nats.exe', '-s', 'a'])

@@ -1,3 +1,3 @@
-import {testAuthExamples} from '../../support/pages/examples.ts'
+import {testAuthExamples} from '#support/pages/examples.ts'
 
 await testAuthExamples()

@@ -1,3 +1,3 @@
-import {testClusteredExamples} from '../../support/pages/examples.ts'
+import {testClusteredExamples} from '#support/pages/examples.ts'
 
 await testClusteredExamples()

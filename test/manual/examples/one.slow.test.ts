@@ -1,3 +1,3 @@
-import {testPartOfExamples} from '../../support/pages/examples.ts'
+import {testPartOfExamples} from '#support/pages/examples.ts'
 
 await testPartOfExamples(0, 2)

@@ -1,3 +1,3 @@
-import {testExamplesInShell} from '../../support/pages/examples.ts'
+import {testExamplesInShell} from '#support/pages/examples.ts'
 
 await testExamplesInShell()

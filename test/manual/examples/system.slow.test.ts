@@ -1,3 +1,3 @@
-import {testSystemExamples} from '../../support/pages/examples.ts'
+import {testSystemExamples} from '#support/pages/examples.ts'
 
 await testSystemExamples()

@@ -1,5 +1,5 @@
 import FakeTimers from '@sinonjs/fake-timers'
-import {failure} from '../../../src/lib/core/base/errors.ts'
+import {failure} from '#core/base/errors.ts'
 import {RealWork} from './real-work.ts'
 
 const {setTimeout: setRealTimeout, clearTimeout: clearRealTimeout} = globalThis

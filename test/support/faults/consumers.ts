@@ -1,10 +1,10 @@
-import {type ConsumerInfo, consumerInfo} from '../../../src/lib/core/jetstream/api/consumers.ts'
-import {Acknowledger} from '../../../src/lib/core/jetstream/consume/acknowledger.ts'
-import {Pull} from '../../../src/lib/core/jetstream/consume/pull.ts'
-import {Push} from '../../../src/lib/core/jetstream/consume/push.ts'
-import {sendConfirmed} from '../../../src/lib/core/jetstream/consume/replies.ts'
-import type {Receiver} from '../../../src/lib/core/wire/receiver.ts'
-import type {Frame} from '../../../src/lib/core/wire/scanner.ts'
+import {type ConsumerInfo, consumerInfo} from '#core/jetstream/api/consumers.ts'
+import {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
+import {Pull} from '#core/jetstream/consume/pull.ts'
+import {Push} from '#core/jetstream/consume/push.ts'
+import {sendConfirmed} from '#core/jetstream/consume/replies.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import type {Context} from './trial.ts'
 
 /** Redeliveries count, too, and must not end a fetch. */

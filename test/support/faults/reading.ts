@@ -1,5 +1,5 @@
 import {expect} from 'vitest'
-import {forwardTo} from '../../../src/lib/core/output/reporter.ts'
+import {forwardTo} from '#core/output/reporter.ts'
 import type {Read} from './readers.ts'
 import {GAPS} from './stream.ts'
 import type {Scenario} from './sweep.ts'

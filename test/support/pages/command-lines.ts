@@ -1,6 +1,6 @@
+import {flagTable} from '#core/base/flag-words.ts'
+import {readTokens} from '#core/flags/tokens.ts'
 import {type Index, interpret} from '../../../src/argv.ts'
-import {flagTable} from '../../../src/lib/core/base/flag-words.ts'
-import {readTokens} from '../../../src/lib/core/flags/tokens.ts'
 import {commands, globalFlags, index} from '../program/build.ts'
 import {splitWords} from '../run/shell-words.ts'
 

@@ -1,7 +1,7 @@
 import {cpSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {cacheFolder} from '../../../src/lib/topics/server-run/find.ts'
+import {cacheFolder} from '#topics/server-run/find.ts'
 import {createAuthFixture} from '../fixtures/auth-examples.ts'
 import {
   createExampleData,

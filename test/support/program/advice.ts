@@ -1,4 +1,4 @@
-import {resolveImpact} from '../../../src/lib/core/connection/settings/impact.ts'
+import {resolveImpact} from '#core/connection/settings/impact.ts'
 import {commands, typed} from './build.ts'
 
 /** `nats`, global flags with their values, and the rest of the command line. */

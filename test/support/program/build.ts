@@ -1,7 +1,7 @@
 import {readFileSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
+import type {Impact} from '#core/connection/settings/impact.ts'
 import type {Index, Node} from '../../../src/argv.ts'
-import type {Impact} from '../../../src/lib/core/connection/settings/impact.ts'
 
 export const ROOT = join(import.meta.dirname, '..', '..', '..')
 

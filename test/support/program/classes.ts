@@ -1,8 +1,8 @@
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
-import type {GoClient} from '../../../src/lib/core/base/compat.ts'
-import {config} from '../../../src/lib/core/flags/oclif-config.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {config} from '#core/flags/oclif-config.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {BUILD, commands, typed} from './build.ts'
 
 type Declared = {

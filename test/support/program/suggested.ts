@@ -1,6 +1,7 @@
 // Finds commands and flags that do not exist in what the program suggests.
+
+import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
 import type {Node} from '../../../src/argv.ts'
-import {type FlagTable, flagTable} from '../../../src/lib/core/base/flag-words.ts'
 import {commands, globalFlags, index} from './build.ts'
 
 const toTable = (flags: object) => flagTable(flags as Parameters<typeof flagTable>[0])

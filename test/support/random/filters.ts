@@ -1,6 +1,6 @@
 import {expect} from 'vitest'
-import {UsageError} from '../../../src/lib/core/base/errors.ts'
-import {type Reporter, SILENT} from '../../../src/lib/core/output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {recordIn} from '../run/reporter.ts'
 import {generator} from './random.ts'
 

@@ -1,12 +1,12 @@
 // Simulated systems with a known capacity. Their steps have single latencies, which take the same way
 // to a verdict as measured ones. Times are in milliseconds.
 
-import {LatencyRecorder} from '../../../src/lib/topics/bench/measure/latency-timeline.ts'
-import {Tally} from '../../../src/lib/topics/bench/measure/tally.ts'
-import type {Timeline} from '../../../src/lib/topics/bench/result/result.ts'
-import {combineRun, type GroupReport} from '../../../src/lib/topics/bench/result/totals.ts'
-import {limitToReached, StepJudge} from '../../../src/lib/topics/bench/run/search/judge.ts'
-import {searchRate} from '../../../src/lib/topics/bench/run/search/search.ts'
+import {LatencyRecorder} from '#topics/bench/measure/latency-timeline.ts'
+import {Tally} from '#topics/bench/measure/tally.ts'
+import type {Timeline} from '#topics/bench/result/result.ts'
+import {combineRun, type GroupReport} from '#topics/bench/result/totals.ts'
+import {limitToReached, StepJudge} from '#topics/bench/run/search/judge.ts'
+import {searchRate} from '#topics/bench/run/search/search.ts'
 import {createResult, createRun} from '../fixtures/bench-results.ts'
 import {generator} from './random.ts'
 

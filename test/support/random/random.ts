@@ -1,4 +1,4 @@
-import {toInteger} from '../../../src/lib/core/base/integers.ts'
+import {toInteger} from '#core/base/integers.ts'
 
 /** Creates random values that are the same for the same seed. */
 export function generator(seed: number) {

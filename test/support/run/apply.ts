@@ -1,8 +1,8 @@
-import type {JetStreamApi} from '../../../src/lib/core/jetstream/api/api.ts'
-import {Announcement} from '../../../src/lib/core/jetstream/api/destructive/announcement.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
-import {applyChanges} from '../../../src/lib/topics/apply/perform/apply.ts'
-import type {Change} from '../../../src/lib/topics/apply/plan/change.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {applyChanges} from '#topics/apply/perform/apply.ts'
+import type {Change} from '#topics/apply/plan/change.ts'
 
 const silent = {log() {}, reporter: SILENT, confirm: async () => false}
 

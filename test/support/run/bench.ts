@@ -1,5 +1,5 @@
 import {expect} from 'vitest'
-import type {BenchmarkResult, Run} from '../../../src/lib/topics/bench/result/result.ts'
+import type {BenchmarkResult, Run} from '#topics/bench/result/result.ts'
 import {type Nats, type Options, toWords, type Words} from './cli.ts'
 
 export type Benchmark = {result: BenchmarkResult; run: Run; code: number | null; stderr: string}

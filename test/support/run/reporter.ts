@@ -1,4 +1,4 @@
-import {forwardTo} from '../../../src/lib/core/output/reporter.ts'
+import {forwardTo} from '#core/output/reporter.ts'
 
 /** A reporter that adds its lines to a list. */
 export const recordIn = (lines: string[]) => forwardTo(({text}) => lines.push(text))

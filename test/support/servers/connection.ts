@@ -1,6 +1,6 @@
-import {closeConnection, openConnection} from '../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../src/lib/core/connection/settings/settings.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {atEnd} from '../lifetime.ts'
 
 /**

@@ -1,15 +1,10 @@
 import {resolve} from 'node:path'
-import {maskSecrets} from '../../../src/lib/core/base/secrets.ts'
-import {compareVersions} from '../../../src/lib/core/base/versions.ts'
-import {SILENT} from '../../../src/lib/core/output/reporter.ts'
-import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
-import {
-  findCached,
-  findServer,
-  matchesVersion,
-  serverVersion,
-} from '../../../src/lib/topics/server-run/find.ts'
-import {installServer} from '../../../src/lib/topics/server-run/install.ts'
+import {maskSecrets} from '#core/base/secrets.ts'
+import {compareVersions} from '#core/base/versions.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {debianSource} from '#topics/server-run/apt.ts'
+import {findCached, findServer, matchesVersion, serverVersion} from '#topics/server-run/find.ts'
+import {installServer} from '#topics/server-run/install.ts'
 import {findProgram} from '../tools/programs.ts'
 
 /**

@@ -1,4 +1,4 @@
-import {debianSource} from '../../../src/lib/topics/server-run/apt.ts'
+import {debianSource} from '#topics/server-run/apt.ts'
 import {skipCurrent} from '../runner.ts'
 import {findProgram} from './programs.ts'
 

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {connectionFlags, connectionReport} from '../../../lib/topics/server/connections.ts'
-import {ReportCommand, viewFlags} from '../../../lib/topics/server/report.ts'
+import {examples} from '#core/flags/flags.ts'
+import {connectionFlags, connectionReport} from '#topics/server/connections.ts'
+import {ReportCommand, viewFlags} from '#topics/server/report.ts'
 
 export default class AccountReportConnections extends ReportCommand {
   readonly impact = 'reads'

@@ -1,14 +1,8 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {bytes, number} from '../../../lib/core/output/human.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers} from '../../../lib/core/system-api/conform.ts'
-import {
-  type Columns,
-  ReportCommand,
-  rowReport,
-  sum,
-  viewFlags,
-} from '../../../lib/topics/server/report.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bytes, number} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, integers} from '#core/system-api/conform.ts'
+import {type Columns, ReportCommand, rowReport, sum, viewFlags} from '#topics/server/report.ts'
 
 const TRAFFIC = integers('msgs', 'bytes')
 const STATISTICS = {

@@ -1,24 +1,17 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {
-  Args,
-  examples,
-  Flags,
-  textFlag,
-  withFallbacks,
-  withGroups,
-} from '../../../lib/core/flags/flags.ts'
-import {askText, askYes, describeDefaults} from '../../../lib/core/output/prompt/ask.ts'
-import {shouldAsk} from '../../../lib/core/output/prompt/questions.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, textFlag, withFallbacks, withGroups} from '#core/flags/flags.ts'
+import {askText, askYes, describeDefaults} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {
   accountContradictions,
   accountFlags,
   accountGroups,
   applyAccountFlags,
   UNLIMITED,
-} from '../../../lib/topics/auth/account/limits.ts'
-import {createAccount} from '../../../lib/topics/auth/change/change.ts'
-import {renderAccount, storedAccount} from '../../../lib/topics/auth/show/render.ts'
-import {chooseOperator, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/account/limits.ts'
+import {createAccount} from '#topics/auth/change/change.ts'
+import {renderAccount, storedAccount} from '#topics/auth/show/render.ts'
+import {chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountAdd extends NatsCommand {
   readonly impact = 'writes'

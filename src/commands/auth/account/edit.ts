@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {examples, type FlagValues, withGroups} from '../../../lib/core/flags/flags.ts'
+import {shellLine} from '#core/base/text.ts'
+import {examples, type FlagValues, withGroups} from '#core/flags/flags.ts'
 import {
   accountContradictions,
   accountFlags,
@@ -8,25 +8,22 @@ import {
   applyAccountFlags,
   removeTier,
   tierFlag,
-} from '../../../lib/topics/auth/account/limits.ts'
-import {
-  applyRevocationFlags,
-  revocationFlags,
-} from '../../../lib/topics/auth/account/revocations.ts'
+} from '#topics/auth/account/limits.ts'
+import {applyRevocationFlags, revocationFlags} from '#topics/auth/account/revocations.ts'
 import {
   applyPermissionFlags,
   clearPermissions,
   hasPermissions,
   permissionFlags,
   splitPermissionFlags,
-} from '../../../lib/topics/auth/account/user-limits.ts'
-import {applyCalloutFlags, calloutFlags} from '../../../lib/topics/auth/callout/settings.ts'
-import {changeAccount} from '../../../lib/topics/auth/change/change.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import type {AccountClaims} from '../../../lib/topics/auth/jwt/claims.ts'
-import {renderAccount, storedAccount} from '../../../lib/topics/auth/show/render.ts'
-import {accountArg, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/account/user-limits.ts'
+import {applyCalloutFlags, calloutFlags} from '#topics/auth/callout/settings.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {tagFlag, withTags} from '#topics/auth/flags.ts'
+import type {AccountClaims} from '#topics/auth/jwt/claims.ts'
+import {renderAccount, storedAccount} from '#topics/auth/show/render.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 
 const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
 

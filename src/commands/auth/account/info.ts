@@ -1,9 +1,9 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {listRevocations} from '../../../lib/topics/auth/account/revocations.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderAccount, storedAccount} from '../../../lib/topics/auth/show/render.ts'
-import {accountArg, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
+import {examples} from '#core/flags/flags.ts'
+import {listRevocations} from '#topics/auth/account/revocations.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {secretsFlag} from '#topics/auth/flags.ts'
+import {renderAccount, storedAccount} from '#topics/auth/show/render.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountInfo extends AccountCommand {
   readonly impact = 'reads'

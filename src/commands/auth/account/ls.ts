@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../lib/core/output/layout/table.ts'
-import {hasJetStream} from '../../../lib/topics/auth/account/limits.ts'
-import {chooseOperator, isSystem, operatorArg} from '../../../lib/topics/auth/store/select.ts'
-import {listAccounts, listUsers} from '../../../lib/topics/auth/store/store.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {hasJetStream} from '#topics/auth/account/limits.ts'
+import {chooseOperator, isSystem, operatorArg} from '#topics/auth/store/select.ts'
+import {listAccounts, listUsers} from '#topics/auth/store/store.ts'
 
 export default class AuthAccountLs extends NatsCommand {
   readonly impact = 'reads'

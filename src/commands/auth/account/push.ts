@@ -1,8 +1,8 @@
-import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
-import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import {describeDifferences} from '../../../lib/topics/auth/differences.ts'
-import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {describeDifferences} from '#topics/auth/differences.ts'
+import {ResolverCommand} from '#topics/auth/resolver/command.ts'
 import {
   checkSigner,
   choosePushQuestion,
@@ -12,7 +12,7 @@ import {
   isNewer,
   listDistrusting,
   type TrustedKeys,
-} from '../../../lib/topics/auth/resolver/push-review.ts'
+} from '#topics/auth/resolver/push-review.ts'
 import {
   needsReissue,
   reissue,
@@ -21,7 +21,7 @@ import {
   withKeptRevocation,
   withLateDeletion,
   withSigningError,
-} from '../../../lib/topics/auth/resolver/reissue.ts'
+} from '#topics/auth/resolver/reissue.ts'
 import {
   type Audience,
   listOthers,
@@ -30,16 +30,11 @@ import {
   type ResolvedAccount,
   type StoredVersion,
   type Update,
-} from '../../../lib/topics/auth/resolver/resolver.ts'
-import {shownTime} from '../../../lib/topics/auth/show/render.ts'
-import {
-  accountArg,
-  chooseAccount,
-  chooseOperator,
-  operatorFlag,
-} from '../../../lib/topics/auth/store/select.ts'
-import {type Account, listAccounts} from '../../../lib/topics/auth/store/store.ts'
-import {refuseCopies} from '../../../lib/topics/auth/store/two-stores.ts'
+} from '#topics/auth/resolver/resolver.ts'
+import {shownTime} from '#topics/auth/show/render.ts'
+import {accountArg, chooseAccount, chooseOperator, operatorFlag} from '#topics/auth/store/select.ts'
+import {type Account, listAccounts} from '#topics/auth/store/store.ts'
+import {refuseCopies} from '#topics/auth/store/two-stores.ts'
 
 type Pushed = {name: string; public_key: string; kept: boolean; servers: Update[]}
 type Target = Audience & {trusted?: TrustedKeys}

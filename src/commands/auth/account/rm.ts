@@ -1,18 +1,14 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {joinWithAnd} from '../../../lib/core/base/text.ts'
-import {Args, confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import {
-  describeKeptSeeds,
-  listImporters,
-  removeFolder,
-} from '../../../lib/topics/auth/change/remove.ts'
-import {ResolverCommand} from '../../../lib/topics/auth/resolver/command.ts'
-import {removeFromServers} from '../../../lib/topics/auth/resolver/resolver.ts'
-import {listAccountKeys} from '../../../lib/topics/auth/store/keys.ts'
-import {isSystem, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
-import {listAccounts, listUsers} from '../../../lib/topics/auth/store/store.ts'
-import {refuseCopies} from '../../../lib/topics/auth/store/two-stores.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {joinWithAnd} from '#core/base/text.ts'
+import {Args, confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {describeKeptSeeds, listImporters, removeFolder} from '#topics/auth/change/remove.ts'
+import {ResolverCommand} from '#topics/auth/resolver/command.ts'
+import {removeFromServers} from '#topics/auth/resolver/resolver.ts'
+import {listAccountKeys} from '#topics/auth/store/keys.ts'
+import {isSystem, operatorFlag} from '#topics/auth/store/select.ts'
+import {listAccounts, listUsers} from '#topics/auth/store/store.ts'
+import {refuseCopies} from '#topics/auth/store/two-stores.ts'
 
 export default class AuthAccountRm extends ResolverCommand {
   readonly impact = 'deletes'

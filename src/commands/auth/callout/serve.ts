@@ -1,29 +1,18 @@
 import type {Msg} from '@nats-io/nats-core'
-import {describeError, UsageError} from '../../../lib/core/base/errors.ts'
-import {
-  examples,
-  Flags,
-  positiveDuration,
-  textFlag,
-  withFallbacks,
-} from '../../../lib/core/flags/flags.ts'
-import {splitCommand} from '../../../lib/core/message/program.ts'
-import type {Reporter} from '../../../lib/core/output/reporter.ts'
-import {Backlog} from '../../../lib/topics/auth/callout/backlog.ts'
-import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
-import {askProgram} from '../../../lib/topics/auth/callout/grant.ts'
-import {createConfigIssuer, createOperatorIssuer} from '../../../lib/topics/auth/callout/issuer.ts'
-import {loadXkeys, xkeyFlag} from '../../../lib/topics/auth/callout/request.ts'
-import {CALLOUT_SUBJECT} from '../../../lib/topics/auth/callout/response.ts'
-import {answer, type Service} from '../../../lib/topics/auth/callout/service.ts'
-import {readKey} from '../../../lib/topics/auth/files.ts'
-import {
-  chooseAccount,
-  chooseOperator,
-  findRole,
-  operatorFlag,
-} from '../../../lib/topics/auth/store/select.ts'
-import {operators} from '../../../lib/topics/auth/store/store.ts'
+import {describeError, UsageError} from '#core/base/errors.ts'
+import {examples, Flags, positiveDuration, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {splitCommand} from '#core/message/program.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {Backlog} from '#topics/auth/callout/backlog.ts'
+import {CalloutCommand} from '#topics/auth/callout/command.ts'
+import {askProgram} from '#topics/auth/callout/grant.ts'
+import {createConfigIssuer, createOperatorIssuer} from '#topics/auth/callout/issuer.ts'
+import {loadXkeys, xkeyFlag} from '#topics/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '#topics/auth/callout/response.ts'
+import {answer, type Service} from '#topics/auth/callout/service.ts'
+import {readKey} from '#topics/auth/files.ts'
+import {chooseAccount, chooseOperator, findRole, operatorFlag} from '#topics/auth/store/select.ts'
+import {operators} from '#topics/auth/store/store.ts'
 
 /** By default, a server waits two seconds. */
 const COMMAND_TIMEOUT_MS = 1500

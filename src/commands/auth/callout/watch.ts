@@ -1,13 +1,13 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {CalloutCommand} from '../../../lib/topics/auth/callout/command.ts'
-import {loadXkeys, xkeyFlag} from '../../../lib/topics/auth/callout/request.ts'
-import {CALLOUT_SUBJECT} from '../../../lib/topics/auth/callout/response.ts'
+import {examples} from '#core/flags/flags.ts'
+import {CalloutCommand} from '#topics/auth/callout/command.ts'
+import {loadXkeys, xkeyFlag} from '#topics/auth/callout/request.ts'
+import {CALLOUT_SUBJECT} from '#topics/auth/callout/response.ts'
 import {
   LoginWatcher,
   MAX_CLOSE_MS,
   REFUSAL_SUBJECT,
   RESPONSE_SUBJECT,
-} from '../../../lib/topics/auth/callout/watch.ts'
+} from '#topics/auth/callout/watch.ts'
 
 export default class AuthCalloutWatch extends CalloutCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags, override, textFlag} from '../../../lib/core/flags/flags.ts'
-import {readInput, refuseExisting, writeNew} from '../../../lib/topics/auth/files.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, override, textFlag} from '#core/flags/flags.ts'
+import {readInput, refuseExisting, writeNew} from '#topics/auth/files.ts'
 import {
   getSeed,
   KEY_KINDS,
@@ -8,7 +8,7 @@ import {
   keyFromEntropy,
   newKey,
   vanityKey,
-} from '../../../lib/topics/auth/jwt/nkeys.ts'
+} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyGen extends NatsCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {readInput, readKey, readPublicKey, writeNew} from '../../../lib/topics/auth/files.ts'
-import {sealFlags} from '../../../lib/topics/auth/flags.ts'
-import {seal} from '../../../lib/topics/auth/jwt/nkeys.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readInput, readKey, readPublicKey, writeNew} from '#topics/auth/files.ts'
+import {sealFlags} from '#topics/auth/flags.ts'
+import {seal} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeySeal extends NatsCommand {
   readonly impact = 'reads'

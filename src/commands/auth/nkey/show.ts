@@ -1,7 +1,7 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {readKey} from '../../../lib/topics/auth/files.ts'
-import {kindOfKey} from '../../../lib/topics/auth/jwt/nkeys.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readKey} from '#topics/auth/files.ts'
+import {kindOfKey} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyShow extends NatsCommand {
   readonly impact = 'reads'

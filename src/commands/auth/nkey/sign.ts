@@ -1,7 +1,7 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {readInput, readKey} from '../../../lib/topics/auth/files.ts'
-import {signWith} from '../../../lib/topics/auth/jwt/nkeys.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readInput, readKey} from '#topics/auth/files.ts'
+import {signWith} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeySign extends NatsCommand {
   readonly impact = 'reads'

@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {readInput, readKey, readPublicKey, writeNew} from '../../../lib/topics/auth/files.ts'
-import {sealFlags} from '../../../lib/topics/auth/flags.ts'
-import {fromBase64, unseal} from '../../../lib/topics/auth/jwt/nkeys.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readInput, readKey, readPublicKey, writeNew} from '#topics/auth/files.ts'
+import {sealFlags} from '#topics/auth/flags.ts'
+import {fromBase64, unseal} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyUnseal extends NatsCommand {
   readonly impact = 'reads'

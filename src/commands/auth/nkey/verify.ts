@@ -1,8 +1,8 @@
-import {CliError} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {readInput, readPublicKey, readText} from '../../../lib/topics/auth/files.ts'
-import {verifies} from '../../../lib/topics/auth/jwt/nkeys.ts'
+import {CliError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {readInput, readPublicKey, readText} from '#topics/auth/files.ts'
+import {verifies} from '#topics/auth/jwt/nkeys.ts'
 
 export default class AuthNkeyVerify extends NatsCommand {
   readonly impact = 'reads'

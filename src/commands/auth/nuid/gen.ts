@@ -1,5 +1,5 @@
 import {nuid} from '@nats-io/nats-core'
-import {NatsCommand} from '../../../lib/core/command.ts'
+import {NatsCommand} from '#core/command.ts'
 
 export default class AuthNuidGen extends NatsCommand {
   readonly impact = 'reads'

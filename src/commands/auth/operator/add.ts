@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {askText} from '../../../lib/core/output/prompt/ask.ts'
-import {createOperator} from '../../../lib/topics/auth/change/change.ts'
-import {applyOperatorFlags, operatorFlags} from '../../../lib/topics/auth/flags.ts'
-import {newKey} from '../../../lib/topics/auth/jwt/nkeys.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {askText} from '#core/output/prompt/ask.ts'
+import {createOperator} from '#topics/auth/change/change.ts'
+import {applyOperatorFlags, operatorFlags} from '#topics/auth/flags.ts'
+import {newKey} from '#topics/auth/jwt/nkeys.ts'
+import {renderOperator, storedOperator} from '#topics/auth/show/render.ts'
 
 export default class AuthOperatorAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,16 +1,11 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, override, textFlag} from '../../../lib/core/flags/flags.ts'
-import {isStdout, readWhole, statIfExists} from '../../../lib/core/os/files.ts'
-import {
-  createBackup,
-  isEncrypted,
-  MAX_BACKUP_SIZE,
-  readBackup,
-} from '../../../lib/topics/auth/change/backup.ts'
-import {readKey, writeNew} from '../../../lib/topics/auth/files.ts'
-import {readJwt} from '../../../lib/topics/auth/jwt/jwt.ts'
-import {chooseOperator} from '../../../lib/topics/auth/store/select.ts'
-import type {Operator} from '../../../lib/topics/auth/store/store.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, override, textFlag} from '#core/flags/flags.ts'
+import {isStdout, readWhole, statIfExists} from '#core/os/files.ts'
+import {createBackup, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '#topics/auth/change/backup.ts'
+import {readKey, writeNew} from '#topics/auth/files.ts'
+import {readJwt} from '#topics/auth/jwt/jwt.ts'
+import {chooseOperator} from '#topics/auth/store/select.ts'
+import type {Operator} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorBackup extends NatsCommand {
   readonly impact = 'reads'

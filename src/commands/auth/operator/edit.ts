@@ -1,19 +1,14 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags, textFlag} from '../../../lib/core/flags/flags.ts'
-import {hasJetStream} from '../../../lib/topics/auth/account/limits.ts'
-import {changeOperator} from '../../../lib/topics/auth/change/change.ts'
-import {applyOperatorFlags, operatorFlags, tagFlag} from '../../../lib/topics/auth/flags.ts'
-import {untrustedAccounts} from '../../../lib/topics/auth/resolver/server-config.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
-import {chooseOperator, findAccountKey, operatorArg} from '../../../lib/topics/auth/store/select.ts'
-import {
-  listAccounts,
-  listUserSigners,
-  listUsers,
-  type Operator,
-} from '../../../lib/topics/auth/store/store.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, textFlag} from '#core/flags/flags.ts'
+import {hasJetStream} from '#topics/auth/account/limits.ts'
+import {changeOperator} from '#topics/auth/change/change.ts'
+import {applyOperatorFlags, operatorFlags, tagFlag} from '#topics/auth/flags.ts'
+import {untrustedAccounts} from '#topics/auth/resolver/server-config.ts'
+import {renderOperator, storedOperator} from '#topics/auth/show/render.ts'
+import {chooseOperator, findAccountKey, operatorArg} from '#topics/auth/store/select.ts'
+import {listAccounts, listUserSigners, listUsers, type Operator} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorEdit extends NatsCommand {
   readonly impact = 'writes'

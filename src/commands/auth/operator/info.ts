@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
-import {chooseOperator, operatorArg} from '../../../lib/topics/auth/store/select.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {secretsFlag} from '#topics/auth/flags.ts'
+import {renderOperator, storedOperator} from '#topics/auth/show/render.ts'
+import {chooseOperator, operatorArg} from '#topics/auth/store/select.ts'
 
 export default class AuthOperatorInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../lib/core/output/layout/table.ts'
-import {selectedOperator} from '../../../lib/topics/auth/store/select.ts'
-import {listAccounts, operators} from '../../../lib/topics/auth/store/store.ts'
-import {warnAboutCopies} from '../../../lib/topics/auth/store/two-stores.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {selectedOperator} from '#topics/auth/store/select.ts'
+import {listAccounts, operators} from '#topics/auth/store/store.ts'
+import {warnAboutCopies} from '#topics/auth/store/two-stores.ts'
 
 export default class AuthOperatorList extends NatsCommand {
   readonly impact = 'reads'

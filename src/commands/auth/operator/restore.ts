@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, textFlag} from '../../../lib/core/flags/flags.ts'
-import {MAX_BACKUP_SIZE, readBackup} from '../../../lib/topics/auth/change/backup.ts'
-import {addOperator} from '../../../lib/topics/auth/change/change.ts'
-import {readInput, readKey, shownFile} from '../../../lib/topics/auth/files.ts'
-import {renderOperator, storedOperator} from '../../../lib/topics/auth/show/render.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, textFlag} from '#core/flags/flags.ts'
+import {MAX_BACKUP_SIZE, readBackup} from '#topics/auth/change/backup.ts'
+import {addOperator} from '#topics/auth/change/change.ts'
+import {readInput, readKey, shownFile} from '#topics/auth/files.ts'
+import {renderOperator, storedOperator} from '#topics/auth/show/render.ts'
 
 export default class AuthOperatorRestore extends NatsCommand {
   readonly impact = 'writes'

@@ -1,14 +1,10 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import {describeKeptSeeds, removeFolder} from '../../../lib/topics/auth/change/remove.ts'
-import {listOperatorKeys} from '../../../lib/topics/auth/store/keys.ts'
-import {
-  chooseOperator,
-  selectedOperator,
-  selectOperator,
-} from '../../../lib/topics/auth/store/select.ts'
-import {listAccounts, listUsers} from '../../../lib/topics/auth/store/store.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {describeKeptSeeds, removeFolder} from '#topics/auth/change/remove.ts'
+import {listOperatorKeys} from '#topics/auth/store/keys.ts'
+import {chooseOperator, selectedOperator, selectOperator} from '#topics/auth/store/select.ts'
+import {listAccounts, listUsers} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorRm extends NatsCommand {
   readonly impact = 'deletes'

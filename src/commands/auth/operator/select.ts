@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {pickName} from '../../../lib/core/output/prompt/ask.ts'
-import {shouldAsk} from '../../../lib/core/output/prompt/questions.ts'
-import {chooseOperator, selectOperator} from '../../../lib/topics/auth/store/select.ts'
-import {operators} from '../../../lib/topics/auth/store/store.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {pickName} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {chooseOperator, selectOperator} from '#topics/auth/store/select.ts'
+import {operators} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorSelect extends NatsCommand {
   readonly impact = 'writes'

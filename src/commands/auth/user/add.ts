@@ -1,4 +1,4 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {
   Args,
   examples,
@@ -7,24 +7,24 @@ import {
   textFlag,
   withFallbacks,
   withGroups,
-} from '../../../lib/core/flags/flags.ts'
-import {checkSubject} from '../../../lib/core/message/subject.ts'
-import {isStdout} from '../../../lib/core/os/files.ts'
-import {askText, checkWith} from '../../../lib/core/output/prompt/ask.ts'
+} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {isStdout} from '#core/os/files.ts'
+import {askText, checkWith} from '#core/output/prompt/ask.ts'
 import {
   applyUserFlags,
   isLimiting,
   NO_LIMITS,
   userFlags,
   userGroups,
-} from '../../../lib/topics/auth/account/user-limits.ts'
-import {createUser} from '../../../lib/topics/auth/change/user.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {refuseExisting, writeCredentials} from '../../../lib/topics/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
-import {compareCredentials} from '../../../lib/topics/auth/show/replaced.ts'
-import {accountArg, findRole, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/account/user-limits.ts'
+import {createUser} from '#topics/auth/change/user.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {refuseExisting, writeCredentials} from '#topics/auth/files.ts'
+import {tagFlag, withTags} from '#topics/auth/flags.ts'
+import {renderUser, storedUser} from '#topics/auth/show/render.ts'
+import {compareCredentials} from '#topics/auth/show/replaced.ts'
+import {accountArg, findRole, operatorFlag} from '#topics/auth/store/select.ts'
 
 /** The default of the Go client. */
 const MAX_PAYLOAD = 2 ** 20

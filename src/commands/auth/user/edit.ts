@@ -1,7 +1,7 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, force, textFlag, withGroups} from '../../../lib/core/flags/flags.ts'
-import {isStdout} from '../../../lib/core/os/files.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, force, textFlag, withGroups} from '#core/flags/flags.ts'
+import {isStdout} from '#core/os/files.ts'
 import {
   applyUserFlags,
   clearPermissions,
@@ -9,14 +9,14 @@ import {
   NO_PERMISSIONS,
   userFlags,
   userGroups,
-} from '../../../lib/topics/auth/account/user-limits.ts'
-import {changeUser} from '../../../lib/topics/auth/change/user.ts'
-import {writeCredentials} from '../../../lib/topics/auth/files.ts'
-import {tagFlag, withTags} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
-import {listReplacedCredentials} from '../../../lib/topics/auth/show/replaced.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
-import {findUserRole} from '../../../lib/topics/auth/store/store.ts'
+} from '#topics/auth/account/user-limits.ts'
+import {changeUser} from '#topics/auth/change/user.ts'
+import {writeCredentials} from '#topics/auth/files.ts'
+import {tagFlag, withTags} from '#topics/auth/flags.ts'
+import {renderUser, storedUser} from '#topics/auth/show/render.ts'
+import {listReplacedCredentials} from '#topics/auth/show/replaced.ts'
+import {chooseUser, operatorFlag, userArgs} from '#topics/auth/store/select.ts'
+import {findUserRole} from '#topics/auth/store/store.ts'
 
 export default class AuthUserEdit extends NatsCommand {
   readonly impact = 'writes'

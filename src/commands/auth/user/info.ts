@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {secretsFlag} from '../../../lib/topics/auth/flags.ts'
-import {renderUser, storedUser} from '../../../lib/topics/auth/show/render.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {secretsFlag} from '#topics/auth/flags.ts'
+import {renderUser, storedUser} from '#topics/auth/show/render.ts'
+import {chooseUser, operatorFlag, userArgs} from '#topics/auth/store/select.ts'
 
 export default class AuthUserInfo extends NatsCommand {
   readonly impact = 'reads'

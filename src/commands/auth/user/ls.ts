@@ -1,10 +1,10 @@
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {number} from '../../../lib/core/output/human.ts'
-import {renderTable} from '../../../lib/core/output/layout/table.ts'
-import {restricts} from '../../../lib/topics/auth/account/user-limits.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {accountArg, operatorFlag} from '../../../lib/topics/auth/store/select.ts'
-import {findUserRole, listUsers} from '../../../lib/topics/auth/store/store.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {restricts} from '#topics/auth/account/user-limits.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
+import {findUserRole, listUsers} from '#topics/auth/store/store.ts'
 
 export default class AuthUserLs extends AccountCommand {
   readonly impact = 'reads'

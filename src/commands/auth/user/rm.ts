@@ -1,18 +1,18 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {copyDeeply} from '../../../lib/core/base/objects.ts'
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {nameProblem} from '../../../lib/core/connection/context-store/context.ts'
-import {confirmation, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {readIfExists} from '../../../lib/core/os/files.ts'
-import {compareAccess} from '../../../lib/topics/auth/access/compare.ts'
-import {announceEdit} from '../../../lib/topics/auth/access/effect.ts'
-import {addRevocation} from '../../../lib/topics/auth/account/revocations.ts'
-import {changeAccount} from '../../../lib/topics/auth/change/change.ts'
-import {removeUser} from '../../../lib/topics/auth/change/user.ts'
-import {AccountCommand} from '../../../lib/topics/auth/command.ts'
-import {kindOfKey} from '../../../lib/topics/auth/jwt/nkeys.ts'
-import {findUserInFile} from '../../../lib/topics/auth/show/replaced.ts'
-import {chooseUser, operatorFlag, userArgs} from '../../../lib/topics/auth/store/select.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {copyDeeply} from '#core/base/objects.ts'
+import {shellLine} from '#core/base/text.ts'
+import {nameProblem} from '#core/connection/context-store/context.ts'
+import {confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {readIfExists} from '#core/os/files.ts'
+import {compareAccess} from '#topics/auth/access/compare.ts'
+import {announceEdit} from '#topics/auth/access/effect.ts'
+import {addRevocation} from '#topics/auth/account/revocations.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {removeUser} from '#topics/auth/change/user.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {kindOfKey} from '#topics/auth/jwt/nkeys.ts'
+import {findUserInFile} from '#topics/auth/show/replaced.ts'
+import {chooseUser, operatorFlag, userArgs} from '#topics/auth/store/select.ts'
 import {
   type Account,
   credsFile,
@@ -20,7 +20,7 @@ import {
   listUsers,
   type User,
   userFile,
-} from '../../../lib/topics/auth/store/store.ts'
+} from '#topics/auth/store/store.ts'
 
 export default class AuthUserRm extends AccountCommand {
   readonly impact = 'deletes'

@@ -1,5 +1,5 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {RestoreAccountCommand} from '../../../lib/topics/backup/commands/restore-account.ts'
+import {examples} from '#core/flags/flags.ts'
+import {RestoreAccountCommand} from '#topics/backup/commands/restore-account.ts'
 
 export default class BackupRestoreAccount extends RestoreAccountCommand {
   static override summary = 'Restore all streams of an account from a backup'

@@ -1,5 +1,5 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {RestoreStreamCommand} from '../../../lib/topics/backup/commands/restore-stream.ts'
+import {examples} from '#core/flags/flags.ts'
+import {RestoreStreamCommand} from '#topics/backup/commands/restore-stream.ts'
 
 export default class BackupRestoreStream extends RestoreStreamCommand {
   static override summary = 'Restore a stream from a backup'

@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {jsConsume} from '../../../lib/topics/bench/kinds/js-consume.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsConsume} from '#topics/bench/kinds/js-consume.ts'
 
 export default class BenchJsConsume extends KindCommand {
   readonly impact = 'deletes'

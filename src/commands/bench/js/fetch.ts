@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {jsFetch} from '../../../lib/topics/bench/kinds/js-fetch.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsFetch} from '#topics/bench/kinds/js-fetch.ts'
 
 export default class BenchJsFetch extends KindCommand {
   readonly impact = 'deletes'

@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {jsOrdered} from '../../../lib/topics/bench/kinds/js-ordered.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsOrdered} from '#topics/bench/kinds/js-ordered.ts'
 
 export default class BenchJsOrdered extends KindCommand {
   readonly impact = 'reads'

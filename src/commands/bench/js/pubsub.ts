@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {jsPubsub} from '../../../lib/topics/bench/kinds/js-pubsub.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsPubsub} from '#topics/bench/kinds/js-pubsub.ts'
 
 export default class BenchJsPubsub extends KindCommand {
   readonly impact = 'writes'

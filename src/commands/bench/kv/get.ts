@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {kvGet} from '../../../lib/topics/bench/kinds/kv-get.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {kvGet} from '#topics/bench/kinds/kv-get.ts'
 
 export default class BenchKvGet extends KindCommand {
   readonly impact = 'reads'

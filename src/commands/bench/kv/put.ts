@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {kvPut} from '../../../lib/topics/bench/kinds/kv-put.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {kvPut} from '#topics/bench/kinds/kv-put.ts'
 
 export default class BenchKvPut extends KindCommand {
   readonly impact = 'writes'

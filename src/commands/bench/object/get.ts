@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {objectGet} from '../../../lib/topics/bench/kinds/object-get.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {objectGet} from '#topics/bench/kinds/object-get.ts'
 
 export default class BenchObjectGet extends KindCommand {
   readonly impact = 'reads'

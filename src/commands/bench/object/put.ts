@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {objectPut} from '../../../lib/topics/bench/kinds/object-put.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {objectPut} from '#topics/bench/kinds/object-put.ts'
 
 export default class BenchObjectPut extends KindCommand {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {serviceRequest} from '../../../lib/topics/bench/kinds/service-request.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {serviceRequest} from '#topics/bench/kinds/service-request.ts'
 
 export default class BenchServiceRequest extends KindCommand {
   readonly impact = 'writes'

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../lib/topics/bench/commands/command.ts'
-import {serviceServe} from '../../../lib/topics/bench/kinds/service-serve.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {serviceServe} from '#topics/bench/kinds/service-serve.ts'
 
 export default class BenchServiceServe extends KindCommand {
   readonly impact = 'writes'

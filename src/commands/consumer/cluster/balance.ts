@@ -1,14 +1,11 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, withGroups} from '../../../lib/core/flags/flags.ts'
-import {
-  describeMissingConsumers,
-  listReachableConsumers,
-} from '../../../lib/core/jetstream/api/consumers.ts'
-import {checkComplete} from '../../../lib/core/jetstream/api/pages.ts'
-import {all, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {balance, checkAllMoved} from '../../../lib/core/jetstream/cluster/balance.ts'
-import {consumerGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {consumerFilter, findFlags, findGroups} from '../../../lib/topics/consumer/find.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, withGroups} from '#core/flags/flags.ts'
+import {describeMissingConsumers, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {balance, checkAllMoved} from '#core/jetstream/cluster/balance.ts'
+import {consumerGroup} from '#core/jetstream/cluster/step-down.ts'
+import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
   readonly impact = 'writes'

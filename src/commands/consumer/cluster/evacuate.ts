@@ -1,21 +1,21 @@
-import {CliError} from '../../../lib/core/base/errors.ts'
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {pickConsumerInfo} from '../../../lib/core/jetstream/api/consumers.ts'
-import {evacuateConsumer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {consumerArgs, offerAll, pickOptions} from '../../../lib/core/jetstream/api/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
-import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
+import {CliError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {evacuateConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {consumerArgs, offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
-import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
-import {consumerGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
+} from '#core/jetstream/cluster/move/evacuate.ts'
+import {moveFlags, peerArg} from '#core/jetstream/cluster/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '#core/jetstream/cluster/move/peers.ts'
+import {consumerGroup} from '#core/jetstream/cluster/step-down.ts'
+import {forecastMove} from '#core/jetstream/loss/replicas.ts'
 
 export default class ConsumerClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

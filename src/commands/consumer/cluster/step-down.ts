@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, force, textFlag} from '../../../lib/core/flags/flags.ts'
-import {consumerInfo, pickBoth} from '../../../lib/core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '../../../lib/core/jetstream/api/pick.ts'
-import {consumerGroup, stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {renderConsumerInfo} from '../../../lib/topics/consumer/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, force, textFlag} from '#core/flags/flags.ts'
+import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {consumerGroup, stepDown} from '#core/jetstream/cluster/step-down.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
 export default class ConsumerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

@@ -1,18 +1,18 @@
-import {NotFoundError} from '../../../lib/core/base/errors.ts'
-import {didYouMean} from '../../../lib/core/base/flag-words.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {age, localTime, number} from '../../../lib/core/output/human.ts'
-import {type Row, renderRecord} from '../../../lib/core/output/layout/record.ts'
-import {conform, conformEach, integers, texts} from '../../../lib/core/system-api/conform.ts'
-import {selection, sourceFlags} from '../../../lib/core/system-api/flags.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {age, localTime, number} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {conform, conformEach, integers, texts} from '#core/system-api/conform.ts'
+import {selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   collectAnswers,
   requireAllServers,
   type ServerSelection,
   type Servers,
-} from '../../../lib/core/system-api/servers.ts'
-import type {Account} from '../../../lib/topics/server/answers.ts'
+} from '#core/system-api/servers.ts'
+import type {Account} from '#topics/server/answers.ts'
 
 export default class ServerAccountInfo extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {CheckCommand, outputFlags, wait} from '../../../lib/topics/diagnosis/check/command.ts'
-import {readChecks} from '../../../lib/topics/diagnosis/check/config-file.ts'
-import {summarizeResults} from '../../../lib/topics/diagnosis/check/render.ts'
-import {renderSummaryAs} from '../../../lib/topics/diagnosis/check/render-text.ts'
-import {findWorstLevel} from '../../../lib/topics/diagnosis/check/run.ts'
-import {describeZeroThreshold} from '../../../lib/topics/diagnosis/check/zero-threshold.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {CheckCommand, outputFlags, wait} from '#topics/diagnosis/check/command.ts'
+import {readChecks} from '#topics/diagnosis/check/config-file.ts'
+import {summarizeResults} from '#topics/diagnosis/check/render.ts'
+import {renderSummaryAs} from '#topics/diagnosis/check/render-text.ts'
+import {findWorstLevel} from '#topics/diagnosis/check/run.ts'
+import {describeZeroThreshold} from '#topics/diagnosis/check/zero-threshold.ts'
 
 export default class ServerCheckAll extends CheckCommand {
   readonly impact = 'reads'

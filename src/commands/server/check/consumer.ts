@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {consumer} from '../../../lib/topics/diagnosis/check/streams.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {consumer} from '#topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckConsumer extends createCheckCommand(consumer) {
   readonly impact = 'reads'

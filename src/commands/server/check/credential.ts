@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {credential} from '../../../lib/topics/diagnosis/check/connection.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {credential} from '#topics/diagnosis/check/connection.ts'
 
 export default class ServerCheckCredential extends createCheckCommand(credential) {
   readonly impact = 'reads'

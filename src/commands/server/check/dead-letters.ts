@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {deadLetters} from '../../../lib/topics/diagnosis/check/dead-letters.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {deadLetters} from '#topics/diagnosis/check/dead-letters.ts'
 
 export default class ServerCheckDeadLetters extends createCheckCommand(deadLetters) {
   readonly impact = 'reads'

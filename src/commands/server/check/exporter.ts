@@ -1,11 +1,11 @@
-import type {GoClient} from '../../../lib/core/base/compat.ts'
-import {type ErrorDescription, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags, port, textFlag, withFallbacks} from '../../../lib/core/flags/flags.ts'
-import {outputFlags, writeOutfile} from '../../../lib/topics/diagnosis/check/command.ts'
-import {readChecks} from '../../../lib/topics/diagnosis/check/config-file.ts'
-import {startExporter} from '../../../lib/topics/diagnosis/check/exporter.ts'
-import {CODES} from '../../../lib/topics/diagnosis/check/run.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {type ErrorDescription, ExitCode, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, port, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {outputFlags, writeOutfile} from '#topics/diagnosis/check/command.ts'
+import {readChecks} from '#topics/diagnosis/check/config-file.ts'
+import {startExporter} from '#topics/diagnosis/check/exporter.ts'
+import {CODES} from '#topics/diagnosis/check/run.ts'
 
 const {format, namespace, outfile} = outputFlags('text')
 

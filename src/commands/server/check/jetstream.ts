@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {jetstream} from '../../../lib/topics/diagnosis/check/jetstream.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {jetstream} from '#topics/diagnosis/check/jetstream.ts'
 
 export default class ServerCheckJetStream extends createCheckCommand(jetstream) {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {message} from '../../../lib/topics/diagnosis/check/streams.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {message} from '#topics/diagnosis/check/streams.ts'
 
 export default class ServerCheckMessage extends createCheckCommand(message) {
   readonly impact = 'reads'

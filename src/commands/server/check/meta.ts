@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {meta} from '../../../lib/topics/diagnosis/check/servers.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {meta} from '#topics/diagnosis/check/servers.ts'
 
 export default class ServerCheckMeta extends createCheckCommand(meta) {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {createCheckCommand} from '../../../lib/topics/diagnosis/check/command.ts'
-import {server} from '../../../lib/topics/diagnosis/check/servers.ts'
+import {examples} from '#core/flags/flags.ts'
+import {createCheckCommand} from '#topics/diagnosis/check/command.ts'
+import {server} from '#topics/diagnosis/check/servers.ts'
 
 export default class ServerCheckServer extends createCheckCommand(server) {
   readonly impact = 'reads'

@@ -1,22 +1,15 @@
-import {CliError, UsageError} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {
-  durationArg,
-  durationFlag,
-  examples,
-  Flags,
-  force,
-  textFlag,
-} from '../../../lib/core/flags/flags.ts'
-import {counted, goDuration} from '../../../lib/core/output/human.ts'
-import {noSuchServer, requireAllServers} from '../../../lib/core/system-api/servers.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {durationArg, durationFlag, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
+import {counted, goDuration} from '#core/output/human.ts'
+import {noSuchServer, requireAllServers} from '#core/system-api/servers.ts'
 import {
   type BalancePlan,
   balanceConnections,
   closings,
   describePlans,
   planBalancing,
-} from '../../../lib/topics/server/balance.ts'
+} from '#topics/server/balance.ts'
 
 const TWO_MINUTES = 120_000
 

@@ -1,19 +1,15 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples} from '../../../lib/core/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
-import {evacuateServer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {requireVersion} from '../../../lib/core/jetstream/api/requirements.ts'
-import {moveFlags} from '../../../lib/core/jetstream/cluster/move/flags.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
-import {isMetaLeader, pickMember, toMetaGroup} from '../../../lib/core/system-api/meta.ts'
-import {collectAnswers} from '../../../lib/core/system-api/servers.ts'
-import {readPlacement} from '../../../lib/topics/server/evacuation/placement.ts'
-import {
-  findStreamsOn,
-  predictOutcome,
-  sortOutcomes,
-} from '../../../lib/topics/server/evacuation/plan.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
+import {evacuateServer} from '#core/jetstream/api/destructive/requests.ts'
+import {requireVersion} from '#core/jetstream/api/requirements.ts'
+import {moveFlags} from '#core/jetstream/cluster/move/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
+import {isMetaLeader, pickMember, toMetaGroup} from '#core/system-api/meta.ts'
+import {collectAnswers} from '#core/system-api/servers.ts'
+import {readPlacement} from '#topics/server/evacuation/placement.ts'
+import {findStreamsOn, predictOutcome, sortOutcomes} from '#topics/server/evacuation/plan.ts'
 import {
   describeProblems,
   type Evacuation,
@@ -21,8 +17,8 @@ import {
   renderEvacuationPlan,
   renderOutcomes,
   toIncompleteError,
-} from '../../../lib/topics/server/evacuation/report.ts'
-import {waitForEvacuation} from '../../../lib/topics/server/evacuation/wait.ts'
+} from '#topics/server/evacuation/report.ts'
+import {waitForEvacuation} from '#topics/server/evacuation/wait.ts'
 
 /** A server that has died must not delay each round by half of the timeout. */
 const MAX_SILENCE_MS = 1000

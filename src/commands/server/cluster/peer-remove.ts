@@ -1,15 +1,12 @@
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, confirmation, examples} from '../../../lib/core/flags/flags.ts'
-import {
-  ALL_STREAMS,
-  type LossRecord,
-} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
-import {removeServer} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
-import {metaLeadership, pickMember, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
-import {forecastRemovedServer} from '../../../lib/topics/server/removal.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {ALL_STREAMS, type LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
+import {removeServer} from '#core/jetstream/api/destructive/requests.ts'
+import {stepDown} from '#core/jetstream/cluster/step-down.ts'
+import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
+import {metaLeadership, pickMember, readMetaGroup} from '#core/system-api/meta.ts'
+import {forecastRemovedServer} from '#topics/server/removal.ts'
 
 type Removed = Partial<LossRecord> & {
   server: string

@@ -1,11 +1,11 @@
-import {CliError, ExitCode, UsageError} from '../../../lib/core/base/errors.ts'
-import {firstVersion} from '../../../lib/core/base/server-versions.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {confirmation, examples, valueFlag} from '../../../lib/core/flags/flags.ts'
-import {ALL_STREAMS} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
-import {NO_LOSS} from '../../../lib/core/jetstream/api/destructive/loss.ts'
-import {askText} from '../../../lib/core/output/prompt/ask.ts'
-import {inDomain, readNamedDomain} from '../../../lib/core/system-api/domain.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {firstVersion} from '#core/base/server-versions.ts'
+import {NatsCommand} from '#core/command.ts'
+import {confirmation, examples, valueFlag} from '#core/flags/flags.ts'
+import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {askText} from '#core/output/prompt/ask.ts'
+import {inDomain, readNamedDomain} from '#core/system-api/domain.ts'
 import {
   canBeRescued,
   describeRisks,
@@ -14,8 +14,8 @@ import {
   readSettledViews,
   renderViews,
   waitForLeader,
-} from '../../../lib/topics/server/rescue.ts'
-import {type RescueResponse, requestRescue} from '../../../lib/topics/server/rescue-request.ts'
+} from '#topics/server/rescue.ts'
+import {type RescueResponse, requestRescue} from '#topics/server/rescue-request.ts'
 
 type Rescue = {
   /** The running servers, before the rescue. */

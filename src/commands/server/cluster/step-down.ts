@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
-import {stepDown} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {readNamedDomain, selectDomain} from '../../../lib/core/system-api/domain.ts'
-import {tagsFlag} from '../../../lib/core/system-api/flags.ts'
-import {metaLeadership, readMetaGroup} from '../../../lib/core/system-api/meta.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, filterFlag, force} from '#core/flags/flags.ts'
+import {stepDown} from '#core/jetstream/cluster/step-down.ts'
+import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
+import {tagsFlag} from '#core/system-api/flags.ts'
+import {metaLeadership, readMetaGroup} from '#core/system-api/meta.ts'
 
 export default class ServerClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

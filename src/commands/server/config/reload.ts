@@ -1,16 +1,11 @@
-import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, Flags, force} from '../../../lib/core/flags/flags.ts'
-import {localTime} from '../../../lib/core/output/human.ts'
-import {renderRecord} from '../../../lib/core/output/layout/record.ts'
-import {conform, pick, texts} from '../../../lib/core/system-api/conform.ts'
-import {commandServer} from '../../../lib/core/system-api/requests.ts'
-import {
-  askOne,
-  byNameOrId,
-  type ServerSelection,
-  type Servers,
-} from '../../../lib/core/system-api/servers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, Flags, force} from '#core/flags/flags.ts'
+import {localTime} from '#core/output/human.ts'
+import {renderRecord} from '#core/output/layout/record.ts'
+import {conform, pick, texts} from '#core/system-api/conform.ts'
+import {commandServer} from '#core/system-api/requests.ts'
+import {askOne, byNameOrId, type ServerSelection, type Servers} from '#core/system-api/servers.ts'
 
 export default class ServerConfigReload extends NatsCommand {
   readonly impact = 'writes'

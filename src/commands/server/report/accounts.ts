@@ -1,18 +1,18 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {type Integer, plus} from '../../../lib/core/base/integers.ts'
-import type {Json} from '../../../lib/core/base/json.ts'
-import {Args, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {bytes, number} from '../../../lib/core/output/human.ts'
-import type {Answer, ServerInfo} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers} from '../../../lib/core/system-api/conform.ts'
-import type {Connection} from '../../../lib/topics/server/answers.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {bytes, number} from '#core/output/human.ts'
+import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
+import {conform, integers} from '#core/system-api/conform.ts'
+import type {Connection} from '#topics/server/answers.ts'
 import {
   accountName,
   CONNECTION,
   type ConnectionRecord,
   connectionReport,
   MAX_ROWS,
-} from '../../../lib/topics/server/connections.ts'
+} from '#topics/server/connections.ts'
 import {
   type AskForReport,
   type Columns,
@@ -23,7 +23,7 @@ import {
   reportTable,
   sortFlag,
   TRAFFIC_SORTS,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/report.ts'
 
 const SORTS = {...TRAFFIC_SORTS, conns: 'connections', subs: 'subs'} as const
 type Sort = keyof typeof SORTS

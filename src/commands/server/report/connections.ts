@@ -1,12 +1,7 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
-import {connectionFlags, connectionReport} from '../../../lib/topics/server/connections.ts'
-import {
-  ReportCommand,
-  reportArgs,
-  reportFlags,
-  reportGroups,
-} from '../../../lib/topics/server/report.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {examples, filterFlag, withGroups} from '#core/flags/flags.ts'
+import {connectionFlags, connectionReport} from '#topics/server/connections.ts'
+import {ReportCommand, reportArgs, reportFlags, reportGroups} from '#topics/server/report.ts'
 
 export default class ServerReportConnections extends ReportCommand {
   readonly impact = 'reads'

@@ -1,4 +1,4 @@
-import {UsageReport} from '../../../lib/topics/server/report.ts'
+import {UsageReport} from '#topics/server/report.ts'
 
 export default class ServerReportCpu extends UsageReport {
   readonly impact = 'reads'

@@ -1,16 +1,10 @@
-import {followsGoClient, type GoClient} from '../../../lib/core/base/compat.ts'
-import {CliError, Exit, ExitCode} from '../../../lib/core/base/errors.ts'
-import {countArg, examples, Flags} from '../../../lib/core/flags/flags.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform} from '../../../lib/core/system-api/conform.ts'
-import {
-  type Columns,
-  ReportCommand,
-  rank,
-  reportFlags,
-  reportTable,
-} from '../../../lib/topics/server/report.ts'
+import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
+import {countArg, examples, Flags} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {type Columns, ReportCommand, rank, reportFlags, reportTable} from '#topics/server/report.ts'
 
 const CONFIG = {metadata: {'_nats.req.level': '0'}}
 const ACCOUNT = {

@@ -1,8 +1,8 @@
-import {type Integer, plus} from '../../../lib/core/base/integers.ts'
-import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
-import {bytes, number, span} from '../../../lib/core/output/human.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform, conformEach, integers, texts} from '../../../lib/core/system-api/conform.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
+import {bytes, number, span} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, conformEach, integers, texts} from '#core/system-api/conform.ts'
 import {
   address,
   between,
@@ -14,7 +14,7 @@ import {
   rowReport,
   sortFlag,
   toNanoseconds,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/report.ts'
 
 const GATEWAY = {
   connection: {

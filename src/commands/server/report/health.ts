@@ -1,6 +1,6 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, Flags, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
-import {conform, texts} from '../../../lib/core/system-api/conform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {examples, Flags, filterFlag, withGroups} from '#core/flags/flags.ts'
+import {conform, texts} from '#core/system-api/conform.ts'
 import {
   type AskForReport,
   type Columns,
@@ -11,7 +11,7 @@ import {
   reportFlags,
   reportGroups,
   reportTable,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/report.ts'
 
 const PROBLEM = texts('type', 'account', 'stream', 'consumer', 'error')
 const HEALTH = {status: '', status_code: 0, error: '', errors: [PROBLEM]}

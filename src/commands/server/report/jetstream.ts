@@ -1,19 +1,13 @@
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
-import {join, type Text} from '../../../lib/core/output/sanitize.ts'
+import {examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import {join, type Text} from '#core/output/sanitize.ts'
 import {
   askJetStream,
   quorumWarning,
   renderLeaders,
   renderMeta,
   usageTable,
-} from '../../../lib/topics/server/jetstream.ts'
-import {
-  ReportCommand,
-  rank,
-  reportArgs,
-  reportFlags,
-  sortFlag,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/jetstream.ts'
+import {ReportCommand, rank, reportArgs, reportFlags, sortFlag} from '#topics/server/report.ts'
 
 const SORTS = {
   name: 'server',

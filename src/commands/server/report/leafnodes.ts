@@ -1,7 +1,7 @@
-import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
-import {bytes, span} from '../../../lib/core/output/human.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
+import {bytes, span} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
 import {
   address,
   type Columns,
@@ -12,7 +12,7 @@ import {
   sortFlag,
   TRAFFIC_SORTS,
   toNanoseconds,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/report.ts'
 
 const LEAF = {
   ...texts('name', 'account', 'ip', 'rtt', 'compression'),

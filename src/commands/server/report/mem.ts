@@ -1,5 +1,5 @@
-import {bytes} from '../../../lib/core/output/human.ts'
-import {UsageReport} from '../../../lib/topics/server/report.ts'
+import {bytes} from '#core/output/human.ts'
+import {UsageReport} from '#topics/server/report.ts'
 
 export default class ServerReportMem extends UsageReport {
   readonly impact = 'reads'

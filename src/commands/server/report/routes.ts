@@ -1,7 +1,7 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {bytes, number, span} from '../../../lib/core/output/human.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bytes, number, span} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
 import {
   address,
   between,
@@ -14,7 +14,7 @@ import {
   sortFlag,
   sum,
   toNanoseconds,
-} from '../../../lib/topics/server/report.ts'
+} from '#topics/server/report.ts'
 
 const ROUTE = {
   ...texts('remote_name', 'remote_id', 'account', 'ip', 'start', 'rtt'),

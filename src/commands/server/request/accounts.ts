@@ -1,6 +1,6 @@
-import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
-import type {Accountz} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
+import type {Accountz} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   readonly impact = 'reads'

@@ -1,12 +1,7 @@
-import {UsageError} from '../../../lib/core/base/errors.ts'
-import {examples, Flags, filterFlag, sequence, withGroups} from '../../../lib/core/flags/flags.ts'
-import type {Connz} from '../../../lib/topics/server/answers.ts'
-import {
-  pagedFlags,
-  ServerRequest,
-  serverRequestGroups,
-  wait,
-} from '../../../lib/topics/server/request.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {examples, Flags, filterFlag, sequence, withGroups} from '#core/flags/flags.ts'
+import type {Connz} from '#topics/server/answers.ts'
+import {pagedFlags, ServerRequest, serverRequestGroups, wait} from '#topics/server/request.ts'
 
 const SORTS = [
   'cid',

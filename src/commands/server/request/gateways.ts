@@ -1,6 +1,6 @@
-import {Args, examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
-import type {Gatewayz} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
+import {Args, examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import type {Gatewayz} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
-import type {Ipqueuesz} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags} from '../../../lib/topics/server/request.ts'
+import {examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import type {Ipqueuesz} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   readonly impact = 'reads'

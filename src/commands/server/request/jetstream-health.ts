@@ -1,6 +1,6 @@
-import {examples, Flags, filterFlag, withFallback} from '../../../lib/core/flags/flags.ts'
-import type {Healthz} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
+import {examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import type {Healthz} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz> {
   readonly impact = 'reads'

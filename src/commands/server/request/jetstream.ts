@@ -1,13 +1,8 @@
-import {examples, Flags, filterFlag, withGroups} from '../../../lib/core/flags/flags.ts'
-import type {Answer} from '../../../lib/core/system-api/answer.ts'
-import {conform} from '../../../lib/core/system-api/conform.ts'
-import type {Jsz} from '../../../lib/topics/server/answers.ts'
-import {
-  pagedFlags,
-  ServerRequest,
-  serverRequestGroups,
-  wait,
-} from '../../../lib/topics/server/request.ts'
+import {examples, Flags, filterFlag, withGroups} from '#core/flags/flags.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import type {Jsz} from '#topics/server/answers.ts'
+import {pagedFlags, ServerRequest, serverRequestGroups, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'

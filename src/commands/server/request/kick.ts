@@ -1,17 +1,13 @@
-import {followsGoClient} from '../../../lib/core/base/compat.ts'
-import {NotFoundError} from '../../../lib/core/base/errors.ts'
-import {toJson} from '../../../lib/core/base/json.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, examples, sequenceArg} from '../../../lib/core/flags/flags.ts'
-import {conform} from '../../../lib/core/system-api/conform.ts'
-import {commandServer} from '../../../lib/core/system-api/requests.ts'
-import {askOne, byNameOrId, isSelected, noSuchServer} from '../../../lib/core/system-api/servers.ts'
-import type {Connection} from '../../../lib/topics/server/answers.ts'
-import {
-  serverRequestFlags,
-  toServerSelection,
-  warnOfPages,
-} from '../../../lib/topics/server/request.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples, sequenceArg} from '#core/flags/flags.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {commandServer} from '#core/system-api/requests.ts'
+import {askOne, byNameOrId, isSelected, noSuchServer} from '#core/system-api/servers.ts'
+import type {Connection} from '#topics/server/answers.ts'
+import {serverRequestFlags, toServerSelection, warnOfPages} from '#topics/server/request.ts'
 
 const {archive: _, ...flags} = serverRequestFlags
 const CLIENT = {cid: 0, kind: '', name: '', ip: '', port: 0, authorized_user: '', account: ''}

@@ -1,17 +1,13 @@
 import {join} from 'node:path'
-import {CliError} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, count, examples} from '../../../lib/core/flags/flags.ts'
-import {makeFolder, writeWhole} from '../../../lib/core/os/files.ts'
-import {fileTime} from '../../../lib/core/output/human.ts'
-import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
-import {conform} from '../../../lib/core/system-api/conform.ts'
-import {requireAllServers} from '../../../lib/core/system-api/servers.ts'
-import {
-  serverRequestFlags,
-  toServerSelection,
-  warnOfPages,
-} from '../../../lib/topics/server/request.ts'
+import {CliError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, count, examples} from '#core/flags/flags.ts'
+import {makeFolder, writeWhole} from '#core/os/files.ts'
+import {fileTime} from '#core/output/human.ts'
+import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {requireAllServers} from '#core/system-api/servers.ts'
+import {serverRequestFlags, toServerSelection, warnOfPages} from '#topics/server/request.ts'
 
 const SECOND = 1e9
 

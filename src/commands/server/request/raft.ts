@@ -1,6 +1,6 @@
-import {examples, filterFlag} from '../../../lib/core/flags/flags.ts'
-import type {Raftz} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags} from '../../../lib/topics/server/request.ts'
+import {examples, filterFlag} from '#core/flags/flags.ts'
+import type {Raftz} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestRaft extends ServerRequest<Raftz> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples, Flags} from '../../../lib/core/flags/flags.ts'
-import type {Routez} from '../../../lib/topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import type {Routez} from '#topics/server/answers.ts'
+import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestRoutes extends ServerRequest<Routez> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples, Flags, filterFlag} from '../../../lib/core/flags/flags.ts'
-import type {Subsz} from '../../../lib/topics/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '../../../lib/topics/server/request.ts'
+import {examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import type {Subsz} from '#topics/server/answers.ts'
+import {pagedFlags, ServerRequest, wait} from '#topics/server/request.ts'
 
 export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
+import {examples} from '#core/flags/flags.ts'
+import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 import type {Varz} from '../../../api-types/monitoring.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {ServerRequest, serverRequestFlags, wait} from '../../../lib/topics/server/request.ts'
 
 export default class ServerRequestVariables extends ServerRequest<Varz> {
   readonly impact = 'reads'

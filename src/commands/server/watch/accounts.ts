@@ -1,8 +1,8 @@
-import {greatest, type Integer} from '../../../lib/core/base/integers.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '../../../lib/core/system-api/conform.ts'
-import type {Columns} from '../../../lib/topics/server/report.ts'
+import {greatest, type Integer} from '#core/base/integers.ts'
+import {examples} from '#core/flags/flags.ts'
+import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import type {Columns} from '#topics/server/report.ts'
 import {
   activityFlags,
   largestFirst,
@@ -17,7 +17,7 @@ import {
   trafficRate,
   WatchCommand,
   type WatchOrders,
-} from '../../../lib/topics/server/watch.ts'
+} from '#topics/server/watch.ts'
 
 const ACCOUNT = {
   ...texts('acc', 'name'),

@@ -1,8 +1,8 @@
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {bytes} from '../../../lib/core/output/human.ts'
-import type {Answer, AnswerFault} from '../../../lib/core/system-api/answer.ts'
-import {conform, integers, pick} from '../../../lib/core/system-api/conform.ts'
-import {type Columns, sum} from '../../../lib/topics/server/report.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bytes} from '#core/output/human.ts'
+import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import {conform, integers, pick} from '#core/system-api/conform.ts'
+import {type Columns, sum} from '#topics/server/report.ts'
 import {
   activityFlags,
   largestFirst,
@@ -16,7 +16,7 @@ import {
   trafficRate,
   WatchCommand,
   type WatchOrders,
-} from '../../../lib/topics/server/watch.ts'
+} from '#topics/server/watch.ts'
 
 const FIGURES = {
   ...integers('connections', 'subscriptions', 'slow_consumers', 'mem', 'cpu', 'cores'),

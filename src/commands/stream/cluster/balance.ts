@@ -1,10 +1,10 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, Flags, withGroups} from '../../../lib/core/flags/flags.ts'
-import {isSystemStream} from '../../../lib/core/jetstream/api/name.ts'
-import {checkComplete} from '../../../lib/core/jetstream/api/pages.ts'
-import {balance, checkAllMoved} from '../../../lib/core/jetstream/cluster/balance.ts'
-import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {findFlags, findGroups, findStreams} from '../../../lib/topics/stream/find.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags, withGroups} from '#core/flags/flags.ts'
+import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {checkComplete} from '#core/jetstream/api/pages.ts'
+import {balance, checkAllMoved} from '#core/jetstream/cluster/balance.ts'
+import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {findFlags, findGroups, findStreams} from '#topics/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {
   readonly impact = 'writes'

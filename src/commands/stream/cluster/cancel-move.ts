@@ -1,21 +1,17 @@
-import {CliError, ExitCode} from '../../../lib/core/base/errors.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import type {JetStreamApi} from '../../../lib/core/jetstream/api/api.ts'
-import type {Forecast} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
-import {cancelMove} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
-import {
-  type StreamConfig,
-  type StreamInfo,
-  streamInfo,
-} from '../../../lib/core/jetstream/api/streams.ts'
-import {describeMove} from '../../../lib/core/jetstream/cluster/cluster-info.ts'
-import {moveFlags} from '../../../lib/core/jetstream/cluster/move/flags.ts'
-import {waitForMove} from '../../../lib/core/jetstream/cluster/move/wait.ts'
-import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {forecastLoss} from '../../../lib/core/jetstream/loss/forecast.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
+import {cancelMove} from '#core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
+import {moveFlags} from '#core/jetstream/cluster/move/flags.ts'
+import {waitForMove} from '#core/jetstream/cluster/move/wait.ts'
+import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {forecastLoss} from '#core/jetstream/loss/forecast.ts'
 
 type Cancelled = {
   stream: string

@@ -1,19 +1,19 @@
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples} from '../../../lib/core/flags/flags.ts'
-import {evacuateStream} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {requireServer} from '../../../lib/core/jetstream/api/requirements.ts'
-import {pickStreamInfo, type StreamInfo} from '../../../lib/core/jetstream/api/streams.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {evacuateStream} from '#core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, streamArg} from '#core/jetstream/api/pick.ts'
+import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type Evacuated,
   explainNoReplacement,
   finishEvacuation,
-} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
-import {moveFlags, peerArg} from '../../../lib/core/jetstream/cluster/move/flags.ts'
-import {isLeaving, listServers, pickPeer} from '../../../lib/core/jetstream/cluster/move/peers.ts'
-import {streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {forecastMove} from '../../../lib/core/jetstream/loss/replicas.ts'
+} from '#core/jetstream/cluster/move/evacuate.ts'
+import {moveFlags, peerArg} from '#core/jetstream/cluster/move/flags.ts'
+import {isLeaving, listServers, pickPeer} from '#core/jetstream/cluster/move/peers.ts'
+import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {forecastMove} from '#core/jetstream/loss/replicas.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'

@@ -1,20 +1,17 @@
-import {CliError, MissingArgument, NotFoundError} from '../../../lib/core/base/errors.ts'
-import {shellLine} from '../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {Args, confirmation, examples, override, yes} from '../../../lib/core/flags/flags.ts'
-import type {
-  LossPlan,
-  LossRecord,
-} from '../../../lib/core/jetstream/api/destructive/announcement.ts'
-import {removeReplica} from '../../../lib/core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
-import {listPeers} from '../../../lib/core/jetstream/cluster/cluster-info.ts'
-import {explainNoReplacement} from '../../../lib/core/jetstream/cluster/move/evacuate.ts'
-import {forecastRemovedReplica} from '../../../lib/core/jetstream/loss/replicas.ts'
-import {counted} from '../../../lib/core/output/human.ts'
-import {pickName} from '../../../lib/core/output/prompt/ask.ts'
-import {shouldAsk} from '../../../lib/core/output/prompt/questions.ts'
+import {CliError, MissingArgument, NotFoundError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, confirmation, examples, override, yes} from '#core/flags/flags.ts'
+import type {LossPlan, LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
+import {removeReplica} from '#core/jetstream/api/destructive/requests.ts'
+import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {explainNoReplacement} from '#core/jetstream/cluster/move/evacuate.ts'
+import {forecastRemovedReplica} from '#core/jetstream/loss/replicas.ts'
+import {counted} from '#core/output/human.ts'
+import {pickName} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
 
 type Removed = Partial<LossRecord> & {
   stream: string

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../lib/core/command.ts'
-import {examples, filterFlag, force} from '../../../lib/core/flags/flags.ts'
-import {all, pickStream, streamArg} from '../../../lib/core/jetstream/api/pick.ts'
-import {streamInfo} from '../../../lib/core/jetstream/api/streams.ts'
-import {stepDown, streamGroup} from '../../../lib/core/jetstream/cluster/step-down.ts'
-import {renderStreamInfo} from '../../../lib/topics/stream/info.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, filterFlag, force} from '#core/flags/flags.ts'
+import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {stepDown, streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamClusterStepDown extends NatsCommand {
   readonly impact = 'writes'

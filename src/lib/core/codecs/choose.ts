@@ -1,4 +1,4 @@
-import type {SavedContext} from '../connection/context-store/store.ts'
+import type {SavedContext} from '#core/connection/context-store/store.ts'
 import type {DecodeFlags} from './flags.ts'
 import type {SchemaOptions} from './schemas.ts'
 

@@ -1,4 +1,4 @@
-import type {ValueType} from '../expression/types.ts'
+import type {ValueType} from '#core/expression/types.ts'
 import type {Part} from './unedited.ts'
 
 /** Reads and writes bodies in one format. The methods throw an error for a wrong body or value. */

@@ -1,7 +1,7 @@
-import {UsageError} from '../base/errors.ts'
-import {parseJson} from '../base/json.ts'
-import {ALL, followPath, type PathStep, parseJsonPath} from '../documents/json-path.ts'
-import {suggestSimilar} from '../expression/suggest.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {parseJson} from '#core/base/json.ts'
+import {ALL, followPath, type PathStep, parseJsonPath} from '#core/documents/json-path.ts'
+import {suggestSimilar} from '#core/expression/suggest.ts'
 import {
   findEntryType,
   findFieldType,
@@ -9,9 +9,9 @@ import {
   listFields,
   mayBe,
   type ValueType,
-} from '../expression/types.ts'
-import {isContainer, readField} from '../expression/values.ts'
-import type {Message} from '../message/headers.ts'
+} from '#core/expression/types.ts'
+import {isContainer, readField} from '#core/expression/values.ts'
+import type {Message} from '#core/message/headers.ts'
 import {findPrintedField} from './printed-fields.ts'
 
 /**

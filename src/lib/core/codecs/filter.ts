@@ -1,12 +1,12 @@
 import {isUtf8} from 'node:buffer'
-import {UsageError} from '../base/errors.ts'
-import type {Integer} from '../base/integers.ts'
-import {isoTime} from '../base/units.ts'
-import type {Doubt} from '../expression/assumptions.ts'
-import {Condition} from '../expression/condition.ts'
-import {PRINTED} from '../expression/evaluate.ts'
-import {HEADERS, HeaderFields} from '../expression/headers.ts'
-import {parseExpression, usesName} from '../expression/parse.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isoTime} from '#core/base/units.ts'
+import type {Doubt} from '#core/expression/assumptions.ts'
+import {Condition} from '#core/expression/condition.ts'
+import {PRINTED} from '#core/expression/evaluate.ts'
+import {HEADERS, HeaderFields} from '#core/expression/headers.ts'
+import {parseExpression, usesName} from '#core/expression/parse.ts'
 import {
   NIL,
   NUMBER,
@@ -15,9 +15,9 @@ import {
   TEXT_OR_NUMBER,
   TIME,
   type ValueType,
-} from '../expression/types.ts'
-import type {Message} from '../message/headers.ts'
-import type {Reporter} from '../output/reporter.ts'
+} from '#core/expression/types.ts'
+import type {Message} from '#core/message/headers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {Decoder} from './decoder.ts'
 import {findPrintedField, pairObjects} from './printed-fields.ts'
 

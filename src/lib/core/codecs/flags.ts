@@ -1,6 +1,6 @@
-import {Flags, type FlagValues, filterFlag, textFlag} from '../flags/flags.ts'
-import type {Contradictions} from '../flags/usage.ts'
-import {schemaFlags} from '../message/encoding.ts'
+import {Flags, type FlagValues, filterFlag, textFlag} from '#core/flags/flags.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import {schemaFlags} from '#core/message/encoding.ts'
 
 /** Flags of commands that print a body. */
 export const decodeFlags = {

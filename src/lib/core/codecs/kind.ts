@@ -1,6 +1,6 @@
-import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import type {HeaderList} from '../message/headers.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 
 export type FormatName = 'json' | 'msgpack' | 'cbor' | 'protobuf' | 'avro'
 export type CompressionName = 'gzip' | 'zstd' | 's2'

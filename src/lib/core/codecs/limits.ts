@@ -1,5 +1,5 @@
-import {MAX_DEPTH} from '../documents/json-file.ts'
-import {number} from '../output/human.ts'
+import {MAX_DEPTH} from '#core/documents/json-file.ts'
+import {number} from '#core/output/human.ts'
 
 // Limits for one body. A few bytes can declare or expand to any amount of data, so its size limits
 // neither memory nor time. docs/reference/output.md lists them, and `npm run bench -- decode` measures bodies

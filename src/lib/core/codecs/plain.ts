@@ -1,5 +1,5 @@
-import {type Integer, toInteger} from '../base/integers.ts'
-import {nanoTime} from '../base/units.ts'
+import {type Integer, toInteger} from '#core/base/integers.ts'
+import {nanoTime} from '#core/base/units.ts'
 import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
 // The parts of decoded values, in the form that JSON can represent. docs/reference/output.md describes them.

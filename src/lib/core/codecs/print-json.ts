@@ -1,5 +1,5 @@
-import {toJsonWithBigInts} from '../base/json.ts'
-import {bytes} from '../output/human.ts'
+import {toJsonWithBigInts} from '#core/base/json.ts'
+import {bytes} from '#core/output/human.ts'
 import {MAX_PRINTED} from './limits.ts'
 import type {PlainMap} from './plain.ts'
 

@@ -1,4 +1,4 @@
-import {isContainer, type ObjectFields, readField} from '../expression/values.ts'
+import {isContainer, type ObjectFields, readField} from '#core/expression/values.ts'
 
 /*
  * A body with a schema has two values: the printed one, and the inspected one (see Codec), which also has the fields

@@ -1,8 +1,8 @@
 import {resolve} from 'node:path'
-import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import type {HeaderList} from '../message/headers.ts'
-import {checkSubject} from '../message/subject.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import {checkSubject} from '#core/message/subject.ts'
 
 /** A value of `--schema`: `[SUBJECT][ HEADER: VALUE][=]FILE[:TYPE]`. */
 export type SchemaFlag = {

@@ -1,4 +1,4 @@
-import {toJson} from '../base/json.ts'
+import {toJson} from '#core/base/json.ts'
 
 /** A value of a MessagePack or CBOR body. The parts of a map are its keys and values in turn. */
 export type Part = {value: unknown; bytes: Buffer; parts: Part[]}

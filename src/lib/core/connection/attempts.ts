@@ -1,4 +1,4 @@
-import {formatAddress, hostAndPort, type Server} from '../wire/server.ts'
+import {formatAddress, hostAndPort, type Server} from '#core/wire/server.ts'
 import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './errors.ts'
 
 /** An address to connect to. An advertised one has the scheme and the login of a given server. */

@@ -1,7 +1,7 @@
-import {CliError, ExitCode} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import {rejectsCredentials, ServerFault} from '../wire/fault.ts'
-import {formatUrl, type Server} from '../wire/server.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {rejectsCredentials, ServerFault} from '#core/wire/fault.ts'
+import {formatUrl, type Server} from '#core/wire/server.ts'
 import type {Settings} from './settings/settings.ts'
 
 export type ConnectionFailure = {server: string; problem: string; hint: string; exitCode: number}

@@ -1,11 +1,11 @@
 // Explains why an attempt to connect has failed. It is only loaded then.
-import {CliError, ExitCode} from '../base/errors.ts'
-import {joinWithAnd, quoteForShell} from '../base/text.ts'
-import {dateTime, goDuration, shortList} from '../output/human.ts'
-import {ClosedByPeer, isFromServer, isLateLogin, rejectsCredentials} from '../wire/fault.ts'
-import {ProxyRefusal} from '../wire/http-proxy.ts'
-import {type ConnectStage, isWebSocket, type Server} from '../wire/server.ts'
-import {NoTlsOffered} from '../wire/transport.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {joinWithAnd, quoteForShell} from '#core/base/text.ts'
+import {dateTime, goDuration, shortList} from '#core/output/human.ts'
+import {ClosedByPeer, isFromServer, isLateLogin, rejectsCredentials} from '#core/wire/fault.ts'
+import {ProxyRefusal} from '#core/wire/http-proxy.ts'
+import {type ConnectStage, isWebSocket, type Server} from '#core/wire/server.ts'
+import {NoTlsOffered} from '#core/wire/transport.ts'
 import {contextNames, selectedContext} from './context-store/store.ts'
 import {
   CHECK_LOG,

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, isDenied} from '../base/errors.ts'
-import {waitedTime} from '../output/human.ts'
-import {Wait} from '../wire/wait.ts'
+import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import {waitedTime} from '#core/output/human.ts'
+import {Wait} from '#core/wire/wait.ts'
 
 export const RECONNECT_HINT = 'raise --timeout to wait longer for a reconnect'
 

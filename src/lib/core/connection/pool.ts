@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {forwardTo} from '../output/reporter.ts'
-import {isConnected, listSockets, removeSubscriptions} from '../wire/internals.ts'
-import {getLink} from '../wire/link.ts'
+import {forwardTo} from '#core/output/reporter.ts'
+import {isConnected, listSockets, removeSubscriptions} from '#core/wire/internals.ts'
+import {getLink} from '#core/wire/link.ts'
 import {type ConnectionEvents, closeConnection, openConnection} from './connect.ts'
 import type {Settings} from './settings/settings.ts'
 

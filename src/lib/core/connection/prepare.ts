@@ -1,5 +1,5 @@
-import {type Reporter, SILENT} from '../output/reporter.ts'
-import type {ProxyServer, Server} from '../wire/server.ts'
+import {type Reporter, SILENT} from '#core/output/reporter.ts'
+import type {ProxyServer, Server} from '#core/wire/server.ts'
 import {type OpenLogin, openLogins} from './login/open.ts'
 import {parseProxy} from './settings/proxy.ts'
 import type {Settings} from './settings/settings.ts'

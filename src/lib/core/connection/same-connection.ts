@@ -1,4 +1,4 @@
-import {maskUrls} from '../base/secrets.ts'
+import {maskUrls} from '#core/base/secrets.ts'
 import {shownLocation} from './login/location.ts'
 
 const LOCATIONS = ['creds', 'nkey', 'tlscert', 'tlskey', 'tlsca']

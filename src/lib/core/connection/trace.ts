@@ -1,5 +1,5 @@
-import {MASK, maskSecrets} from '../base/secrets.ts'
-import type {Traffic} from '../wire/connection.ts'
+import {MASK, maskSecrets} from '#core/base/secrets.ts'
+import type {Traffic} from '#core/wire/connection.ts'
 import {decompressResponse} from './compressed.ts'
 import {parseProxy} from './settings/proxy.ts'
 import type {Settings} from './settings/settings.ts'

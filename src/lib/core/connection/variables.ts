@@ -1,5 +1,5 @@
-import {goDuration} from '../output/human.ts'
-import {requestUrl, type Server} from '../wire/server.ts'
+import {goDuration} from '#core/output/human.ts'
+import {requestUrl, type Server} from '#core/wire/server.ts'
 import {keepContext, type SavedContext} from './context-store/store.ts'
 import {chooseLogin, chooseLoginMethod} from './login/auth.ts'
 import {withSecrets} from './login/embed.ts'

@@ -4,9 +4,9 @@ import type {
   QueuedIterator,
   Status,
 } from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '../base/errors.ts'
-import {setCheckInterval} from '../base/timer.ts'
-import {getLink} from '../wire/link.ts'
+import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {setCheckInterval} from '#core/base/timer.ts'
+import {getLink} from '#core/wire/link.ts'
 
 export type LifeEvents = {
   /**

@@ -1,5 +1,5 @@
-import {CliError} from '../base/errors.ts'
-import {parseJson} from '../base/json.ts'
+import {CliError} from '#core/base/errors.ts'
+import {parseJson} from '#core/base/json.ts'
 
 /**
  * Parses a JSON document named on the command line.

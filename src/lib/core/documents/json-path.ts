@@ -1,5 +1,5 @@
-import {UsageError} from '../base/errors.ts'
-import {parsePlainJson} from '../base/json.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
 
 export const ALL = Symbol('all members')
 /** A member, an element, or all of them. */

@@ -13,10 +13,10 @@ import {
   type SchemaOptions,
   YAMLParseError,
 } from 'yaml'
-import {UsageError} from '../base/errors.ts'
-import {nearest} from '../base/flag-words.ts'
-import {parsePlainJson} from '../base/json.ts'
-import {joinWithAnd, quote} from '../base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {nearest} from '#core/base/flag-words.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {joinWithAnd, quote} from '#core/base/text.ts'
 import {MAX_DEPTH} from './json-file.ts'
 import {replaceAliases} from './yaml-aliases.ts'
 

@@ -1,4 +1,4 @@
-import {parseNanoseconds} from '../base/units.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
 import {noteBareNumber, noteSpecialValue} from './caveats.ts'
 import {
   assume,

@@ -1,4 +1,4 @@
-import type {UsageError} from '../base/errors.ts'
+import type {UsageError} from '#core/base/errors.ts'
 import type {Assumption, Caveat, Claim, Doubt} from './assumptions.ts'
 import {faultAt, formatTree, type Tree} from './parse.ts'
 import {describeType, hasKind, mayBe, type ValueType} from './types.ts'

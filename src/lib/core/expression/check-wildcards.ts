@@ -1,4 +1,4 @@
-import {hasWildcard} from '../message/subject.ts'
+import {hasWildcard} from '#core/message/subject.ts'
 import {type CheckContext, type Checked, fault, readConstant} from './check-context.ts'
 import {formatTree} from './parse.ts'
 

@@ -1,5 +1,5 @@
-import {UsageError} from '../base/errors.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {type Doubt, Observer} from './assumptions.ts'
 import {checkFilter} from './check.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'

@@ -1,5 +1,5 @@
-import type {HeaderList} from '../message/headers.ts'
-import {valuesByName} from '../message/record.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import {valuesByName} from '#core/message/record.ts'
 import {NUMBER, TEXT, TEXT_OR_NUMBER, union, type ValueType} from './types.ts'
 
 export const HEADERS: ValueType = {

@@ -1,4 +1,4 @@
-import {type Integer, isInteger, parseInteger, toInteger} from '../base/integers.ts'
+import {type Integer, isInteger, parseInteger, toInteger} from '#core/base/integers.ts'
 
 /** A number with a fraction and more digits than a double has. */
 export class ExactNumber {

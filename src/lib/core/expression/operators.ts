@@ -1,7 +1,7 @@
-import {UsageError} from '../base/errors.ts'
-import {isInteger, toInteger} from '../base/integers.ts'
-import {nanoTime} from '../base/units.ts'
-import {readPattern} from '../flags/pattern.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isInteger, toInteger} from '#core/base/integers.ts'
+import {nanoTime} from '#core/base/units.ts'
+import {readPattern} from '#core/flags/pattern.ts'
 import {compare, isEqual} from './compare.ts'
 import {HeaderValues} from './headers.ts'
 import {

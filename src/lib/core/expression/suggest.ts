@@ -1,4 +1,4 @@
-import {nearest} from '../base/flag-words.ts'
+import {nearest} from '#core/base/flag-words.ts'
 
 const MAX_LISTED = 12
 

@@ -1,4 +1,4 @@
-import {parseNanoTime} from '../base/units.ts'
+import {parseNanoTime} from '#core/base/units.ts'
 
 const TIME = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)?)?$/
 /** Shorter numbers are more likely names. */

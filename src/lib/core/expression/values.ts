@@ -1,5 +1,5 @@
-import {UsageError} from '../base/errors.ts'
-import {toJson} from '../base/json.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
 import {HeaderFields, HeaderValues} from './headers.ts'
 import {ExactNumber, isNumeric, type Numeric, parseNumber} from './numbers.ts'
 

@@ -1,6 +1,6 @@
 // Hidden aliases: the names that users guess from fields and similar commands. Unlike declared
 // names, they can be the value of another flag: `--password -y7x`.
-import {type FlagTable, flagTable} from '../base/flag-words.ts'
+import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
 import type {DeclaredFlags} from './facts.ts'
 
 /** Flags with a value, and the name that other commands have for the same purpose. */

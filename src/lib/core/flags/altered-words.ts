@@ -2,16 +2,16 @@
 // is never corrected, because a wrong guess could delete data.
 
 import {existsSync, fstatSync, readdirSync, statSync} from 'node:fs'
-import type {FlagTable} from '../base/flag-words.ts'
-import {quote, quoteForShell} from '../base/text.ts'
+import type {FlagTable} from '#core/base/flag-words.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
 import {
   ASCII_DASH,
   CLOSING_QUOTE,
   OPENING_QUOTE,
   TYPOGRAPHIC_DASH,
   withoutQuotes,
-} from '../base/typography.ts'
-import {type Notice, toWarning} from '../output/reporter.ts'
+} from '#core/base/typography.ts'
+import {type Notice, toWarning} from '#core/output/reporter.ts'
 import type {Syntax} from './syntax.ts'
 import type {Token} from './tokens.ts'
 

@@ -1,6 +1,6 @@
-import {followsGoClient, type GoClient} from '../base/compat.ts'
-import {useZoneCheck} from '../base/units.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {useZoneCheck} from '#core/base/units.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {ParsedLine} from './parse-words.ts'
 import type {RedundantFlags} from './redundant.ts'
 import {type Contradictions, refuseContradictions} from './usage.ts'
@@ -50,6 +50,6 @@ export async function checkLocalTimes(
 ): Promise<void> {
   useZoneCheck(undefined)
   if (!isDeleting && !words.some((word) => /\d{4}[-:]\d\d/.test(word))) return
-  const {createZoneCheck} = await import('../os/time-zone.ts')
+  const {createZoneCheck} = await import('#core/os/time-zone.ts')
   useZoneCheck(createZoneCheck(isDeleting, reporter))
 }

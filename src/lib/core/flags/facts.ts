@@ -1,4 +1,4 @@
-import type {FlagShape} from '../base/flag-words.ts'
+import type {FlagShape} from '#core/base/flag-words.ts'
 import type {OptionToken, Token} from './tokens.ts'
 
 /** What a flag can declare besides the options of oclif. */

@@ -1,4 +1,4 @@
-import type {Reporter} from '../output/reporter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {Token} from './tokens.ts'
 
 /** The values that mean "not given" to the Go client, but reset a setting here. */

@@ -1,5 +1,5 @@
-import type {GoClient} from '../base/compat.ts'
-import type {Reporter} from '../output/reporter.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type Values = {[name: string]: unknown}
 

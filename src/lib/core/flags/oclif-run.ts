@@ -1,6 +1,6 @@
 // Runs a command for stock oclif, whose `execute` and `run` call the static `run` of its class.
 import {statSync} from 'node:fs'
-import {chooseExitCode, type Ending} from '../base/compat.ts'
+import {chooseExitCode, type Ending} from '#core/base/compat.ts'
 
 type CommandClass = {id: string; name: string; execute(id: string, argv: string[]): Promise<Ending>}
 

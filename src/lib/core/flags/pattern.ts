@@ -1,4 +1,4 @@
-import {UsageError} from '../base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 
 /** Options at the beginning of a Go expression, such as `(?i)`. JavaScript passes them separately. */
 const SETTINGS = /^\(\?([ims]+)\)/

@@ -1,9 +1,9 @@
 // The values of settings as `info`, --json and `export` print them: `WorkQueue`, `unlimited`, `1,000`.
 
-import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import {formatNanoseconds} from '../base/units.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
 import type {Syntax} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'

@@ -1,4 +1,4 @@
-import {compareValues} from '../base/integers.ts'
+import {compareValues} from '#core/base/integers.ts'
 import {Flags} from './flags.ts'
 
 /** @param sorts an entry for each allowed value */

@@ -1,6 +1,6 @@
-import {followsGoClient} from '../base/compat.ts'
-import {UsageError} from '../base/errors.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type Flags = {[name: string]: unknown}
 

@@ -1,4 +1,4 @@
-import {editDistance, type FlagShape, flagTable, nearest, words} from '../base/flag-words.ts'
+import {editDistance, type FlagShape, flagTable, nearest, words} from '#core/base/flag-words.ts'
 import {
   FLAG_ADVICE,
   FLAG_SYNONYMS,
@@ -6,7 +6,7 @@ import {
   hasWord,
   isSameName,
   splitName,
-} from '../base/synonyms.ts'
+} from '#core/base/synonyms.ts'
 import {type Syntax, withUsage} from './syntax.ts'
 
 /** A flag that a command does not have. `name` is without dashes. */

@@ -1,4 +1,4 @@
-import {expandExamples, words} from '../base/flag-words.ts'
+import {expandExamples, words} from '#core/base/flag-words.ts'
 import type {DeclaredFlags} from './facts.ts'
 
 type Arg = {required?: boolean; multiple?: boolean; hidden?: boolean}

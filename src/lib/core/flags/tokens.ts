@@ -1,5 +1,5 @@
 // The only code that splits the words of a command line into flags, values and arguments.
-import type {FlagForm, FlagTable} from '../base/flag-words.ts'
+import type {FlagForm, FlagTable} from '#core/base/flag-words.ts'
 
 type Place = {
   /** The position of its word. Tokens can share one: `-af`. */

@@ -1,4 +1,4 @@
-import {UsageError} from '../base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 
 /**
  * A word of the command line from oclif's parser: the value of a flag, or an argument (unnamed if

@@ -1,7 +1,7 @@
 import {statSync} from 'node:fs'
-import {quote, quoteForShell} from '../base/text.ts'
-import type {Reporter} from '../output/reporter.ts'
-import {isInputTerminal} from '../output/terminal.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {isInputTerminal} from '#core/output/terminal.ts'
 
 /** What to type in place of the body, by the way in which a command can get a file. */
 const REPLACEMENTS = {

@@ -1,6 +1,6 @@
-import {CliError} from '../base/errors.ts'
-import {parsePlainJson} from '../base/json.ts'
-import {jsonProblem} from '../documents/json-file.ts'
+import {CliError} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {jsonProblem} from '#core/documents/json-file.ts'
 import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 import {valuesByName} from './record.ts'
 

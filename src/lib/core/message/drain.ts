@@ -1,5 +1,5 @@
-import {positiveDuration} from '../flags/flags.ts'
-import {goDuration} from '../output/human.ts'
+import {positiveDuration} from '#core/flags/flags.ts'
+import {goDuration} from '#core/output/human.ts'
 
 export const drainFlags = {
   'drain-timeout': positiveDuration({

@@ -1,4 +1,4 @@
-import {type FlagValues, repeatable, textFlag} from '../flags/flags.ts'
+import {type FlagValues, repeatable, textFlag} from '#core/flags/flags.ts'
 import type {HeaderList} from './headers.ts'
 
 /** Converts bodies for `--encode`. `headers` describe them to the receiver. */

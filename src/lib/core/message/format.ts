@@ -1,5 +1,5 @@
-import type {Integer} from '../base/integers.ts'
-import {toJson} from '../base/json.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toJson} from '#core/base/json.ts'
 import {decodeLosslessly, type Message, toBytes} from './headers.ts'
 import {
   type Builtin,

@@ -1,8 +1,8 @@
 import {isUtf8} from 'node:buffer'
 import type {Msg} from '@nats-io/nats-core'
-import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
-import {headerBlock} from '../wire/internals.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {headerBlock} from '#core/wire/internals.ts'
 
 /**
  * Names and values in their original order; a name can occur more than once. A byte that is not

@@ -1,5 +1,5 @@
-import {CliError, PAYLOAD_HINT} from '../base/errors.ts'
-import {bytes, number} from '../output/human.ts'
+import {CliError, PAYLOAD_HINT} from '#core/base/errors.ts'
+import {bytes, number} from '#core/output/human.ts'
 import {encodeHeaders, type HeaderList} from './headers.ts'
 
 export type Outgoing = {subject: string; headers?: HeaderList; data: Uint8Array}

@@ -1,6 +1,6 @@
-import {CliError, UsageError} from '../base/errors.ts'
-import type {Variables} from '../connection/variables.ts'
-import {isWindows} from '../os/platform.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import type {Variables} from '#core/connection/variables.ts'
+import {isWindows} from '#core/os/platform.ts'
 import type {Message} from './headers.ts'
 
 /**

@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
-import {parsePlainJson} from '../base/json.ts'
-import {isoTime} from '../base/units.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {isoTime} from '#core/base/units.ts'
 import {encodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 
 /** A line of `subscribe --json` and `publish --ndjson`. */

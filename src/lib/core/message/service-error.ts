@@ -1,4 +1,4 @@
-import {ExitCode} from '../base/errors.ts'
+import {ExitCode} from '#core/base/errors.ts'
 import type {HeaderList, Message} from './headers.ts'
 import {IncompleteAnswer} from './requester.ts'
 

@@ -1,5 +1,5 @@
-import {UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {checkSubject, matcher} from './subject.ts'
 
 /**

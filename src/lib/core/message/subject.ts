@@ -1,5 +1,5 @@
-import {InvalidLiteralSubject, UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
+import {InvalidLiteralSubject, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 
 /** The server's default for max_control_line, which contains the subject. */
 export const MAX_SUBJECT_LENGTH = 4096

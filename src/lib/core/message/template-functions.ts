@@ -1,5 +1,5 @@
 import {nuid} from '@nats-io/nats-core'
-import type {Integer} from '../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import type {Message} from './headers.ts'
 
 /** A received message, or an entry of a bucket. */

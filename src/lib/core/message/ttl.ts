@@ -1,4 +1,4 @@
-import {parseNanoseconds} from '../base/units.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
 import {decodeHeaders} from './headers.ts'
 
 const NAME = 'Nats-TTL'

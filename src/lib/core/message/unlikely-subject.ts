@@ -1,9 +1,9 @@
 // Subjects that are valid, but written in the syntax of something else: shell patterns, MQTT, AMQP
 // or JSON. The server takes each of their characters literally.
 
-import {joinWithAnd, quote} from '../base/text.ts'
-import {OPENING_QUOTE, withoutQuotes} from '../base/typography.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {joinWithAnd, quote} from '#core/base/text.ts'
+import {OPENING_QUOTE, withoutQuotes} from '#core/base/typography.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type Mistake = {
   pattern: RegExp

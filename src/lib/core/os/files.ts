@@ -14,9 +14,9 @@ import {
   writeFileSync,
 } from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
-import {decodeText} from '../base/decode-text.ts'
-import {CliError, ExitCode, UsageError} from '../base/errors.ts'
-import {quote} from '../base/text.ts'
+import {decodeText} from '#core/base/decode-text.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {findNullDevice, isClosed, renameFile} from './platform.ts'
 import {withDefaultSignals} from './signals.ts'
 import {writeToDescriptor, writeToOutput} from './write.ts'

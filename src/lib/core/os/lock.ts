@@ -1,6 +1,6 @@
 import {rmSync} from 'node:fs'
 import {dirname} from 'node:path'
-import {CliError} from '../base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 import {makeFolder, readIfExists, writeWhole} from './files.ts'
 import {retryWhileLocked} from './platform.ts'
 

@@ -1,4 +1,4 @@
-import {untilAborted} from '../base/timer.ts'
+import {untilAborted} from '#core/base/timer.ts'
 import {findPipe, PipeWriter} from './pipes.ts'
 
 /** A pipe on Linux takes this many bytes whole or not at all (PIPE_BUF). */

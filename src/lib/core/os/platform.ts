@@ -1,6 +1,6 @@
 import {constants, openSync, readlinkSync, renameSync} from 'node:fs'
 import {isAbsolute, join} from 'node:path'
-import {CliError} from '../base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 
 /**
  * Differences between Linux, macOS and Windows. test/conventions/layers.test.ts checks that all other code uses

@@ -1,7 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
-import {CliError} from '../base/errors.ts'
-import {MAX_TIMER_MS} from '../base/timer.ts'
+import {CliError} from '#core/base/errors.ts'
+import {MAX_TIMER_MS} from '#core/base/timer.ts'
 import {signalState} from './write.ts'
 
 /** How long (ms) an interrupted command may take to drain. */

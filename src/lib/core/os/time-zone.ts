@@ -1,5 +1,5 @@
-import {UsageError} from '../base/errors.ts'
-import type {Reporter} from '../output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {SYSTEM} from './platform.ts'
 
 /** Each check starts a program, and a filter can read a time in every message. */

@@ -1,4 +1,4 @@
-import {isSystemInUtc} from '../os/platform.ts'
+import {isSystemInUtc} from '#core/os/platform.ts'
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB']
 

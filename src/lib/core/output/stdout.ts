@@ -1,7 +1,7 @@
-import {type ErrorDescription, failure} from '../base/errors.ts'
-import {closeQueues, findQueue, waitForReaders} from '../os/pipe-queue.ts'
-import {isClosed, isWindows} from '../os/platform.ts'
-import {writeToOutput} from '../os/write.ts'
+import {type ErrorDescription, failure} from '#core/base/errors.ts'
+import {closeQueues, findQueue, waitForReaders} from '#core/os/pipe-queue.ts'
+import {isClosed, isWindows} from '#core/os/platform.ts'
+import {writeToOutput} from '#core/os/write.ts'
 import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
 import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
 

@@ -1,5 +1,5 @@
 import {closeSync, fstatSync, openSync, readdirSync, statSync} from 'node:fs'
-import {isWindows} from '../os/platform.ts'
+import {isWindows} from '#core/os/platform.ts'
 import {isBackground} from './job.ts'
 
 export type Screen = {

@@ -1,5 +1,5 @@
-import type {Integer} from '../base/integers.ts'
-import {isObject, type Json, tryJson} from '../base/json.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject, type Json, tryJson} from '#core/base/json.ts'
 import {conform} from './conform.ts'
 
 /** The sender of a response, as it describes itself. Tags are in lower case. */

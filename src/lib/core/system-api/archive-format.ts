@@ -1,4 +1,4 @@
-import {parseJson} from '../base/json.ts'
+import {parseJson} from '#core/base/json.ts'
 import type {AnswerFault} from './answer.ts'
 import {conform} from './conform.ts'
 

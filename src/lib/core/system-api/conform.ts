@@ -1,6 +1,6 @@
-import type {Integer} from '../base/integers.ts'
-import {isObject} from '../base/json.ts'
-import {copyObject, toObject} from '../base/objects.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject} from '#core/base/json.ts'
+import {copyObject, toObject} from '#core/base/objects.ts'
 
 /**
  * Converts data of a server to the type of a model: fields that are missing, null or of another

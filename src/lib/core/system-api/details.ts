@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {type Json, parseJson, toJson} from '../base/json.ts'
-import {getServerInfo} from '../connection/settings/servers.ts'
+import {type Json, parseJson, toJson} from '#core/base/json.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {type Answer, type AnswerFault, isFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from './answer.ts'
 import {conform} from './conform.ts'
 import type {PageOptions} from './paging.ts'

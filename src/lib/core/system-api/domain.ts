@@ -1,8 +1,8 @@
-import {UsageError} from '../base/errors.ts'
-import {firstVersion, serverHas} from '../base/server-versions.ts'
-import {getServerInfo} from '../connection/settings/servers.ts'
-import {describeSource, type Settings} from '../connection/settings/settings.ts'
-import {type JetStreamApi, readDomain} from '../jetstream/api/api.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {firstVersion, serverHas} from '#core/base/server-versions.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {describeSource, type Settings} from '#core/connection/settings/settings.ts'
+import {type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
 import {findMetaGroup} from './meta.ts'
 import {askOne, collectAnswers, type Servers} from './servers.ts'
 

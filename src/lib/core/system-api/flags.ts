@@ -1,5 +1,5 @@
-import {parseDuration} from '../base/units.ts'
-import {emptyIsNone, Flags, filterFlag, textFlag, valueFlag} from '../flags/flags.ts'
+import {parseDuration} from '#core/base/units.ts'
+import {emptyIsNone, Flags, filterFlag, textFlag, valueFlag} from '#core/flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>

@@ -1,7 +1,7 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import type {Json} from '../base/json.ts'
-import {decompressResponse} from '../connection/compressed.ts'
-import {encodedHeaders} from '../wire/internals.ts'
+import type {Json} from '#core/base/json.ts'
+import {decompressResponse} from '#core/connection/compressed.ts'
+import {encodedHeaders} from '#core/wire/internals.ts'
 import {
   type Answer,
   type AnswerFault,

@@ -1,6 +1,6 @@
-import type {Connections} from '../connection/connections.ts'
-import {refuseContradictions} from '../flags/usage.ts'
-import type {Reporter} from '../output/reporter.ts'
+import type {Connections} from '#core/connection/connections.ts'
+import {refuseContradictions} from '#core/flags/usage.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {AskedAs, ServerSource, Servers} from './servers.ts'
 
 /**

@@ -1,6 +1,6 @@
-import {readInteger} from '../base/integers.ts'
-import type {Json} from '../base/json.ts'
-import {number} from '../output/human.ts'
+import {readInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {number} from '#core/output/human.ts'
 import {type KindFacts, type Question, REQUEST_KINDS} from './servers.ts'
 
 /** The options that select a part of a list. The first request has none. */

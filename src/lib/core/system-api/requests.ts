@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode} from '../base/errors.ts'
-import {isObject, type Json, parseJson, toJson} from '../base/json.ts'
-import type {Connection} from '../wire/connection.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {isObject, type Json, parseJson, toJson} from '#core/base/json.ts'
+import type {Connection} from '#core/wire/connection.ts'
 import {
   type Answer,
   type AnswerFault,

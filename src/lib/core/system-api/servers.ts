@@ -1,7 +1,7 @@
-import {forEachConcurrently} from '../base/concurrent.ts'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../base/errors.ts'
-import {CONCURRENCY} from '../base/limits.ts'
-import {counted} from '../output/human.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {counted} from '#core/output/human.ts'
 import {
   type Answer,
   type AnswerFault,

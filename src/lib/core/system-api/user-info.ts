@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {isObject, parsePlainJson} from '../base/json.ts'
+import {isObject, parsePlainJson} from '#core/base/json.ts'
 
 export type SubjectPermissions = {allow?: string[] | null; deny?: string[] | null}
 

@@ -1,4 +1,4 @@
-import {within} from '../base/timer.ts'
+import {within} from '#core/base/timer.ts'
 import {isIpAddress} from './server.ts'
 
 /** The addresses of a host, with the errors of `node:dns`. IPv4 and IPv6 alternate (RFC 8305). */

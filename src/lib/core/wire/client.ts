@@ -7,7 +7,7 @@ import {
   setTransportFactory,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
-import {setDeadline} from '../base/timer.ts'
+import {setDeadline} from '#core/base/timer.ts'
 import {Connection, type ConnectionOwner, type Handler} from './connection.ts'
 import {ClosedByPeer, isRecoverable} from './fault.ts'
 import {type ConnectStage, formatAddress, type Route, type StageResult} from './server.ts'

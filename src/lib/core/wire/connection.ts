@@ -19,7 +19,7 @@ import {
   type SubscriptionImpl,
   TimeoutError,
 } from '@nats-io/nats-core/internal'
-import type {Reporter} from '../output/reporter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {Link} from './link.ts'
 import {watchPongs} from './liveness.ts'
 import {Probe} from './probe.ts'

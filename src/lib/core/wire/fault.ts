@@ -1,5 +1,5 @@
 import type {ServerInfo} from '@nats-io/nats-core/internal'
-import {isCostly, parsePlainJson} from '../base/json.ts'
+import {isCostly, parsePlainJson} from '#core/base/json.ts'
 
 /** The server violates the protocol. */
 export class ServerFault extends Error {

@@ -1,4 +1,4 @@
-import type {Integer} from '../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import type {Frame} from './scanner.ts'
 
 /** Delivery data of a stream message. */

@@ -1,5 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {setDeadline} from '../base/timer.ts'
+import {setDeadline} from '#core/base/timer.ts'
 import {getLink, type Link, type Ping, SMALL_BYTES} from './link.ts'
 
 /** How often a wait is checked while it depends on a PONG. */

@@ -1,7 +1,7 @@
 import {X509Certificate} from 'node:crypto'
 import {BasicOCSPResponse, Certificate, OCSPResponse} from 'pkijs'
-import {parsePlainJson} from '../../core/base/json.ts'
-import type {ShownCertificate} from '../../core/wire/transport.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import type {ShownCertificate} from '#core/wire/transport.ts'
 
 /**
  * The status of the server's certificate, as the CA reports it through the server (OCSP stapling).

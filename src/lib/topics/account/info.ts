@@ -1,16 +1,12 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {greatest, type Integer} from '../../core/base/integers.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
-import {type AccountInfo, listTiers, type Usage} from '../../core/jetstream/api/requirements.ts'
-import {isNearLimit} from '../../core/jetstream/health/stream.ts'
-import {bytes, duration, goDuration, number} from '../../core/output/human.ts'
-import type {Row, Section} from '../../core/output/layout/record.ts'
-import {
-  type Permissions,
-  type SubjectPermissions,
-  userInfo,
-} from '../../core/system-api/user-info.ts'
-import {getPeerAddress, getSecurity} from '../../core/wire/internals.ts'
+import {greatest, type Integer} from '#core/base/integers.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {type AccountInfo, listTiers, type Usage} from '#core/jetstream/api/requirements.ts'
+import {isNearLimit} from '#core/jetstream/health/stream.ts'
+import {bytes, duration, goDuration, number} from '#core/output/human.ts'
+import type {Row, Section} from '#core/output/layout/record.ts'
+import {type Permissions, type SubjectPermissions, userInfo} from '#core/system-api/user-info.ts'
+import {getPeerAddress, getSecurity} from '#core/wire/internals.ts'
 
 export function accountSections(info: AccountInfo, maxPayload: number): Section[] {
   const {domain, tiers, storage = 0, memory = 0, streams = 0, consumers = 0} = info

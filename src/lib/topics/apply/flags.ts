@@ -1,6 +1,6 @@
-import {UsageError} from '../../core/base/errors.ts'
-import type {Settings} from '../../core/connection/settings/settings.ts'
-import {Args, Flags, textFlag} from '../../core/flags/flags.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {Args, Flags, textFlag} from '#core/flags/flags.ts'
 
 /** Flags of `apply` and `diff`. */
 export const manifestFlags = {

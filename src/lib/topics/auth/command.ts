@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import type {Interfaces} from '@oclif/core'
-import {NatsCommand} from '../../core/command.ts'
+import {NatsCommand} from '#core/command.ts'
 import {describeImportConflict, type PlannedImport, saveImport} from './change/import.ts'
 import {chooseAccount, operatorFlag} from './store/select.ts'
 

@@ -1,5 +1,5 @@
-import {isObject, toJson} from '../../core/base/json.ts'
-import {truncate} from '../../core/base/text.ts'
+import {isObject, toJson} from '#core/base/json.ts'
+import {truncate} from '#core/base/text.ts'
 import type {Claims} from './jwt/claims.ts'
 
 const MAX_VALUE_LENGTH = 60

@@ -1,5 +1,5 @@
-import {UsageError} from '../../core/base/errors.ts'
-import {maskUrls} from '../../core/base/secrets.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {maskUrls} from '#core/base/secrets.ts'
 import {
   Flags,
   type FlagValues,
@@ -7,7 +7,7 @@ import {
   override,
   repeatable,
   textFlag,
-} from '../../core/flags/flags.ts'
+} from '#core/flags/flags.ts'
 import type {OperatorClaims} from './jwt/claims.ts'
 
 export const secretsFlag = Flags.boolean({summary: 'Show seeds in JSON instead of ***'})

@@ -1,7 +1,7 @@
 import {defaultMaxListeners} from 'node:events'
-import {createLimiter} from '../../core/base/concurrent.ts'
-import {CONCURRENCY} from '../../core/base/limits.ts'
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
+import {createLimiter} from '#core/base/concurrent.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {copiesFrom, sortByNeeds} from './order.ts'
 
 /**

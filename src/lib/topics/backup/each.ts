@@ -1,5 +1,5 @@
-import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 
 export type FailedStream = {stream: string; reason: string}
 

@@ -9,20 +9,16 @@ import {
   writeFileSync,
 } from 'node:fs'
 import {join} from 'node:path'
-import {CliError, NotFoundError, UsageError} from '../../core/base/errors.ts'
-import {isObject, toJson} from '../../core/base/json.ts'
-import {parseDocument} from '../../core/documents/json-file.ts'
-import {
-  readStreamInfo,
-  type StreamConfig,
-  type StreamState,
-} from '../../core/jetstream/api/streams.ts'
-import {LOST_AND_FOUND, makeFolder, readNamedFile, statIfExists} from '../../core/os/files.ts'
-import {withLock} from '../../core/os/lock.ts'
-import {partialPath, removeAbandoned} from '../../core/os/partial-file.ts'
-import {renameFile} from '../../core/os/platform.ts'
-import {counted} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {CliError, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {isObject, toJson} from '#core/base/json.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {readStreamInfo, type StreamConfig, type StreamState} from '#core/jetstream/api/streams.ts'
+import {LOST_AND_FOUND, makeFolder, readNamedFile, statIfExists} from '#core/os/files.ts'
+import {withLock} from '#core/os/lock.ts'
+import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
+import {renameFile} from '#core/os/platform.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 export const DESCRIPTION = 'backup.json'
 export const ARCHIVE = 'stream.tar.s2'

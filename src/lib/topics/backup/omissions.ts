@@ -1,10 +1,10 @@
 // What a server leaves out of a backup without saying so.
-import {minus} from '../../core/base/integers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {type ConsumerInfo, listReachableConsumers} from '../../core/jetstream/api/consumers.ts'
-import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
-import {ifSuccessful} from '../../core/jetstream/hints/failure.ts'
-import {shortList} from '../../core/output/human.ts'
+import {minus} from '#core/base/integers.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
+import {seemsSingle} from '#core/jetstream/change/single-server.ts'
+import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
+import {shortList} from '#core/output/human.ts'
 import type {OldContents} from './archive/tar.ts'
 import type {BackupDescription} from './folder.ts'
 

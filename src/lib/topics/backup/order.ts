@@ -1,5 +1,5 @@
-import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
-import {listOrigins} from '../../core/jetstream/loss/origins.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {listOrigins} from '#core/jetstream/loss/origins.ts'
 
 /** Whether a stream mirrors or sources another one of its account. */
 export const copiesFrom = (copy: StreamConfig | undefined, origin: StreamConfig | undefined) =>

@@ -1,11 +1,11 @@
-import {UsageError} from '../../core/base/errors.ts'
-import type {Json} from '../../core/base/json.ts'
-import {quote, quoteForShell} from '../../core/base/text.ts'
-import {checkName} from '../../core/jetstream/api/name.ts'
-import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
-import {applyFlags} from '../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../core/jetstream/config/stream-fields.ts'
-import {checkSubject} from '../../core/message/subject.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {applyFlags} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {checkSubject} from '#core/message/subject.ts'
 
 export type Overrides = {
   /** Replaces the whole configuration. */

@@ -1,12 +1,12 @@
 import {statSync} from 'node:fs'
-import {CliError, describeError, ExitCode, UsageError} from '../../core/base/errors.ts'
-import {quote, quoteForShell} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {checkName, isName} from '../../core/jetstream/api/name.ts'
-import {pickStream} from '../../core/jetstream/api/pick.ts'
-import {readSlice} from '../../core/jetstream/read/reader.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {type MessageSource, type Range, resolveSlice} from '../stream/messages.ts'
+import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkName, isName} from '#core/jetstream/api/name.ts'
+import {pickStream} from '#core/jetstream/api/pick.ts'
+import {readSlice} from '#core/jetstream/read/reader.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {type MessageSource, type Range, resolveSlice} from '#topics/stream/messages.ts'
 
 /** The exit codes if there is no such stream, no server, or no JetStream. */
 const NO_STREAM: number[] = [ExitCode.NotFound, ExitCode.Unreachable, ExitCode.NoResponders]

@@ -1,10 +1,10 @@
-import {firstVersion, serverHas} from '../../core/base/server-versions.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {jetstreamVersion} from '../../core/jetstream/api/requirements.ts'
-import {bytes} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {getLink} from '../../core/wire/link.ts'
+import {firstVersion, serverHas} from '#core/base/server-versions.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {jetstreamVersion} from '#core/jetstream/api/requirements.ts'
+import {bytes} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {getLink} from '#core/wire/link.ts'
 
 /** Maximum unacknowledged data in flight, and the default of all servers. */
 const WINDOW_BYTES = 8 * 1024 * 1024

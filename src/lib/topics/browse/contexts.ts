@@ -1,7 +1,7 @@
-import {maskUrls} from '../../core/base/secrets.ts'
-import {READ_ONLY} from '../../core/connection/context-store/context.ts'
-import {listContexts} from '../../core/connection/context-store/store.ts'
-import {textSettings} from '../../core/connection/settings/settings.ts'
+import {maskUrls} from '#core/base/secrets.ts'
+import {READ_ONLY} from '#core/connection/context-store/context.ts'
+import {listContexts} from '#core/connection/context-store/store.ts'
+import {textSettings} from '#core/connection/settings/settings.ts'
 import {completeList, ListView} from './list.ts'
 import {type BrowsePage, createPage} from './view.ts'
 

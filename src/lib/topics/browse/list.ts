@@ -1,11 +1,11 @@
-import {compareValues, type Integer} from '../../core/base/integers.ts'
-import {covers} from '../../core/message/subject.ts'
-import {number} from '../../core/output/human.ts'
-import type {Problem} from '../../core/output/layout/findings.ts'
-import {type ListLayout, renderList} from '../../core/output/layout/list.ts'
-import type {Cell} from '../../core/output/layout/table.ts'
-import type {Styles, Text} from '../../core/output/sanitize.ts'
-import {hasWildcards} from '../kv/entry.ts'
+import {compareValues, type Integer} from '#core/base/integers.ts'
+import {covers} from '#core/message/subject.ts'
+import {number} from '#core/output/human.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
+import {type ListLayout, renderList} from '#core/output/layout/list.ts'
+import type {Cell} from '#core/output/layout/table.ts'
+import type {Styles, Text} from '#core/output/sanitize.ts'
+import {hasWildcards} from '#topics/kv/entry.ts'
 import {
   type BrowsePage,
   getScrollDistance,

@@ -1,12 +1,12 @@
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   describeDown,
   isOneFailureAway,
   listOfflinePeers,
-} from '../../core/jetstream/cluster/cluster-info.ts'
-import type {Problem} from '../../core/output/layout/findings.ts'
-import {Census} from '../../core/system-api/census.ts'
-import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
+} from '#core/jetstream/cluster/cluster-info.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
+import {Census} from '#core/system-api/census.ts'
+import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 /** What is known about a stream counts for this long (ms), because not all are read each time. */
 const RECENT_MS = 10_000

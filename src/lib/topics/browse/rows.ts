@@ -1,9 +1,9 @@
-import {growth, type Integer, plus} from '../../core/base/integers.ts'
-import type {ClusterInfo} from '../../core/jetstream/api/cluster.ts'
-import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
-import {describeMove} from '../../core/jetstream/cluster/cluster-info.ts'
-import {number} from '../../core/output/human.ts'
-import type {Problem} from '../../core/output/layout/findings.ts'
+import {growth, type Integer, plus} from '#core/base/integers.ts'
+import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
+import {number} from '#core/output/human.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
 import {formatCommandLine, type KeyAction, problemCell} from './view.ts'
 
 // Cells and keys that the lists of streams, buckets and consumers share.

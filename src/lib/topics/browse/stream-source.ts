@@ -1,28 +1,23 @@
-import {forEachConcurrently, type Limiter} from '../../core/base/concurrent.ts'
-import {CliError, describeError} from '../../core/base/errors.ts'
-import {plus} from '../../core/base/integers.ts'
-import {CONCURRENCY} from '../../core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {forEachConcurrently, type Limiter} from '#core/base/concurrent.ts'
+import {CliError, describeError} from '#core/base/errors.ts'
+import {plus} from '#core/base/integers.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
-} from '../../core/jetstream/api/consumers.ts'
-import {unreachable} from '../../core/jetstream/api/pages.ts'
-import {describeRefusal} from '../../core/jetstream/api/permissions.ts'
-import {
-  readOrigin,
-  type StreamInfo,
-  streamInfo,
-  streamNames,
-} from '../../core/jetstream/api/streams.ts'
-import {createObserver} from '../../core/jetstream/health/progress/observe.ts'
-import {createSample, type Observation} from '../../core/jetstream/health/progress/sample.ts'
-import {isUnreachable} from '../../core/jetstream/hints/explain.ts'
-import type {Problem} from '../../core/output/layout/findings.ts'
-import {worstFirst} from '../../core/output/layout/findings.ts'
-import {findProblems, URGENT} from '../diagnosis/lint/catalog.ts'
-import {createLintSetup} from '../diagnosis/lint/setup.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {unreachable} from '#core/jetstream/api/pages.ts'
+import {describeRefusal} from '#core/jetstream/api/permissions.ts'
+import {readOrigin, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {createObserver} from '#core/jetstream/health/progress/observe.ts'
+import {createSample, type Observation} from '#core/jetstream/health/progress/sample.ts'
+import {isUnreachable} from '#core/jetstream/hints/explain.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
+import {worstFirst} from '#core/output/layout/findings.ts'
+import {findProblems, URGENT} from '#topics/diagnosis/lint/catalog.ts'
+import {createLintSetup} from '#topics/diagnosis/lint/setup.ts'
 import {type Item, type ListSource, matchesFilter, type SortOrders, sortBy} from './list.ts'
 import {trackRates} from './rows.ts'
 

@@ -1,9 +1,9 @@
 import {isUtf8} from 'node:buffer'
-import {toJson, tryJson} from '../../core/base/json.ts'
-import {bytes, number} from '../../core/output/human.ts'
-import {textWidth} from '../../core/output/layout/width.ts'
-import {wrap} from '../../core/output/layout/wrap.ts'
-import {pass, type Text} from '../../core/output/sanitize.ts'
+import {toJson, tryJson} from '#core/base/json.ts'
+import {bytes, number} from '#core/output/human.ts'
+import {textWidth} from '#core/output/layout/width.ts'
+import {wrap} from '#core/output/layout/wrap.ts'
+import {pass, type Text} from '#core/output/sanitize.ts'
 import {getScrollDistance, type KeyAction, type Size, type View} from './view.ts'
 
 /** A text of any length. */

@@ -1,6 +1,6 @@
-import {quoteForShell} from '../../core/base/text.ts'
-import type {Problem} from '../../core/output/layout/findings.ts'
-import type {Styles, Text} from '../../core/output/sanitize.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
+import type {Styles, Text} from '#core/output/sanitize.ts'
 
 /** Columns and lines of the part of the window that a view fills. */
 export type Size = {width: number; height: number}

@@ -1,13 +1,13 @@
-import {Exit, ExitCode} from '../../core/base/errors.ts'
-import {NatsCommand} from '../../core/command.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {type LossFlags, toLossRecord} from '../../core/jetstream/api/destructive/announcement.ts'
-import {NO_LOSS} from '../../core/jetstream/api/destructive/loss.ts'
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
-import type {Edited} from '../../core/jetstream/change/review.ts'
-import {editStream} from '../../core/jetstream/change/save-stream.ts'
-import type {WantedStream} from '../../core/jetstream/change/wanted.ts'
-import {describeChange} from '../apply/report/render.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type LossFlags, toLossRecord} from '#core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {Edited} from '#core/jetstream/change/review.ts'
+import {editStream} from '#core/jetstream/change/save-stream.ts'
+import type {WantedStream} from '#core/jetstream/change/wanted.ts'
+import {describeChange} from '#topics/apply/report/render.ts'
 
 /** Base of the commands that edit buckets. Their dry runs print a line as `diff` does. */
 export abstract class BucketEditCommand extends NatsCommand {

@@ -1,11 +1,11 @@
-import {Condition} from '../../core/expression/condition.ts'
-import {loadServerFields} from '../../core/expression/server-types.ts'
-import {ANY, objectType} from '../../core/expression/types.ts'
-import {count, durationFlag, Flags, type FlagValues, textFlag} from '../../core/flags/flags.ts'
-import {type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
-import {Criteria} from '../../core/jetstream/api/pick.ts'
-import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {Condition} from '#core/expression/condition.ts'
+import {loadServerFields} from '#core/expression/server-types.ts'
+import {ANY, objectType} from '#core/expression/types.ts'
+import {count, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
+import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
+import {Criteria} from '#core/jetstream/api/pick.ts'
+import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /** Criteria of `consumer find` and `consumer cluster balance`. */
 export const findFlags = {

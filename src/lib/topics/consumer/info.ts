@@ -1,7 +1,7 @@
-import {type ConsumerConfig, type ConsumerInfo, isPush} from '../../core/jetstream/api/consumers.ts'
-import {clusterRows} from '../../core/jetstream/cluster/cluster-info.ts'
-import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
-import {hostRows, ifPositive, metadataRows} from '../../core/jetstream/config/metadata.ts'
+import {type ConsumerConfig, type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
+import {clusterRows} from '#core/jetstream/cluster/cluster-info.ts'
+import {moveSection} from '#core/jetstream/cluster/move-section.ts'
+import {hostRows, ifPositive, metadataRows} from '#core/jetstream/config/metadata.ts'
 import {
   age,
   bytes,
@@ -12,8 +12,8 @@ import {
   serverClock,
   span,
   utcTime,
-} from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/layout/record.ts'
+} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
 
 export function renderConsumerInfo(info: ConsumerInfo): string {
   const {config, cluster} = info

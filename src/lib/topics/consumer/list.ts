@@ -1,21 +1,21 @@
-import {describeError, UsageError} from '../../core/base/errors.ts'
-import {plus} from '../../core/base/integers.ts'
-import {count, Flags, type FlagValues} from '../../core/flags/flags.ts'
-import {rank, sortFlag} from '../../core/flags/rank.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {describeError, UsageError} from '#core/base/errors.ts'
+import {plus} from '#core/base/integers.ts'
+import {count, Flags, type FlagValues} from '#core/flags/flags.ts'
+import {rank, sortFlag} from '#core/flags/rank.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   describeMissingConsumers,
   listConsumers,
   listConsumersOfStreams,
   listReachableConsumers,
-} from '../../core/jetstream/api/consumers.ts'
-import {isSystemStream} from '../../core/jetstream/api/name.ts'
-import {describeMissing} from '../../core/jetstream/api/pages.ts'
-import {listReachableStreams, type StreamInfo} from '../../core/jetstream/api/streams.ts'
-import type {HealthProblem} from '../../core/jetstream/health/health.ts'
-import {isTime, serverClock} from '../../core/output/human.ts'
-import type {Notice} from '../../core/output/reporter.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {describeMissing} from '#core/jetstream/api/pages.ts'
+import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {HealthProblem} from '#core/jetstream/health/health.ts'
+import {isTime, serverClock} from '#core/output/human.ts'
+import type {Notice} from '#core/output/reporter.ts'
 
 const SORTS = {
   name: 'name',

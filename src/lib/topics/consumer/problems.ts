@@ -1,13 +1,13 @@
-import {CliError} from '../../core/base/errors.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
-import {type StreamInfo, streamInfo} from '../../core/jetstream/api/streams.ts'
-import {consumerProblems} from '../../core/jetstream/health/consumer.ts'
-import {observeStreams} from '../../core/jetstream/health/progress/observe.ts'
-import {findProgressProblems} from '../../core/jetstream/health/progress/problems.ts'
-import {createSample} from '../../core/jetstream/health/progress/sample.ts'
-import {shortList} from '../../core/output/human.ts'
-import {forwardTo, type Reporter, toWarning} from '../../core/output/reporter.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {consumerProblems} from '#core/jetstream/health/consumer.ts'
+import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
+import {findProgressProblems} from '#core/jetstream/health/progress/problems.ts'
+import {createSample} from '#core/jetstream/health/progress/sample.ts'
+import {shortList} from '#core/output/human.ts'
+import {forwardTo, type Reporter, toWarning} from '#core/output/reporter.ts'
 
 /**
  * Adds their problems to the consumers of a stream, or of all streams.

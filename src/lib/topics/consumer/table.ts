@@ -1,8 +1,8 @@
-import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
-import {emptyColumns} from '../../core/jetstream/config/metadata.ts'
-import {age, isTime, localTime, number, serverClock} from '../../core/output/human.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import type {Span} from '../../core/output/sanitize.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {emptyColumns} from '#core/jetstream/config/metadata.ts'
+import {age, isTime, localTime, number, serverClock} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
 import type {ListedConsumer} from './list.ts'
 
 /** Columns that only some lists have. */

@@ -1,9 +1,9 @@
-import {parsePlainJson} from '../../core/base/json.ts'
-import {quote} from '../../core/base/text.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {booleanSettings, textSettings} from '../../core/connection/settings/settings.ts'
-import {globalFlags} from '../../core/flags/flags.ts'
-import {SHELL_FLAGS} from '../../core/program.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {booleanSettings, textSettings} from '#core/connection/settings/settings.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {SHELL_FLAGS} from '#core/program.ts'
 
 /** The flags and variables that are saved in a context. */
 export const savedSettings: Record<string, {key?: string; env?: string}> = {

@@ -1,12 +1,8 @@
-import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
-import {parseDecode} from '../../core/codecs/kind.ts'
-import {
-  contextPath,
-  readContext,
-  type SavedContext,
-} from '../../core/connection/context-store/store.ts'
-import {needsProgram} from '../../core/connection/login/secrets.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {parseDecode} from '#core/codecs/kind.ts'
+import {contextPath, readContext, type SavedContext} from '#core/connection/context-store/store.ts'
+import {needsProgram} from '#core/connection/login/secrets.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {missingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
@@ -54,8 +50,8 @@ export async function checkContext(
  * op.
  */
 async function settingsFaults(saved: SavedContext): Promise<string[]> {
-  const {resolveSettings} = await import('../../core/connection/settings/settings.ts')
-  const {prepare} = await import('../../core/connection/prepare.ts')
+  const {resolveSettings} = await import('#core/connection/settings/settings.ts')
+  const {prepare} = await import('#core/connection/prepare.ts')
   try {
     parseDecode(saved.context.decode, 'decode')
     const settings = resolveSettings({}, {}, saved, VERSION)
@@ -88,9 +84,9 @@ export async function tryConnection(
 ): Promise<ConnectionResult> {
   try {
     const {resolveSettings, withServersOfNsc} = await import(
-      '../../core/connection/settings/settings.ts'
+      '#core/connection/settings/settings.ts'
     )
-    const {closeConnection, openConnection} = await import('../../core/connection/connect.ts')
+    const {closeConnection, openConnection} = await import('#core/connection/connect.ts')
     const {NATS_TIMEOUT} = process.env
     const settings = await withServersOfNsc(
       resolveSettings({timeout, trace}, {NATS_TIMEOUT}, {name, context}, VERSION),

@@ -1,9 +1,9 @@
 import {resolve} from 'node:path'
-import {CliError, ExitCode, MissingArgument, NotFoundError} from '../../core/base/errors.ts'
-import {quoteForShell} from '../../core/base/text.ts'
-import {parseDecode} from '../../core/codecs/kind.ts'
-import {resolveSchemaFlag} from '../../core/codecs/schema-flag.ts'
-import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
+import {CliError, ExitCode, MissingArgument, NotFoundError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {parseDecode} from '#core/codecs/kind.ts'
+import {resolveSchemaFlag} from '#core/codecs/schema-flag.ts'
+import {type Context, emptyContext} from '#core/connection/context-store/context.ts'
 import {
   contextNames,
   contextPath,
@@ -11,17 +11,17 @@ import {
   readIfSaved,
   type SavedContext,
   selectedContext,
-} from '../../core/connection/context-store/store.ts'
-import {selectContext, updateContext} from '../../core/connection/context-store/write.ts'
-import {DESCRIPTOR} from '../../core/connection/login/location.ts'
-import {parseServers} from '../../core/connection/settings/servers.ts'
-import {booleanSettings, isOn} from '../../core/connection/settings/settings.ts'
-import {Flags, force, mayBeEmpty} from '../../core/flags/flags.ts'
-import type {SchemaFlags} from '../../core/message/encoding.ts'
-import {describeSetting} from '../../core/output/layout/replaced.ts'
-import {pickName} from '../../core/output/prompt/ask.ts'
-import {shouldAsk} from '../../core/output/prompt/questions.ts'
-import {isErrorTerminal} from '../../core/output/terminal.ts'
+} from '#core/connection/context-store/store.ts'
+import {selectContext, updateContext} from '#core/connection/context-store/write.ts'
+import {DESCRIPTOR} from '#core/connection/login/location.ts'
+import {parseServers} from '#core/connection/settings/servers.ts'
+import {booleanSettings, isOn} from '#core/connection/settings/settings.ts'
+import {Flags, force, mayBeEmpty} from '#core/flags/flags.ts'
+import type {SchemaFlags} from '#core/message/encoding.ts'
+import {describeSetting} from '#core/output/layout/replaced.ts'
+import {pickName} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {isErrorTerminal} from '#core/output/terminal.ts'
 import {ContextBaseCommand, savedSettings} from './base-command.ts'
 import {tryConnection} from './check.ts'
 import {embedFiles} from './embed.ts'
@@ -180,7 +180,7 @@ async function resolveSchemas(flags: SchemaFlags): Promise<SchemaFlags> {
   const schema = flags.schema?.filter(Boolean).map(resolveSchemaFlag)
   const importPaths = flags['import-path']?.filter(Boolean).map((path) => resolve(path))
   if (schema?.length) {
-    await (await import('../../core/codecs/schemas.ts')).Schemas.open({schema, importPaths})
+    await (await import('#core/codecs/schemas.ts')).Schemas.open({schema, importPaths})
   }
   return {schema, 'import-path': importPaths}
 }

@@ -1,18 +1,14 @@
 import {isMap, isScalar, LineCounter, type Scalar, stringify} from 'yaml'
-import {CliError} from '../../core/base/errors.ts'
-import {quote} from '../../core/base/text.ts'
-import {parseDecode} from '../../core/codecs/kind.ts'
-import {
-  type Context,
-  contextKeys,
-  emptyContext,
-} from '../../core/connection/context-store/context.ts'
-import {readContext} from '../../core/connection/context-store/store.ts'
-import {updateContext} from '../../core/connection/context-store/write.ts'
-import {parseServers} from '../../core/connection/settings/servers.ts'
-import {parseYaml} from '../../core/documents/yaml.ts'
-import {editText} from '../../core/output/programs.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {parseDecode} from '#core/codecs/kind.ts'
+import {type Context, contextKeys, emptyContext} from '#core/connection/context-store/context.ts'
+import {readContext} from '#core/connection/context-store/store.ts'
+import {updateContext} from '#core/connection/context-store/write.ts'
+import {parseServers} from '#core/connection/settings/servers.ts'
+import {parseYaml} from '#core/documents/yaml.ts'
+import {editText} from '#core/output/programs.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /**
  * Opens a context in the editor. Only changed settings are written, to keep changes of other

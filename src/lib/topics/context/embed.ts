@@ -1,7 +1,7 @@
-import {UsageError} from '../../core/base/errors.ts'
-import type {Context} from '../../core/connection/context-store/context.ts'
-import {toDataUrl} from '../../core/connection/login/embed.ts'
-import {isPipe, readLocation} from '../../core/connection/login/secrets.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Context} from '#core/connection/context-store/context.ts'
+import {toDataUrl} from '#core/connection/login/embed.ts'
+import {isPipe, readLocation} from '#core/connection/login/secrets.ts'
 import {checkReference, mayHoldSecret} from './references.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type {Context} from '../../core/connection/context-store/context.ts'
+import type {Context} from '#core/connection/context-store/context.ts'
 
 /** The kinds of login and proxy in a context, with their fields. */
 const FIELDS = {

@@ -1,13 +1,13 @@
 import {accessSync, constants, statSync} from 'node:fs'
 import {isAbsolute, resolve} from 'node:path'
-import {MASK, mayBeSecret} from '../../core/base/secrets.ts'
-import type {Context} from '../../core/connection/context-store/context.ts'
+import {MASK, mayBeSecret} from '#core/base/secrets.ts'
+import type {Context} from '#core/connection/context-store/context.ts'
 import {
   describeReadError,
   filePath,
   NOT_A_FILE,
   shownLocation,
-} from '../../core/connection/login/location.ts'
+} from '#core/connection/login/location.ts'
 
 const referenceKeys = ['creds', 'nkey', 'user_jwt', 'user_seed', 'cert', 'key', 'ca'] as const
 export type ReferenceKey = (typeof referenceKeys)[number]

@@ -1,12 +1,12 @@
-import {largest} from '../../core/base/integers.ts'
-import {MASK, maskUrls} from '../../core/base/secrets.ts'
-import {type Context, contextKeys} from '../../core/connection/context-store/context.ts'
+import {largest} from '#core/base/integers.ts'
+import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
 import {
   displayPath,
   type SavedContext,
   selectedContext,
-} from '../../core/connection/context-store/store.ts'
-import {shownLocation} from '../../core/connection/login/location.ts'
+} from '#core/connection/context-store/store.ts'
+import {shownLocation} from '#core/connection/login/location.ts'
 import {checkReference, isReferenceKey, mayHoldSecret, type ReferenceKey} from './references.ts'
 
 export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}

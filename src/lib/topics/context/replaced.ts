@@ -1,6 +1,6 @@
-import {MASK} from '../../core/base/secrets.ts'
-import {type Context, contextKeys} from '../../core/connection/context-store/context.ts'
-import type {ReplacedSetting} from '../../core/output/layout/replaced.ts'
+import {MASK} from '#core/base/secrets.ts'
+import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
+import type {ReplacedSetting} from '#core/output/layout/replaced.ts'
 import {maskedValue} from './render.ts'
 
 /**

@@ -1,20 +1,20 @@
-import {CliError, NotFoundError} from '../../core/base/errors.ts'
-import type {Integer} from '../../core/base/integers.ts'
-import {tryJson} from '../../core/base/json.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {isName} from '../../core/jetstream/api/name.ts'
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
-import {deadLetterStreams, readStore} from '../../core/jetstream/health/dead-letter-streams.ts'
+import {CliError, NotFoundError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {tryJson} from '#core/base/json.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {isName} from '#core/jetstream/api/name.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {deadLetterStreams, readStore} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
   DEAD_LETTER_SUBJECTS,
   findStoreDefect,
   LIMIT_REACHED,
-} from '../../core/jetstream/health/dead-letters.ts'
-import {readSlice} from '../../core/jetstream/read/reader.ts'
-import {counted} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {conform, integers, texts} from '../../core/system-api/conform.ts'
-import type {Receiver} from '../../core/wire/receiver.ts'
+} from '#core/jetstream/health/dead-letters.ts'
+import {readSlice} from '#core/jetstream/read/reader.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {conform, integers, texts} from '#core/system-api/conform.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
 
 /** The report of a server that a consumer gave up on a message. */
 export type Letter = {

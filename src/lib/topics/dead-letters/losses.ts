@@ -1,10 +1,10 @@
-import {CliError} from '../../core/base/errors.ts'
-import {firstVersion} from '../../core/base/server-versions.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {jetstreamHas} from '../../core/jetstream/api/requirements.ts'
-import {listReachableStreams, type StreamConfig} from '../../core/jetstream/api/streams.ts'
-import {seemsSingle} from '../../core/jetstream/change/single-server.ts'
-import {shortList} from '../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {firstVersion} from '#core/base/server-versions.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import {listReachableStreams, type StreamConfig} from '#core/jetstream/api/streams.ts'
+import {seemsSingle} from '#core/jetstream/change/single-server.ts'
+import {shortList} from '#core/output/human.ts'
 
 const TERMINATED = {
   what: 'work queues and interest streams delete a message as soon as a client terminates it, so its dead letter has no body',

@@ -1,7 +1,7 @@
-import {CliError} from '../../core/base/errors.ts'
-import {type JetStreamApi, readDomain} from '../../core/jetstream/api/api.ts'
-import {accountInfo} from '../../core/jetstream/api/requirements.ts'
-import {type StreamConfig, streamInfo} from '../../core/jetstream/api/streams.ts'
+import {CliError} from '#core/base/errors.ts'
+import {type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
+import {accountInfo} from '#core/jetstream/api/requirements.ts'
+import {type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
 import type {Letter} from './letters.ts'
 
 /** The stream with the message of a letter. */

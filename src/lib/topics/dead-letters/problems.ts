@@ -1,7 +1,7 @@
-import {CliError, describeError, ExitCode} from '../../core/base/errors.ts'
-import {compareValues, type Integer, plus} from '../../core/base/integers.ts'
-import {Interrupted} from '../../core/os/signals.ts'
-import {counted, number} from '../../core/output/human.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {compareValues, type Integer, plus} from '#core/base/integers.ts'
+import {Interrupted} from '#core/os/signals.ts'
+import {counted, number} from '#core/output/human.ts'
 
 /** How often each problem occurred. */
 export function countEach(problems: Iterable<string>): Map<string, number> {

@@ -1,5 +1,5 @@
-import {isoTime} from '../../core/base/units.ts'
-import {type MessageRecord, toRecord} from '../../core/message/record.ts'
+import {isoTime} from '#core/base/units.ts'
+import {type MessageRecord, toRecord} from '#core/message/record.ts'
 import type {Letter} from './letters.ts'
 import {isStored, type LetterWithMessage} from './messages.ts'
 

@@ -1,6 +1,6 @@
-import {dateTime, localTime, number} from '../../core/output/human.ts'
-import {renderTable, type TableOptions} from '../../core/output/layout/table.ts'
-import type {Span} from '../../core/output/sanitize.ts'
+import {dateTime, localTime, number} from '#core/output/human.ts'
+import {renderTable, type TableOptions} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
 import type {Letter} from './letters.ts'
 import type {LetterSummary} from './record.ts'
 

@@ -1,7 +1,7 @@
-import {NotFoundError, UsageError} from '../../core/base/errors.ts'
-import type {Integer} from '../../core/base/integers.ts'
-import type {Decoder} from '../../core/codecs/decoder.ts'
-import {decodeFlags} from '../../core/codecs/flags.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Decoder} from '#core/codecs/decoder.ts'
+import {decodeFlags} from '#core/codecs/flags.ts'
 import {
   confirmation,
   durationFlag,
@@ -10,13 +10,13 @@ import {
   repeatable,
   sequenceArg,
   textFlag,
-} from '../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {checkName} from '../../core/jetstream/api/name.ts'
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
-import {nearLimits} from '../../core/jetstream/health/stream.ts'
-import {counted} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {nearLimits} from '#core/jetstream/health/stream.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters} from './letters.ts'
 import {isStored, type LetterWithMessage, readMessages} from './messages.ts'

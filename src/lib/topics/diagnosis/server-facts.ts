@@ -1,7 +1,7 @@
-import type {Json} from '../../core/base/json.ts'
-import {duration} from '../../core/output/human.ts'
-import type {Answer} from '../../core/system-api/answer.ts'
-import {conform} from '../../core/system-api/conform.ts'
+import type {Json} from '#core/base/json.ts'
+import {duration} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
 
 /** Usage and its limit; 0 means no limit. */
 export type Space = {used: number; limit: number}

@@ -1,9 +1,9 @@
-import {CliError} from '../../core/base/errors.ts'
-import {quote} from '../../core/base/text.ts'
-import {parseDocument} from '../../core/documents/json-file.ts'
-import {filterFlag} from '../../core/flags/flags.ts'
-import {readNamedFile} from '../../core/os/files.ts'
-import {conform} from '../../core/system-api/conform.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {filterFlag} from '#core/flags/flags.ts'
+import {readNamedFile} from '#core/os/files.ts'
+import {conform} from '#core/system-api/conform.ts'
 import codes from './codes.json'
 
 /** An error of JetStream, with the names of the server's own errors.json. */

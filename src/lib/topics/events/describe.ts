@@ -1,5 +1,5 @@
-import type {Integer} from '../../core/base/integers.ts'
-import type {Json} from '../../core/base/json.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
 
 export const EVENT_SEVERITIES = ['info', 'warning', 'critical'] as const
 export type EventSeverity = (typeof EVENT_SEVERITIES)[number]

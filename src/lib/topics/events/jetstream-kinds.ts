@@ -1,8 +1,8 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {isObject, tryJson} from '../../core/base/json.ts'
-import {peerState} from '../../core/jetstream/cluster/cluster-info.ts'
-import {bytes, counted, duration, localTime, number, span} from '../../core/output/human.ts'
-import {conform} from '../../core/system-api/conform.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject, tryJson} from '#core/base/json.ts'
+import {peerState} from '#core/jetstream/cluster/cluster-info.ts'
+import {bytes, counted, duration, localTime, number, span} from '#core/output/human.ts'
+import {conform} from '#core/system-api/conform.ts'
 import {
   CLIENT,
   clientFacts,

@@ -1,6 +1,6 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {bytes, counted, number, span} from '../../core/output/human.ts'
-import {conform} from '../../core/system-api/conform.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {bytes, counted, number, span} from '#core/output/human.ts'
+import {conform} from '#core/system-api/conform.ts'
 import {
   CLIENT,
   clientFacts,

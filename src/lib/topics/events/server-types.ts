@@ -1,6 +1,6 @@
-import type {Integer} from '../../core/base/integers.ts'
-import type {PeerInfo} from '../../core/jetstream/api/cluster.ts'
-import type {StreamState} from '../../core/jetstream/api/streams.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
 
 // Events of servers, JetStream and services in their wire format. The name of each type is the end
 // of its `type`.

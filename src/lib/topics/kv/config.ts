@@ -1,5 +1,5 @@
-import {UsageError} from '../../core/base/errors.ts'
-import {parseCount} from '../../core/base/units.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {parseCount} from '#core/base/units.ts'
 import {
   durationLimit,
   Flags,
@@ -10,28 +10,28 @@ import {
   textFlag,
   valueFlag,
   withFallbacks,
-} from '../../core/flags/flags.ts'
-import {ApiError} from '../../core/jetstream/api/api.ts'
+} from '#core/flags/flags.ts'
+import {ApiError} from '#core/jetstream/api/api.ts'
 import type {
   SourceState,
   StreamConfig,
   StreamInfo,
   StreamSource,
-} from '../../core/jetstream/api/streams.ts'
-import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
-import {bucketFlags, newBucketFlags} from '../../core/jetstream/bucket/flags.ts'
-import {checkBucket, KV, toBucketName, toStreamName} from '../../core/jetstream/bucket/kind.ts'
-import {clusterSection, headline} from '../../core/jetstream/bucket/render.ts'
-import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
+} from '#core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
+import {bucketFlags, newBucketFlags} from '#core/jetstream/bucket/flags.ts'
+import {checkBucket, KV, toBucketName, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {clusterSection, headline} from '#core/jetstream/bucket/render.ts'
+import {moveSection} from '#core/jetstream/cluster/move-section.ts'
 import {
   formatLimit,
   ifPositive,
   metadataRows,
   placementRows,
-} from '../../core/jetstream/config/metadata.ts'
-import {defaultWindow, newStream} from '../../core/jetstream/config/stream-fields.ts'
-import {bytes, number, span} from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/layout/record.ts'
+} from '#core/jetstream/config/metadata.ts'
+import {defaultWindow, newStream} from '#core/jetstream/config/stream-fields.ts'
+import {bytes, number, span} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
 
 /** As in other clients: a bucket is not meant for long histories. */
 export const MAX_HISTORY = 64

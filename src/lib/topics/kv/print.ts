@@ -1,6 +1,6 @@
-import type {Decoder} from '../../core/codecs/decoder.ts'
-import type {Format} from '../../core/message/format.ts'
-import type {Message} from '../../core/message/headers.ts'
+import type {Decoder} from '#core/codecs/decoder.ts'
+import type {Format} from '#core/message/format.ts'
+import type {Message} from '#core/message/headers.ts'
 import type {Entry} from './entry.ts'
 
 type DecodedEntry = Entry & Pick<Message, 'inspect'>

@@ -1,16 +1,16 @@
-import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
-import {nearestName} from '../../core/base/flag-words.ts'
-import type {Integer} from '../../core/base/integers.ts'
-import {shellLine} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {LargeResponseError} from '../../core/jetstream/api/response-size.ts'
-import {toSequenceRange} from '../../core/jetstream/api/stream-state.ts'
-import {Bucket} from '../../core/jetstream/bucket/keys.ts'
-import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {getFromReplica} from '../../core/jetstream/read/get.ts'
-import {type Fetched, Getter, prepareGet} from '../../core/jetstream/read/getter.ts'
-import type {MessageQuery} from '../../core/jetstream/read/stored-message.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {nearestName} from '#core/base/flag-words.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {shellLine} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
+import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {getFromReplica} from '#core/jetstream/read/get.ts'
+import {type Fetched, Getter, prepareGet} from '#core/jetstream/read/getter.ts'
+import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
 /** The newest entry of a key, perhaps a delete marker. */
@@ -98,7 +98,7 @@ export const noKey = (bucket: Bucket, key: string): NotFoundError =>
 async function suggestKey(bucket: Bucket, key: string): Promise<string | undefined> {
   const {api, info} = bucket
   if (!info) return undefined
-  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
+  const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const subjects = await api.optional((api) => listFewSubjects(api, info, bucket.subject('>')))
   const near = nearestName(key, subjects?.flatMap((subject) => bucket.keyOf(subject) ?? []) ?? [])
   return near && near !== key ? `did you mean ${near}?` : undefined

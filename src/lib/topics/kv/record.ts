@@ -1,16 +1,16 @@
 import {isUtf8} from 'node:buffer'
-import {toUtf8} from '../../core/base/decode-text.ts'
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {parseJson} from '../../core/base/json.ts'
-import type {DecodedCheck} from '../../core/codecs/edited.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
-import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
-import {decodeRecordBody, parseObject, readHeaders} from '../../core/message/decode-record.ts'
-import type {HeaderList} from '../../core/message/headers.ts'
-import {readLines, readObjects} from '../../core/message/stdin.ts'
-import {checkSubject} from '../../core/message/subject.ts'
-import {number} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {toUtf8} from '#core/base/decode-text.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {parseJson} from '#core/base/json.ts'
+import type {DecodedCheck} from '#core/codecs/edited.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '#core/jetstream/bucket/keys.ts'
+import {decodeRecordBody, parseObject, readHeaders} from '#core/message/decode-record.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import {readLines, readObjects} from '#core/message/stdin.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {number} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isKept} from './entry.ts'
 
 export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
@@ -68,7 +68,7 @@ export async function* readEntries(
   let check: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
     for (const line of lines.filter((one) => one.includes('"decoded"'))) {
-      check ??= await (await import('../../core/codecs/edited.ts')).openDecodedCheck(
+      check ??= await (await import('#core/codecs/edited.ts')).openDecodedCheck(
         {},
         EDIT_HINT,
         reporter,

@@ -1,10 +1,10 @@
-import {NotFoundError} from '../../core/base/errors.ts'
-import type {Integer} from '../../core/base/integers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {Bucket} from '../../core/jetstream/bucket/keys.ts'
-import {KV, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {countSubject, infoWithSubject} from '../../core/jetstream/read/getter.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {countSubject, infoWithSubject} from '#core/jetstream/read/getter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {currentValue, noKey} from './read.ts'
 
 /** `revisions` is undefined if the user may not read the state of the bucket. */

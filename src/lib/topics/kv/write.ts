@@ -1,14 +1,14 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {Integer} from '../../core/base/integers.ts'
-import {shellLine} from '../../core/base/text.ts'
-import {ApiError, isWrongSequence} from '../../core/jetstream/api/api.ts'
-import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
-import {ErrorCode} from '../../core/jetstream/api/error-codes.ts'
-import {type Bucket, type KeyOperation, operationHeaders} from '../../core/jetstream/bucket/keys.ts'
-import {KV, purgeSubjects, toBucketName} from '../../core/jetstream/bucket/kind.ts'
-import {compareAndSet, publishOne} from '../../core/jetstream/publish/one.ts'
-import type {BodyEncoder} from '../../core/message/encoding.ts'
-import type {HeaderList} from '../../core/message/headers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {shellLine} from '#core/base/text.ts'
+import {ApiError, isWrongSequence} from '#core/jetstream/api/api.ts'
+import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import {type Bucket, type KeyOperation, operationHeaders} from '#core/jetstream/bucket/keys.ts'
+import {KV, purgeSubjects, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import {compareAndSet, publishOne} from '#core/jetstream/publish/one.ts'
+import type {BodyEncoder} from '#core/message/encoding.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 import type {Entry} from './entry.ts'
 import {newestEntry} from './read.ts'
 
@@ -132,7 +132,7 @@ export function purgeKey(
 }
 
 async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
-  const {jetstreamHas} = await import('../../core/jetstream/api/requirements.ts')
+  const {jetstreamHas} = await import('#core/jetstream/api/requirements.ts')
   // With a history, no key can expire sooner than the marker TTL.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))

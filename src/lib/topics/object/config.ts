@@ -1,8 +1,8 @@
-import type {StreamConfig} from '../../core/jetstream/api/streams.ts'
-import {applyBucketOptions} from '../../core/jetstream/bucket/config.ts'
-import type {BucketOptions} from '../../core/jetstream/bucket/flags.ts'
-import {OBJECT, toStreamName} from '../../core/jetstream/bucket/kind.ts'
-import {newStream} from '../../core/jetstream/config/stream-fields.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
+import type {BucketOptions} from '#core/jetstream/bucket/flags.ts'
+import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {newStream} from '#core/jetstream/config/stream-fields.ts'
 
 /**
  * The configuration of a new object store (ADR-20).

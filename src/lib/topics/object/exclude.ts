@@ -1,7 +1,7 @@
 import {posix, resolve} from 'node:path'
-import {UsageError} from '../../core/base/errors.ts'
-import {quote, quoteForShell} from '../../core/base/text.ts'
-import {fileKey, withSlashes} from '../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import {fileKey, withSlashes} from '#core/os/platform.ts'
 
 /** Tests a relative path with slashes. That of a folder ends with one. */
 export type IsExcluded = (name: string) => boolean

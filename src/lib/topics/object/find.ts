@@ -1,8 +1,8 @@
-import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
-import {nearestName} from '../../core/base/flag-words.ts'
-import {quote, shellLine} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {bucketInfo, OBJECT} from '../../core/jetstream/bucket/kind.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {nearestName} from '#core/base/flag-words.ts'
+import {quote, shellLine} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {
   brokenMetadata,
   decodeName,
@@ -58,7 +58,7 @@ export async function findMeta(
 
 /** The object may be a deleted one: this user may lack the permission to get other objects. */
 async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
-  const {listFewSubjects} = await import('../../core/jetstream/hints/names.ts')
+  const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const info = await bucketInfo(api, OBJECT, bucket)
   const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
   const near = nearestName(nameOfFile(name), subjects.map(decodeName))

@@ -1,24 +1,19 @@
 import {posix} from 'node:path'
-import {allInOrder} from '../../core/base/concurrent.ts'
-import {CliError, ExitCode, UsageError} from '../../core/base/errors.ts'
-import {type Integer, isInteger} from '../../core/base/integers.ts'
-import {isObject, type Json, toJson, tryJson} from '../../core/base/json.ts'
-import {toObject} from '../../core/base/objects.ts'
-import {quote, shellLine} from '../../core/base/text.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import type {Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
-import {purgeStream} from '../../core/jetstream/api/destructive/requests.ts'
-import type {SequenceRange} from '../../core/jetstream/api/stream-state.ts'
-import {requestSubjects} from '../../core/jetstream/api/subject-list.ts'
-import {OBJECT, toStreamName, withBucketNotFound} from '../../core/jetstream/bucket/kind.ts'
-import {
-  type Fetched,
-  Getter,
-  isDeniedOrAbsent,
-  prepareGet,
-} from '../../core/jetstream/read/getter.ts'
-import {withoutDrive, withSlashes} from '../../core/os/platform.ts'
-import {counted, number} from '../../core/output/human.ts'
+import {allInOrder} from '#core/base/concurrent.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {type Integer, isInteger} from '#core/base/integers.ts'
+import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
+import {toObject} from '#core/base/objects.ts'
+import {quote, shellLine} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
+import type {SequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
+import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {type Fetched, Getter, isDeniedOrAbsent, prepareGet} from '#core/jetstream/read/getter.ts'
+import {withoutDrive, withSlashes} from '#core/os/platform.ts'
+import {counted, number} from '#core/output/human.ts'
 
 /** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
 export type ObjectMeta = Json & {

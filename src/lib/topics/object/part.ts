@@ -4,10 +4,10 @@
 import {hash} from 'node:crypto'
 import {existsSync, readdirSync, rmSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
-import {isMissing, statIfExists} from '../../core/os/files.ts'
-import {describeOwner} from '../../core/os/partial-file.ts'
-import {renameFile} from '../../core/os/platform.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {isMissing, statIfExists} from '#core/os/files.ts'
+import {describeOwner} from '#core/os/partial-file.ts'
+import {renameFile} from '#core/os/platform.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 const SUFFIX = /^\.([\w-]+)(?:\.\w*-\d+)?\.part$/
 const MAX_NAME_BYTES = 190

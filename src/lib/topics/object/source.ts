@@ -1,9 +1,9 @@
 import type {BigIntStats} from 'node:fs'
 import {type FileHandle, open} from 'node:fs/promises'
 import {addAbortSignal, type Readable} from 'node:stream'
-import {CliError, UsageError} from '../../core/base/errors.ts'
-import {nanoTime} from '../../core/base/units.ts'
-import {isMissing} from '../../core/os/files.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {nanoTime} from '#core/base/units.ts'
+import {isMissing} from '#core/os/files.ts'
 
 /** The content of a new object. */
 export interface UploadSource {

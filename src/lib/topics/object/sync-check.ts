@@ -1,9 +1,9 @@
-import {CliError} from '../../core/base/errors.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {bucketInfo, OBJECT} from '../../core/jetstream/bucket/kind.ts'
-import {look} from '../../core/jetstream/change/refusals/dry-run.ts'
-import {checkWritable, findFreeBytes} from '../../core/jetstream/change/refusals/writes.ts'
-import {bytes} from '../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
+import {look} from '#core/jetstream/change/refusals/dry-run.ts'
+import {checkWritable, findFreeBytes} from '#core/jetstream/change/refusals/writes.ts'
+import {bytes} from '#core/output/human.ts'
 import type {SyncAction} from './sync.ts'
 
 /** The least that a bucket stores for an object besides its content: metadata and subjects. */

@@ -1,10 +1,10 @@
-import {PassedOnExit, UsageError} from '../../core/base/errors.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {withSecrets} from '../../core/connection/login/embed.ts'
-import {textSettings} from '../../core/connection/settings/settings.ts'
-import {connectionVariables} from '../../core/connection/variables.ts'
-import {Args, mayBeEmpty} from '../../core/flags/flags.ts'
-import {runCommand} from '../../core/output/programs.ts'
+import {PassedOnExit, UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {withSecrets} from '#core/connection/login/embed.ts'
+import {textSettings} from '#core/connection/settings/settings.ts'
+import {connectionVariables} from '#core/connection/variables.ts'
+import {Args, mayBeEmpty} from '#core/flags/flags.ts'
+import {runCommand} from '#core/output/programs.ts'
 
 /** A command that runs plugins. */
 export abstract class RunsPlugin extends NatsCommand {

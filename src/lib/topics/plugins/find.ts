@@ -1,8 +1,8 @@
 import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
 import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
-import {type Json, parsePlainJson} from '../../core/base/json.ts'
-import {quote} from '../../core/base/text.ts'
-import {configFolder, isWindows} from '../../core/os/platform.ts'
+import {type Json, parsePlainJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {configFolder, isWindows} from '#core/os/platform.ts'
 import {mayHidePlugin} from './first-names.ts'
 
 export type Plugin = {

@@ -1,5 +1,5 @@
-import type {Ending} from '../../core/base/compat.ts'
-import {shellLine} from '../../core/base/text.ts'
+import type {Ending} from '#core/base/compat.ts'
+import {shellLine} from '#core/base/text.ts'
 import {allPlugins, listPlugins} from './find.ts'
 
 export {listPlugins}

@@ -1,6 +1,6 @@
-import type {Codecs} from '../../core/codecs/codecs.ts'
-import {Composer} from '../../core/message/composer.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import type {Codecs} from '#core/codecs/codecs.ts'
+import {Composer} from '#core/message/composer.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {PublishFlags} from './flags.ts'
 
 /** The source of the messages of a command line: its argument, stdin, or records. */
@@ -21,7 +21,7 @@ export async function createComposer(
     // Without --encode, the schema of records is for comparing `decoded` with the body.
     encoder: flags.ndjson && !flags.encode ? undefined : await codecs.encoder(flags),
     openDecodedCheck: async () => {
-      const {openDecodedCheck} = await import('../../core/codecs/edited.ts')
+      const {openDecodedCheck} = await import('#core/codecs/edited.ts')
       return openDecodedCheck(
         codecs.schemaOptions(flags),
         'to publish "decoded", pass --encode FORMAT',

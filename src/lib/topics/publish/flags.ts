@@ -1,5 +1,5 @@
-import {MissingArgument, UsageError} from '../../core/base/errors.ts'
-import {toRfc3339} from '../../core/base/units.ts'
+import {MissingArgument, UsageError} from '#core/base/errors.ts'
+import {toRfc3339} from '#core/base/units.ts'
 import {
   durationFlag,
   emptyIsNone,
@@ -11,15 +11,15 @@ import {
   textFlag,
   valueFlag,
   withGroups,
-} from '../../core/flags/flags.ts'
-import type {RedundantFlags} from '../../core/flags/redundant.ts'
-import type {Contradictions} from '../../core/flags/usage.ts'
-import type {NumberedOutgoing} from '../../core/message/composer.ts'
-import {encodeFlags} from '../../core/message/encoding.ts'
-import {type HeaderList, parseHeaders} from '../../core/message/headers.ts'
-import {readsStdin} from '../../core/message/stdin.ts'
-import {checkSubject} from '../../core/message/subject.ts'
-import {goDuration} from '../../core/output/human.ts'
+} from '#core/flags/flags.ts'
+import type {RedundantFlags} from '#core/flags/redundant.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import type {NumberedOutgoing} from '#core/message/composer.ts'
+import {encodeFlags} from '#core/message/encoding.ts'
+import {type HeaderList, parseHeaders} from '#core/message/headers.ts'
+import {readsStdin} from '#core/message/stdin.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {goDuration} from '#core/output/human.ts'
 
 /**
  * Flags for messages that a stream publishes later or repeatedly (ADR-51). Durations are in

@@ -1,6 +1,6 @@
-import {toRequirement} from '../../core/base/server-versions.ts'
-import type {Requirement} from '../../core/jetstream/api/requirements.ts'
-import type {HeaderList} from '../../core/message/headers.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import type {Requirement} from '#core/jetstream/api/requirements.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 import {type ScheduleFlags, withSchedule} from './flags.ts'
 
 /** The server versions that these flags and headers require. Older servers silently ignore them. */

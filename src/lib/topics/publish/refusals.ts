@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {UnknownOutcomeError} from '../../core/jetstream/publish/outcome.ts'
-import {counted, number} from '../../core/output/human.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
+import {counted, number} from '#core/output/human.ts'
 
 /** The unit in which messages are counted; undefined for a single one. */
 export type Unit = 'line' | 'record' | 'message' | undefined

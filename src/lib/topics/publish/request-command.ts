@@ -1,8 +1,8 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {Decoder} from '../../core/codecs/decoder.ts'
-import {decodeFlags, PRINT_CONTRADICTIONS} from '../../core/codecs/flags.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Decoder} from '#core/codecs/decoder.ts'
+import {decodeFlags, PRINT_CONTRADICTIONS} from '#core/codecs/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {
   count,
   emptyIsNone,
@@ -11,32 +11,27 @@ import {
   header,
   repeatable,
   textFlag,
-} from '../../core/flags/flags.ts'
-import type {Contradictions} from '../../core/flags/usage.ts'
-import {announceStdin} from '../../core/message/body-notes.ts'
-import {Composer} from '../../core/message/composer.ts'
-import {encodeFlags} from '../../core/message/encoding.ts'
-import type {Format} from '../../core/message/format.ts'
-import type {Message} from '../../core/message/headers.ts'
-import {Translation} from '../../core/message/program.ts'
-import {
-  encodeRecord,
-  headerLines,
-  type MessageRecord,
-  renderBody,
-} from '../../core/message/record.ts'
+} from '#core/flags/flags.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import {announceStdin} from '#core/message/body-notes.ts'
+import {Composer} from '#core/message/composer.ts'
+import {encodeFlags} from '#core/message/encoding.ts'
+import type {Format} from '#core/message/format.ts'
+import type {Message} from '#core/message/headers.ts'
+import {Translation} from '#core/message/program.ts'
+import {encodeRecord, headerLines, type MessageRecord, renderBody} from '#core/message/record.ts'
 import {
   IncompleteAnswer,
   type Reply,
   Requester,
   type RequestOptions,
-} from '../../core/message/requester.ts'
-import {readServiceError} from '../../core/message/service-error.ts'
-import {openStdin} from '../../core/message/stdin.ts'
-import {outputBusy} from '../../core/os/pipe-queue.ts'
-import {counted, goDuration, number} from '../../core/output/human.ts'
-import {write} from '../../core/output/stdout.ts'
-import {isOutputTerminal} from '../../core/output/terminal.ts'
+} from '#core/message/requester.ts'
+import {readServiceError} from '#core/message/service-error.ts'
+import {openStdin} from '#core/message/stdin.ts'
+import {outputBusy} from '#core/os/pipe-queue.ts'
+import {counted, goDuration, number} from '#core/output/human.ts'
+import {write} from '#core/output/stdout.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
 
 export const requestFlags = {
   header,
@@ -275,7 +270,7 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   // A schema for the requests alone needs no --decode.
   if (decode === undefined) return undefined
 
-  const {isSpecific, parseSchemaFlag} = await import('../../core/codecs/schema-flag.ts')
+  const {isSpecific, parseSchemaFlag} = await import('#core/codecs/schema-flag.ts')
   const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
   const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
   const hasSecond = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)

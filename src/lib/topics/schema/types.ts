@@ -1,4 +1,4 @@
-import {nearest} from '../../core/base/flag-words.ts'
+import {nearest} from '#core/base/flag-words.ts'
 import schemas from './schemas.json'
 
 type Schema = {[keyword: string]: unknown}

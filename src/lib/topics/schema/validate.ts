@@ -1,10 +1,10 @@
 import Ajv, {type ErrorObject, type ValidateFunction} from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
-import {CliError} from '../../core/base/errors.ts'
-import {nearest} from '../../core/base/flag-words.ts'
-import {parsePlainJson, toJson} from '../../core/base/json.ts'
-import {truncate} from '../../core/base/text.ts'
-import {counted} from '../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {nearest} from '#core/base/flag-words.ts'
+import {parsePlainJson, toJson} from '#core/base/json.ts'
+import {truncate} from '#core/base/text.ts'
+import {counted} from '#core/output/human.ts'
 import {findType, loadSchema, suggestType} from './types.ts'
 
 /**

@@ -1,17 +1,17 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
-import {serverHas} from '../../core/base/server-versions.ts'
-import {closeConnection, openConnection} from '../../core/connection/connect.ts'
-import {resolveSettings} from '../../core/connection/settings/settings.ts'
-import {SILENT} from '../../core/output/reporter.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {
   CALLOUT_SUBJECT,
   type CalloutRequest,
   signResponse,
   UNLIMITED_USER,
-} from '../auth/callout/response.ts'
-import {readOriginalClaims, signJwt} from '../auth/jwt/jwt.ts'
-import {newKey} from '../auth/jwt/nkeys.ts'
+} from '#topics/auth/callout/response.ts'
+import {readOriginalClaims, signJwt} from '#topics/auth/jwt/jwt.ts'
+import {newKey} from '#topics/auth/jwt/nkeys.ts'
 import {serverVersion} from './find.ts'
 
 /** The account of clients without a login. */

@@ -1,6 +1,6 @@
 import {mkdir, readdir, readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
-import {CliError, ExitCode, NotFoundError} from '../../core/base/errors.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {newestVersion} from './find.ts'
 import {runTool} from './processes.ts'
 

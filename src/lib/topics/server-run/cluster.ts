@@ -1,9 +1,9 @@
 import {once} from 'node:events'
 import {type AddressInfo, createServer} from 'node:net'
 import {join} from 'node:path'
-import {CliError} from '../../core/base/errors.ts'
-import {parsePlainJson} from '../../core/base/json.ts'
-import {poll} from '../../core/base/retry.ts'
+import {CliError} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {poll} from '#core/base/retry.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 class ClusterNotFormed extends CliError {}

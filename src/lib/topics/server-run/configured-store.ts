@@ -1,5 +1,5 @@
 import {isAbsolute, relative} from 'node:path'
-import {UsageError} from '../../core/base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {type Block, type Origin, readConfig, renderBlock, renderText} from './config-file.ts'
 
 /** Where a configuration file names the folder for JetStream data. */

@@ -1,7 +1,7 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {type Context, emptyContext} from '../../core/connection/context-store/context.ts'
-import {contextExists, readContext} from '../../core/connection/context-store/store.ts'
-import {selectContext, updateContext} from '../../core/connection/context-store/write.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {type Context, emptyContext} from '#core/connection/context-store/context.ts'
+import {contextExists, readContext} from '#core/connection/context-store/store.ts'
+import {selectContext, updateContext} from '#core/connection/context-store/write.ts'
 
 /** Descriptions of saved contexts. Others are not overwritten. */
 const SERVER = 'Server of nats server run'

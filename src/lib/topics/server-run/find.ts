@@ -2,9 +2,9 @@ import {execFile} from 'node:child_process'
 import {accessSync, constants, statSync} from 'node:fs'
 import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
-import {UsageError} from '../../core/base/errors.ts'
-import {compareVersions, parseVersion} from '../../core/base/versions.ts'
-import {ownCache, programFile, unixPaths} from '../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {compareVersions, parseVersion} from '#core/base/versions.ts'
+import {ownCache, programFile, unixPaths} from '#core/os/platform.ts'
 
 type Environment = Record<string, string | undefined>
 

@@ -1,8 +1,8 @@
 import {access, constants} from 'node:fs/promises'
 import type {Interfaces} from '@oclif/core'
-import {UsageError} from '../../core/base/errors.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {resolveSettings, resolveTimeout} from '../../core/connection/settings/settings.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {resolveSettings, resolveTimeout} from '#core/connection/settings/settings.ts'
 import {
   durationFlag,
   Flags,
@@ -12,10 +12,10 @@ import {
   valueFlag,
   withFacts,
   withVariable,
-} from '../../core/flags/flags.ts'
-import {makeFolder} from '../../core/os/files.ts'
-import {shouldAsk} from '../../core/output/prompt/questions.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+} from '#core/flags/flags.ts'
+import {makeFolder} from '#core/os/files.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {startCluster} from './cluster.ts'
 import {isolateEnvironment} from './environment.ts'
 import {cacheFolder, findServer} from './find.ts'
@@ -169,7 +169,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
   }) {
     const {apply, cluster = 1, config, context} = flags
     if (!apply) return undefined
-    const {FollowedFiles} = await import('../apply/follow.ts')
+    const {FollowedFiles} = await import('#topics/apply/follow.ts')
     const size = config === undefined ? cluster : undefined
     const files = new FollowedFiles(apply, {context, size, reporter: this.reporter})
     await files.read()

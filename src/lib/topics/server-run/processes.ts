@@ -3,8 +3,8 @@ import {once} from 'node:events'
 import {rmSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {text} from 'node:stream/consumers'
-import {CliError} from '../../core/base/errors.ts'
-import {background, isWindows} from '../../core/os/platform.ts'
+import {CliError} from '#core/base/errors.ts'
+import {background, isWindows} from '#core/os/platform.ts'
 
 // Waits for the end of the pipe, then kills the process group $1 and removes the folder $2, if
 // given.

@@ -2,7 +2,7 @@
 // the arguments and configurations of the running servers.
 import {readdirSync, readFileSync, readlinkSync, statSync} from 'node:fs'
 import {basename, isAbsolute, join} from 'node:path'
-import {SYSTEM} from '../../core/os/platform.ts'
+import {SYSTEM} from '#core/os/platform.ts'
 import type {Origin} from './config-file.ts'
 import {readConfiguredStore} from './configured-store.ts'
 import {runTool} from './processes.ts'

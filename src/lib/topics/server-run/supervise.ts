@@ -1,7 +1,7 @@
-import {describeError} from '../../core/base/errors.ts'
-import {delay} from '../../core/base/timer.ts'
-import {goDuration} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {describeError} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
+import {goDuration} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {guard} from './processes.ts'
 import type {LocalServer, ServerExit} from './start.ts'
 

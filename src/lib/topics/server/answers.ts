@@ -1,7 +1,7 @@
-import type {Integer} from '../../core/base/integers.ts'
-import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
-import type {StreamInfo, StreamState} from '../../core/jetstream/api/streams.ts'
-import type {ServerInfo} from '../../core/system-api/answer.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {StreamInfo, StreamState} from '#core/jetstream/api/streams.ts'
+import type {ServerInfo} from '#core/system-api/answer.ts'
 
 /*
  * The JSON of servers, by the names of their monitoring pages; `nats help --json` and docs/commands/ show it to users.

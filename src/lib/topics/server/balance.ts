@@ -1,12 +1,12 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import type {Integer} from '../../core/base/integers.ts'
-import {poll} from '../../core/base/retry.ts'
-import {delay} from '../../core/base/timer.ts'
-import {counted, number} from '../../core/output/human.ts'
-import type {ServerInfo} from '../../core/system-api/answer.ts'
-import {conform, integers, texts} from '../../core/system-api/conform.ts'
-import {commandServer} from '../../core/system-api/requests.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {poll} from '#core/base/retry.ts'
+import {delay} from '#core/base/timer.ts'
+import {counted, number} from '#core/output/human.ts'
+import type {ServerInfo} from '#core/system-api/answer.ts'
+import {conform, integers, texts} from '#core/system-api/conform.ts'
+import {commandServer} from '#core/system-api/requests.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 
 /** Only connections on `server` that were `idle` for this time (ms) are closed. */
 type Criteria = {

@@ -1,8 +1,8 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {bytes, duration, goDuration, localTime, number, span} from '../../core/output/human.ts'
-import {type Row, renderRecord, type Section} from '../../core/output/layout/record.ts'
-import type {ServerInfo} from '../../core/system-api/answer.ts'
-import {conform, integers, texts} from '../../core/system-api/conform.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {bytes, duration, goDuration, localTime, number, span} from '#core/output/human.ts'
+import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
+import type {ServerInfo} from '#core/system-api/answer.ts'
+import {conform, integers, texts} from '#core/system-api/conform.ts'
 
 const VARIABLES = {
   ...texts(

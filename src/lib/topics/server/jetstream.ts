@@ -1,8 +1,8 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {bytes, span} from '../../core/output/human.ts'
-import type {Text} from '../../core/output/sanitize.ts'
-import type {ServerInfo} from '../../core/system-api/answer.ts'
-import {conform, integers, texts} from '../../core/system-api/conform.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {bytes, span} from '#core/output/human.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import type {ServerInfo} from '#core/system-api/answer.ts'
+import {conform, integers, texts} from '#core/system-api/conform.ts'
 import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
 
 const FIGURES = {...integers('memory', 'storage'), api: integers('total', 'errors')}

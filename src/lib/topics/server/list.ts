@@ -1,10 +1,10 @@
-import {type Integer, plus} from '../../core/base/integers.ts'
-import {bytes, duration, number} from '../../core/output/human.ts'
-import {renderCsv} from '../../core/output/layout/csv.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import type {Span, Text} from '../../core/output/sanitize.ts'
-import type {Answer} from '../../core/system-api/answer.ts'
-import {integers, pick} from '../../core/system-api/conform.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import {bytes, duration, number} from '#core/output/human.ts'
+import {renderCsv} from '#core/output/layout/csv.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span, Text} from '#core/output/sanitize.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {integers, pick} from '#core/system-api/conform.ts'
 import {type Columns, distinct, rank, reportTable, sum} from './report.ts'
 
 const FIGURES = {

@@ -1,8 +1,8 @@
 import {createAccount, createOperator, createUser, type KeyPair} from '@nats-io/nkeys'
-import {UNLIMITED_USER} from '../auth/callout/response.ts'
-import {credentials} from '../auth/files.ts'
-import {signJwt} from '../auth/jwt/jwt.ts'
-import {getSeed} from '../auth/jwt/nkeys.ts'
+import {UNLIMITED_USER} from '#topics/auth/callout/response.ts'
+import {credentials} from '#topics/auth/files.ts'
+import {signJwt} from '#topics/auth/jwt/jwt.ts'
+import {getSeed} from '#topics/auth/jwt/nkeys.ts'
 
 const UNLIMITED = {
   subs: -1,

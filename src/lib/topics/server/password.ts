@@ -1,8 +1,8 @@
 import {isUtf8} from 'node:buffer'
 import {randomInt} from 'node:crypto'
 import {genSalt, hash} from 'bcryptjs'
-import {UsageError} from '../../core/base/errors.ts'
-import {openStdin, readBody} from '../../core/message/stdin.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {openStdin, readBody} from '#core/message/stdin.ts'
 
 const MIN_LENGTH = 10
 /** bcrypt ignores further bytes. */

@@ -1,9 +1,9 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {ALL_STREAMS, type Forecast} from '../../core/jetstream/api/destructive/announcement.ts'
-import {NO_LOSS} from '../../core/jetstream/api/destructive/loss.ts'
-import {counted} from '../../core/output/human.ts'
-import {conform} from '../../core/system-api/conform.ts'
-import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
+import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {counted} from '#core/output/human.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const ACCOUNT = {
   name: '',

@@ -1,4 +1,4 @@
-import {compareValues, type Integer, readInteger} from '../../core/base/integers.ts'
+import {compareValues, type Integer, readInteger} from '#core/base/integers.ts'
 import type {Figures, Replica, ReplicaReport} from './replicas.ts'
 
 export type Compared = Replica & {

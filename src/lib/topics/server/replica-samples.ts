@@ -1,6 +1,6 @@
-import {delay} from '../../core/base/timer.ts'
-import {type Answer, type AnswerFault, mayBeTooLarge} from '../../core/system-api/answer.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
+import {delay} from '#core/base/timer.ts'
+import {type Answer, type AnswerFault, mayBeTooLarge} from '#core/system-api/answer.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
 import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
 

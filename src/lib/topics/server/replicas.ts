@@ -1,8 +1,8 @@
-import {type Integer, readInteger} from '../../core/base/integers.ts'
-import {serverHas} from '../../core/base/server-versions.ts'
-import type {Answer} from '../../core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
-import type {Servers} from '../../core/system-api/servers.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 
 export type Figures = {[figure: string]: Integer}
 

@@ -1,29 +1,29 @@
-import {type GoClient, refuseNoConnections} from '../../core/base/compat.ts'
-import {ExitCode} from '../../core/base/errors.ts'
-import {type Integer, isInteger, largest, plus} from '../../core/base/integers.ts'
-import {parseNanoseconds} from '../../core/base/units.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {count, countArg, examples, Flags, type FlagValues} from '../../core/flags/flags.ts'
-import {type Order, rank} from '../../core/flags/rank.ts'
-import {number} from '../../core/output/human.ts'
-import {renderCsv} from '../../core/output/layout/csv.ts'
-import {type Cell, renderTable} from '../../core/output/layout/table.ts'
-import {pad, textWidth} from '../../core/output/layout/width.ts'
-import {watchReport} from '../../core/output/live/watch.ts'
-import {toWarning} from '../../core/output/reporter.ts'
-import type {Text} from '../../core/output/sanitize.ts'
-import type {Answer, AnswerFault} from '../../core/system-api/answer.ts'
-import {conform} from '../../core/system-api/conform.ts'
-import {csvAndWatch, selected, selection, sourceFlags} from '../../core/system-api/flags.ts'
+import {type GoClient, refuseNoConnections} from '#core/base/compat.ts'
+import {ExitCode} from '#core/base/errors.ts'
+import {type Integer, isInteger, largest, plus} from '#core/base/integers.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
+import {NatsCommand} from '#core/command.ts'
+import {count, countArg, examples, Flags, type FlagValues} from '#core/flags/flags.ts'
+import {type Order, rank} from '#core/flags/rank.ts'
+import {number} from '#core/output/human.ts'
+import {renderCsv} from '#core/output/layout/csv.ts'
+import {type Cell, renderTable} from '#core/output/layout/table.ts'
+import {pad, textWidth} from '#core/output/layout/width.ts'
+import {watchReport} from '#core/output/live/watch.ts'
+import {toWarning} from '#core/output/reporter.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {csvAndWatch, selected, selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   type AskedAs,
   describeFaults,
   describeUnchecked,
   type EndpointKind,
   requireAllServers,
-} from '../../core/system-api/servers.ts'
+} from '#core/system-api/servers.ts'
 
-export {type Order, rank, sortFlag} from '../../core/flags/rank.ts'
+export {type Order, rank, sortFlag} from '#core/flags/rank.ts'
 
 export const viewFlags = {
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),

@@ -1,19 +1,19 @@
-import type {GoClient} from '../../core/base/compat.ts'
-import {ExitCode} from '../../core/base/errors.ts'
-import {parseJson, toJson} from '../../core/base/json.ts'
-import {NatsCommand} from '../../core/command.ts'
-import {count, countArg, type FlagValues, filterFlag} from '../../core/flags/flags.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {write} from '../../core/output/stdout.ts'
-import type {Answer} from '../../core/system-api/answer.ts'
-import {selection, sourceFlags} from '../../core/system-api/flags.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {ExitCode} from '#core/base/errors.ts'
+import {parseJson, toJson} from '#core/base/json.ts'
+import {NatsCommand} from '#core/command.ts'
+import {count, countArg, type FlagValues, filterFlag} from '#core/flags/flags.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {write} from '#core/output/stdout.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   describeUnchecked,
   type EndpointKind,
   REQUEST_KINDS,
   requireAllServers,
   type ServerSelection,
-} from '../../core/system-api/servers.ts'
+} from '#core/system-api/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
 export const wait = countArg({

@@ -1,11 +1,11 @@
 import {createInbox} from '@nats-io/nats-core'
-import {toJson, tryJson} from '../../core/base/json.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {ALL_STREAMS, type Announcement} from '../../core/jetstream/api/destructive/announcement.ts'
-import {NO_ANSWER} from '../../core/system-api/answer.ts'
-import {conform} from '../../core/system-api/conform.ts'
-import {inboxPrefix} from '../../core/wire/internals.ts'
-import {Wait} from '../../core/wire/wait.ts'
+import {toJson, tryJson} from '#core/base/json.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ALL_STREAMS, type Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {NO_ANSWER} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {inboxPrefix} from '#core/wire/internals.ts'
+import {Wait} from '#core/wire/wait.ts'
 
 const RESPONSE = {server: '', prev_quorum: 0, new_quorum: 0, error: {description: '', err_code: 0}}
 

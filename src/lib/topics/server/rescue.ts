@@ -1,13 +1,13 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {poll} from '../../core/base/retry.ts'
-import {serverHas, sortVersions} from '../../core/base/server-versions.ts'
-import {requireVersion} from '../../core/jetstream/api/requirements.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import type {Span} from '../../core/output/sanitize.ts'
-import {withStatusLine} from '../../core/output/status-line.ts'
-import type {Answer} from '../../core/system-api/answer.ts'
-import {conform} from '../../core/system-api/conform.ts'
-import {collectAnswers, type Servers} from '../../core/system-api/servers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {poll} from '#core/base/retry.ts'
+import {serverHas, sortVersions} from '#core/base/server-versions.ts'
+import {requireVersion} from '#core/jetstream/api/requirements.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
+import {withStatusLine} from '#core/output/status-line.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const META = {leader: '', cluster_size: 0, quorum_needed: 0, rescue: false}
 const POLL_MS = 250

@@ -1,9 +1,5 @@
 import {resolve} from 'node:path'
-import {
-  type Context,
-  contextToText,
-  emptyContext,
-} from '../../core/connection/context-store/context.ts'
+import {type Context, contextToText, emptyContext} from '#core/connection/context-store/context.ts'
 import {generatePassword, hashPassword} from './password.ts'
 
 export type Choices = {
@@ -123,7 +119,7 @@ export const templates: Record<TemplateName, Template> = {
     summary: 'One server that asks an auth callout service about each login',
     servers: [''],
     async create([server], choices) {
-      const {newKey} = await import('../auth/jwt/nkeys.ts')
+      const {newKey} = await import('#topics/auth/jwt/nkeys.ts')
       const issuer = newKey('account')
       const password = generatePassword()
       const service = `  AUTH {\n    users: [{user: auth, password: "${await hashPassword(password, 4)}"}]\n  }\n`

@@ -1,17 +1,17 @@
 import {lookupService} from 'node:dns/promises'
 import type {NatsConnection} from '@nats-io/nats-core'
-import {allInOrder} from '../../core/base/concurrent.ts'
-import {type Integer, perSecond} from '../../core/base/integers.ts'
-import {delay} from '../../core/base/timer.ts'
-import {parseNanoseconds} from '../../core/base/units.ts'
-import {dateTime, number} from '../../core/output/human.ts'
-import {renderCsv} from '../../core/output/layout/csv.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import {type Span, styled} from '../../core/output/sanitize.ts'
-import {type Answer, isFault, type ServerInfo} from '../../core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '../../core/system-api/conform.ts'
-import {Details} from '../../core/system-api/details.ts'
-import {sendRequest} from '../../core/system-api/requests.ts'
+import {allInOrder} from '#core/base/concurrent.ts'
+import {type Integer, perSecond} from '#core/base/integers.ts'
+import {delay} from '#core/base/timer.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
+import {dateTime, number} from '#core/output/human.ts'
+import {renderCsv} from '#core/output/layout/csv.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {type Span, styled} from '#core/output/sanitize.ts'
+import {type Answer, isFault, type ServerInfo} from '#core/system-api/answer.ts'
+import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import {Details} from '#core/system-api/details.ts'
+import {sendRequest} from '#core/system-api/requests.ts'
 import {
   askOne,
   byNameOrId,
@@ -20,8 +20,8 @@ import {
   noUsableAnswer,
   type Question,
   type Servers,
-} from '../../core/system-api/servers.ts'
-import {checkLiveness} from '../../core/wire/liveness.ts'
+} from '#core/system-api/servers.ts'
+import {checkLiveness} from '#core/wire/liveness.ts'
 import {describeSilence, MAX_AGE_MS} from './watch.ts'
 
 /** Maximum time for a response after the first one, in milliseconds. */

@@ -1,7 +1,7 @@
 import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
-import {bytes, counted, number} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {pauseReading, resumeReading} from '../../core/wire/tap.ts'
+import {bytes, counted, number} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {pauseReading, resumeReading} from '#core/wire/tap.ts'
 
 const MAX_REQUESTS = 250_000
 const MAX_BYTES = 64 * 1024 * 1024

@@ -1,27 +1,23 @@
 import {setMaxListeners} from 'node:events'
 import type {NatsConnection} from '@nats-io/nats-core'
-import {UsageError} from '../../core/base/errors.ts'
-import {delay} from '../../core/base/timer.ts'
-import {getServerInfo} from '../../core/connection/settings/servers.ts'
-import {
-  addMissingHeaders,
-  type BodyEncoder,
-  withoutBodyHeaders,
-} from '../../core/message/encoding.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
 import {
   encodeHeaders,
   fromMsg,
   type HeaderList,
   type Message,
   parseHeaders,
-} from '../../core/message/headers.ts'
-import {createHeaderBlock} from '../../core/message/outgoing.ts'
-import {runProgram, splitCommand, toVariables} from '../../core/message/program.ts'
-import {compileBodyTemplate, compileHeaders, compileTemplate} from '../../core/message/templates.ts'
-import {waitForOutput} from '../../core/os/pipe-queue.ts'
-import {counted} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import {encodedHeaders} from '../../core/wire/internals.ts'
+} from '#core/message/headers.ts'
+import {createHeaderBlock} from '#core/message/outgoing.ts'
+import {runProgram, splitCommand, toVariables} from '#core/message/program.ts'
+import {compileBodyTemplate, compileHeaders, compileTemplate} from '#core/message/templates.ts'
+import {waitForOutput} from '#core/os/pipe-queue.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {encodedHeaders} from '#core/wire/internals.ts'
 import {Backlog} from './backlog.ts'
 import {serviceError} from './service.ts'
 

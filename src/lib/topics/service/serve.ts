@@ -1,9 +1,9 @@
 import {hostname} from 'node:os'
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
-import {UsageError} from '../../core/base/errors.ts'
-import {quote} from '../../core/base/text.ts'
-import type {HeaderList, Message} from '../../core/message/headers.ts'
-import {dateTime} from '../../core/output/human.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import type {HeaderList, Message} from '#core/message/headers.ts'
+import {dateTime} from '#core/output/human.ts'
 import {type Answerer, type ResponderAnswer, type RespondOptions, respond} from './responder.ts'
 import {announce, Endpoint, SERVICE_GROUP} from './service.ts'
 

@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {toJson} from '../../core/base/json.ts'
-import type {HeaderList} from '../../core/message/headers.ts'
+import {toJson} from '#core/base/json.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 
 /** Description of a service instance (ADR-32). */
 export type ServiceFacts = {

@@ -1,18 +1,18 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
-import {didYouMean} from '../../core/base/flag-words.ts'
-import {compareValues} from '../../core/base/integers.ts'
-import {tryJson} from '../../core/base/json.ts'
-import {copyObject} from '../../core/base/objects.ts'
-import {quote, shellLine} from '../../core/base/text.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {compareValues} from '#core/base/integers.ts'
+import {tryJson} from '#core/base/json.ts'
+import {copyObject} from '#core/base/objects.ts'
+import {quote, shellLine} from '#core/base/text.ts'
 import {
   IncompleteAnswer,
   MIN_SILENCE_MS,
   Requester,
   SILENCE_FACTOR,
-} from '../../core/message/requester.ts'
-import {waitedTime} from '../../core/output/human.ts'
-import {conform, integers, texts} from '../../core/system-api/conform.ts'
+} from '#core/message/requester.ts'
+import {waitedTime} from '#core/output/human.ts'
+import {conform, integers, texts} from '#core/system-api/conform.ts'
 import {SERVICE_GROUP} from './service.ts'
 
 type Metadata = {[name: string]: unknown}

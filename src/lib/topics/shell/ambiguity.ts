@@ -1,5 +1,5 @@
-import {UsageError} from '../../core/base/errors.ts'
-import type {RunningProgram} from '../../core/program.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {RunningProgram} from '#core/program.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 

@@ -1,9 +1,9 @@
-import {flagTable} from '../../core/base/flag-words.ts'
-import {flagTableWithAliases} from '../../core/flags/aliases.ts'
-import type {DeclaredFlags} from '../../core/flags/facts.ts'
-import {globalFlags} from '../../core/flags/flags.ts'
-import {readTokens, type Token} from '../../core/flags/tokens.ts'
-import type {RunningProgram, Topic} from '../../core/program.ts'
+import {flagTable} from '#core/base/flag-words.ts'
+import {flagTableWithAliases} from '#core/flags/aliases.ts'
+import type {DeclaredFlags} from '#core/flags/facts.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {readTokens, type Token} from '#core/flags/tokens.ts'
+import type {RunningProgram, Topic} from '#core/program.ts'
 
 /** What a command declares, from its help file. */
 type Declaration = {

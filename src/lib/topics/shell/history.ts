@@ -1,4 +1,4 @@
-import {LineEditor} from '../../core/output/prompt/line-editor.ts'
+import {LineEditor} from '#core/output/prompt/line-editor.ts'
 import {readSavedLines} from './saved-lines.ts'
 import type {Shell} from './shell.ts'
 

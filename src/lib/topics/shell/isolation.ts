@@ -1,7 +1,7 @@
 import type {EventEmitter} from 'node:events'
 import type {Readable} from 'node:stream'
-import {isTerminalDevice, newInput} from '../../core/output/live/terminal-input.ts'
-import {outputStreams} from '../../core/output/terminal.ts'
+import {isTerminalDevice, newInput} from '#core/output/live/terminal-input.ts'
+import {outputStreams} from '#core/output/terminal.ts'
 
 type Handle = Partial<Pick<import('node:net').Socket, 'removeAllListeners' | 'on' | 'destroy'>>
 

@@ -1,5 +1,5 @@
-import {waitForKey} from '../../core/output/live/live-screen.ts'
-import {writeError} from '../../core/output/stdout.ts'
+import {waitForKey} from '#core/output/live/live-screen.ts'
+import {writeError} from '#core/output/stdout.ts'
 import {createLineEditor, remember} from './history.ts'
 import type {Shell} from './shell.ts'
 

@@ -1,6 +1,6 @@
 import {join} from 'node:path'
-import {readIfExists, writeOwnFile} from '../../core/os/files.ts'
-import {dataHome} from '../../core/os/platform.ts'
+import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {dataHome} from '#core/os/platform.ts'
 import {mayHaveSecret} from './secret-lines.ts'
 
 const MAX_LINES = 1000

@@ -1,4 +1,4 @@
-import {hasSecret} from '../../core/base/secrets.ts'
+import {hasSecret} from '#core/base/secrets.ts'
 
 /**
  * Forms of secrets in a line without quotes. They are bounded so that long lines are searched in

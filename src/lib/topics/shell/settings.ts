@@ -1,31 +1,27 @@
-import {UsageError} from '../../core/base/errors.ts'
-import {flagTable, shownFlag} from '../../core/base/flag-words.ts'
-import {isSecretName, MASK, maskSecrets, maskUrls} from '../../core/base/secrets.ts'
-import {quoteForShell} from '../../core/base/text.ts'
-import {type Context, emptyContext, READ_ONLY} from '../../core/connection/context-store/context.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {flagTable, shownFlag} from '#core/base/flag-words.ts'
+import {isSecretName, MASK, maskSecrets, maskUrls} from '#core/base/secrets.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {type Context, emptyContext, READ_ONLY} from '#core/connection/context-store/context.ts'
 import {
   contextInUse,
   findContext,
   keepContext,
   type SavedContext,
   selectedContext,
-} from '../../core/connection/context-store/store.ts'
-import {namesPipe} from '../../core/connection/login/embed.ts'
-import {
-  resolveSettings,
-  type Settings,
-  textSettings,
-} from '../../core/connection/settings/settings.ts'
-import {nameServer} from '../../core/connection/settings/target.ts'
-import {globalFlags} from '../../core/flags/flags.ts'
+} from '#core/connection/context-store/store.ts'
+import {namesPipe} from '#core/connection/login/embed.ts'
+import {resolveSettings, type Settings, textSettings} from '#core/connection/settings/settings.ts'
+import {nameServer} from '#core/connection/settings/target.ts'
+import {globalFlags} from '#core/flags/flags.ts'
 import {
   hasStrayValue,
   isFlagToken,
   looksLikeFlag,
   readTokens,
   toTypedWords,
-} from '../../core/flags/tokens.ts'
-import {readIfExists} from '../../core/os/files.ts'
+} from '#core/flags/tokens.ts'
+import {readIfExists} from '#core/os/files.ts'
 
 const FLAGS = flagTable(globalFlags)
 

@@ -1,6 +1,6 @@
 // Splits a line into commands and their words, which keep their quotes.
-import {UsageError} from '../../core/base/errors.ts'
-import {escapes, SYSTEM} from '../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {escapes, SYSTEM} from '#core/os/platform.ts'
 
 export type Separator = ';' | '&&' | '||'
 

@@ -1,7 +1,7 @@
-import {flagTable} from '../../core/base/flag-words.ts'
-import {globalFlags} from '../../core/flags/flags.ts'
-import {isSwitchedOn, readTokens} from '../../core/flags/tokens.ts'
-import type {RunningProgram} from '../../core/program.ts'
+import {flagTable} from '#core/base/flag-words.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {isSwitchedOn, readTokens} from '#core/flags/tokens.ts'
+import type {RunningProgram} from '#core/program.ts'
 import {findCommand} from './find-command.ts'
 import {listWrittenCommands, withoutProgram} from './syntax.ts'
 

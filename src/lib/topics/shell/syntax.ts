@@ -1,5 +1,5 @@
-import {UsageError} from '../../core/base/errors.ts'
-import {SYSTEM} from '../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {SYSTEM} from '#core/os/platform.ts'
 import type {CmdScript} from './cmd.ts'
 import {type Separator, split, Unfinished} from './split.ts'
 import {getWordText, toShell, unquote} from './words.ts'

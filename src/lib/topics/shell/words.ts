@@ -1,7 +1,7 @@
 // Removes the quotes of a word, and replaces its variables.
-import {UsageError} from '../../core/base/errors.ts'
-import {quoteForShell} from '../../core/base/text.ts'
-import {escapes, SYSTEM} from '../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {escapes, SYSTEM} from '#core/os/platform.ts'
 
 /** A part of a word: text, or a variable that is not replaced yet. */
 type Piece = string | {variable: string}

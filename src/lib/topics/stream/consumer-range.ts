@@ -1,12 +1,12 @@
-import type {Integer} from '../../core/base/integers.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {type ConsumerInfo, consumerInfo, listFilters} from '../../core/jetstream/api/consumers.ts'
-import {checkName} from '../../core/jetstream/api/name.ts'
-import {findFirstUnfinished} from '../../core/jetstream/read/consumer-start.ts'
-import {findSequence} from '../../core/jetstream/read/find-sequence.ts'
-import {type Position, parseMicroseconds} from '../../core/jetstream/read/position.ts'
-import {number} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo, listFilters} from '#core/jetstream/api/consumers.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {findFirstUnfinished} from '#core/jetstream/read/consumer-start.ts'
+import {findSequence} from '#core/jetstream/read/find-sequence.ts'
+import {type Position, parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {number} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /** The messages that a consumer has not finished: those of its filters after its ack floor. */
 export async function findUnfinished(

@@ -1,20 +1,20 @@
-import {CliError, ExitCode, NotFoundError, UsageError} from '../../core/base/errors.ts'
-import {type Integer, toInteger} from '../../core/base/integers.ts'
-import {isObject, tryJson} from '../../core/base/json.ts'
-import {toObject} from '../../core/base/objects.ts'
-import {toRequirement} from '../../core/base/server-versions.ts'
-import {quote, quoteForShell, shellLine} from '../../core/base/text.ts'
-import {Args, filterFlag} from '../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {checkFeatures} from '../../core/jetstream/api/requirements.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../../core/jetstream/api/streams.ts'
-import {publishOne} from '../../core/jetstream/publish/one.ts'
-import {getMessage} from '../../core/jetstream/read/get.ts'
-import {toMessage} from '../../core/jetstream/read/stored-message.ts'
-import type {HeaderList} from '../../core/message/headers.ts'
-import {checkSubject, refusePartialWildcards} from '../../core/message/subject.ts'
-import {number} from '../../core/output/human.ts'
-import {renderRecord} from '../../core/output/layout/record.ts'
+import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {type Integer, toInteger} from '#core/base/integers.ts'
+import {isObject, tryJson} from '#core/base/json.ts'
+import {toObject} from '#core/base/objects.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
+import {Args, filterFlag} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkFeatures} from '#core/jetstream/api/requirements.ts'
+import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {publishOne} from '#core/jetstream/publish/one.ts'
+import {getMessage} from '#core/jetstream/read/get.ts'
+import {toMessage} from '#core/jetstream/read/stored-message.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
+import {number} from '#core/output/human.ts'
+import {renderRecord} from '#core/output/layout/record.ts'
 
 /** A counter (ADR-49). Its numbers have no limit. */
 type Counter = {
@@ -121,7 +121,7 @@ export async function counterStream(
   await checkFeatures(api, [toRequirement('counters', 'counters')])
   const [stream, other] = name === undefined ? await streamNames(api, subject) : [name]
   if (stream === undefined) {
-    const {suggestStreamSubjects} = await import('../../core/jetstream/hints/subjects.ts')
+    const {suggestStreamSubjects} = await import('#core/jetstream/hints/subjects.ts')
     const hint = await suggestStreamSubjects(api, subject!)
     throw new NotFoundError(`no stream has the subject ${quote(subject!)}`, hint)
   }

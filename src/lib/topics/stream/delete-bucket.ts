@@ -1,20 +1,16 @@
-import type {Changes} from '../../core/changes.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {type LossFlags, reportForecasts} from '../../core/jetstream/api/destructive/announcement.ts'
-import {deleteStream} from '../../core/jetstream/api/destructive/requests.ts'
-import {
-  type BucketKind,
-  toStreamName,
-  withBucketNotFound,
-} from '../../core/jetstream/bucket/kind.ts'
-import {forecastCopiers} from '../../core/jetstream/loss/copiers.ts'
+import type {Changes} from '#core/changes.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type LossFlags, reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
+import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
+import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
   describeStreamContent,
   infoForRemoval,
   isRemovable,
   removeStream,
-} from '../../core/jetstream/loss/remove.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+} from '#core/jetstream/loss/remove.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type Options = {
   changes: Changes

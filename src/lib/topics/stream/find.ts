@@ -1,26 +1,15 @@
-import {Condition} from '../../core/expression/condition.ts'
-import {loadServerFields} from '../../core/expression/server-types.ts'
-import {ANY, objectType} from '../../core/expression/types.ts'
-import {
-  count,
-  durationFlag,
-  Flags,
-  type FlagValues,
-  limit,
-  textFlag,
-} from '../../core/flags/flags.ts'
-import {readPattern} from '../../core/flags/pattern.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import {describeMissing} from '../../core/jetstream/api/pages.ts'
-import {Criteria} from '../../core/jetstream/api/pick.ts'
-import {
-  listReachableStreams,
-  type StreamInfo,
-  streamNames,
-} from '../../core/jetstream/api/streams.ts'
-import {listPeers} from '../../core/jetstream/cluster/cluster-info.ts'
-import {isTime} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
+import {Condition} from '#core/expression/condition.ts'
+import {loadServerFields} from '#core/expression/server-types.ts'
+import {ANY, objectType} from '#core/expression/types.ts'
+import {count, durationFlag, Flags, type FlagValues, limit, textFlag} from '#core/flags/flags.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {describeMissing} from '#core/jetstream/api/pages.ts'
+import {Criteria} from '#core/jetstream/api/pick.ts'
+import {listReachableStreams, type StreamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {isTime} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
 export const findFlags = {

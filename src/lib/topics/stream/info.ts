@@ -1,5 +1,5 @@
-import {compareValues, type Integer, largest} from '../../core/base/integers.ts'
-import {ApiError} from '../../core/jetstream/api/api.ts'
+import {compareValues, type Integer, largest} from '#core/base/integers.ts'
+import {ApiError} from '#core/jetstream/api/api.ts'
 import {
   isNamed,
   type SourceState,
@@ -8,26 +8,18 @@ import {
   type StreamSource,
   type StreamState,
   type Transform,
-} from '../../core/jetstream/api/streams.ts'
-import {clusterRows} from '../../core/jetstream/cluster/cluster-info.ts'
-import {moveSection} from '../../core/jetstream/cluster/move-section.ts'
+} from '#core/jetstream/api/streams.ts'
+import {clusterRows} from '#core/jetstream/cluster/cluster-info.ts'
+import {moveSection} from '#core/jetstream/cluster/move-section.ts'
 import {
   formatLimit,
   hostRows,
   ifPositive,
   metadataRows,
   placementRows,
-} from '../../core/jetstream/config/metadata.ts'
-import {
-  bytes,
-  isTime,
-  localTime,
-  number,
-  serverClock,
-  span,
-  utcTime,
-} from '../../core/output/human.ts'
-import {type Row, renderRecord} from '../../core/output/layout/record.ts'
+} from '#core/jetstream/config/metadata.ts'
+import {bytes, isTime, localTime, number, serverClock, span, utcTime} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
 
 const RETENTION: Record<string, string> = {
   limits: 'Limits',

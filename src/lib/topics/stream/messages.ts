@@ -1,33 +1,28 @@
-import {type Integer, least} from '../../core/base/integers.ts'
-import type {Printing} from '../../core/codecs/printing.ts'
-import {count, Flags, type FlagValues, textFlag, withFacts} from '../../core/flags/flags.ts'
-import type {Contradictions} from '../../core/flags/usage.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
+import {type Integer, least} from '#core/base/integers.ts'
+import type {Printing} from '#core/codecs/printing.ts'
+import {count, Flags, type FlagValues, textFlag, withFacts} from '#core/flags/flags.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   currentEnd,
   isAfterLast,
   type SequenceRange,
   streamState,
-} from '../../core/jetstream/api/stream-state.ts'
-import {checkPosition} from '../../core/jetstream/read/check-sequence.ts'
-import {startOfLast} from '../../core/jetstream/read/last.ts'
-import {stateIfPermitted} from '../../core/jetstream/read/method.ts'
-import {type Position, positionFlag} from '../../core/jetstream/read/position.ts'
-import type {Slice} from '../../core/jetstream/read/slice.ts'
-import type {StoredMessage} from '../../core/jetstream/read/stored-message.ts'
-import {decodeHeaders, type HeaderList, type Message} from '../../core/message/headers.ts'
-import {
-  encodeRecord,
-  headerLines,
-  type MessageRecord,
-  renderBody,
-} from '../../core/message/record.ts'
-import {checkSubject} from '../../core/message/subject.ts'
-import {dateTime, duration} from '../../core/output/human.ts'
-import {OutputStream} from '../../core/output/pipe/stream.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import type {Delivered, Receiver} from '../../core/wire/receiver.ts'
-import type {Frame} from '../../core/wire/scanner.ts'
+} from '#core/jetstream/api/stream-state.ts'
+import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
+import {startOfLast} from '#core/jetstream/read/last.ts'
+import {stateIfPermitted} from '#core/jetstream/read/method.ts'
+import {type Position, positionFlag} from '#core/jetstream/read/position.ts'
+import type {Slice} from '#core/jetstream/read/slice.ts'
+import type {StoredMessage} from '#core/jetstream/read/stored-message.ts'
+import {decodeHeaders, type HeaderList, type Message} from '#core/message/headers.ts'
+import {encodeRecord, headerLines, type MessageRecord, renderBody} from '#core/message/record.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {dateTime, duration} from '#core/output/human.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import type {Delivered, Receiver} from '#core/wire/receiver.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import {findUnfinished} from './consumer-range.ts'
 
 /** A message of a stream. The time is in milliseconds since the epoch. */

@@ -1,21 +1,13 @@
-import {compareValues} from '../../core/base/integers.ts'
-import type {SourceState, StreamInfo} from '../../core/jetstream/api/streams.ts'
-import type {Subject} from '../../core/jetstream/api/subject-list.ts'
-import {peerNames} from '../../core/jetstream/cluster/cluster-info.ts'
-import {apiLevel, emptyColumns} from '../../core/jetstream/config/metadata.ts'
-import {
-  age,
-  bytes,
-  goDuration,
-  localTime,
-  number,
-  serverClock,
-  span,
-} from '../../core/output/human.ts'
-import {renderCsv} from '../../core/output/layout/csv.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import {textWidth} from '../../core/output/layout/width.ts'
-import type {Span} from '../../core/output/sanitize.ts'
+import {compareValues} from '#core/base/integers.ts'
+import type {SourceState, StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {Subject} from '#core/jetstream/api/subject-list.ts'
+import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
+import {apiLevel, emptyColumns} from '#core/jetstream/config/metadata.ts'
+import {age, bytes, goDuration, localTime, number, serverClock, span} from '#core/output/human.ts'
+import {renderCsv} from '#core/output/layout/csv.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {textWidth} from '#core/output/layout/width.ts'
+import type {Span} from '#core/output/sanitize.ts'
 import {byName, lastSeen, renderTransform} from './info.ts'
 
 /** Orders of `stream report`, all ascending. */

@@ -1,8 +1,8 @@
-import {type Integer, plus} from '../../core/base/integers.ts'
-import type {StreamInfo} from '../../core/jetstream/api/streams.ts'
-import {bytes, counted, number} from '../../core/output/human.ts'
-import {renderTable} from '../../core/output/layout/table.ts'
-import type {Span} from '../../core/output/sanitize.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {bytes, counted, number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
 
 /** `12 streams with 4,312 messages (1.2 MiB)` */
 export function describeStreams(streams: StreamInfo[]): string {

@@ -1,11 +1,11 @@
 import type {ChildProcess} from 'node:child_process'
 import type {Readable} from 'node:stream'
 import spawn from 'cross-spawn'
-import {after, within} from '../../core/base/timer.ts'
-import type {Variables} from '../../core/connection/variables.ts'
-import {isWindows} from '../../core/os/platform.ts'
-import type {OutputStream} from '../../core/output/pipe/stream.ts'
-import {isErrorTerminal, isInputTerminal} from '../../core/output/terminal.ts'
+import {after, within} from '#core/base/timer.ts'
+import type {Variables} from '#core/connection/variables.ts'
+import {isWindows} from '#core/os/platform.ts'
+import type {OutputStream} from '#core/output/pipe/stream.ts'
+import {isErrorTerminal, isInputTerminal} from '#core/output/terminal.ts'
 
 /** Time between SIGTERM and SIGKILL. An interrupted command ends within a second. */
 const KILL_MS = 500

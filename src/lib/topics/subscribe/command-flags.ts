@@ -1,7 +1,7 @@
-import {UsageError} from '../../core/base/errors.ts'
-import {durationFlag, type FlagValues, textFlag, withFallbacks} from '../../core/flags/flags.ts'
-import {drainFlags} from '../../core/message/drain.ts'
-import {splitCommand} from '../../core/message/program.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {durationFlag, type FlagValues, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {drainFlags} from '#core/message/drain.ts'
+import {splitCommand} from '#core/message/program.ts'
 
 /** The exit code that terminates a message: EX_DATAERR of sysexits.h. */
 export const TERMINATE_CODE = 65

@@ -1,6 +1,6 @@
-import type {Decoder} from '../../core/codecs/decoder.ts'
-import type {Format} from '../../core/message/format.ts'
-import type {OutputStream} from '../../core/output/pipe/stream.ts'
+import type {Decoder} from '#core/codecs/decoder.ts'
+import type {Format} from '#core/message/format.ts'
+import type {OutputStream} from '#core/output/pipe/stream.ts'
 import {type Received, StreamWriter, Writer} from './writers.ts'
 
 /** Writes messages with --format. */

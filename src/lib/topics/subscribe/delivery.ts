@@ -1,6 +1,6 @@
-import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
-import {OutputStream} from '../../core/output/pipe/stream.ts'
-import {OutputClosed} from '../../core/output/stdout.ts'
+import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
+import {OutputClosed} from '#core/output/stdout.ts'
 import type {CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkEnd, checkExpected} from './expect.ts'
@@ -111,8 +111,8 @@ async function openWorker(
 }
 
 async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {
-  const {Acknowledger} = await import('../../core/jetstream/consume/acknowledger.ts')
-  const {createPolicyLookup} = await import('../../core/jetstream/consume/look-up.ts')
+  const {Acknowledger} = await import('#core/jetstream/consume/acknowledger.ts')
+  const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
   const needsNone = createPolicyLookup(api)
   return new Acknowledger(api.connection, {kind: '+ACK', counted: Boolean(count), needsNone})

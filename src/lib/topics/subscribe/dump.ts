@@ -1,10 +1,10 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {isDeepStrictEqual} from 'node:util'
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {parsePlainJson} from '../../core/base/json.ts'
-import type {Message} from '../../core/message/headers.ts'
-import {makeFolder, writeWhole} from '../../core/os/files.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import type {Message} from '#core/message/headers.ts'
+import {makeFolder, writeWhole} from '#core/os/files.ts'
 import {type Received, StreamWriter, Writer} from './writers.ts'
 
 /** Messages may be private. */

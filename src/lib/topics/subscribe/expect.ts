@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import type {Interrupted} from '../../core/os/signals.ts'
-import {counted, goDuration, number} from '../../core/output/human.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Interrupted} from '#core/os/signals.ts'
+import {counted, goDuration, number} from '#core/output/human.ts'
 import type {SubscribeFlags} from './flags.ts'
 import type {LimitOptions} from './reception.ts'
 

@@ -1,5 +1,5 @@
-import {MissingArgument, UsageError} from '../../core/base/errors.ts'
-import {expression, printFlags} from '../../core/codecs/flags.ts'
+import {MissingArgument, UsageError} from '#core/base/errors.ts'
+import {expression, printFlags} from '#core/codecs/flags.ts'
 import {
   count,
   durationFlag,
@@ -11,11 +11,11 @@ import {
   textFlag,
   withFallbacks,
   withGroups,
-} from '../../core/flags/flags.ts'
-import {atMostOne, type Contradictions} from '../../core/flags/usage.ts'
-import {splitCommand} from '../../core/message/program.ts'
-import {checkQueue, checkSubject} from '../../core/message/subject.ts'
-import {isOutputTerminal} from '../../core/output/terminal.ts'
+} from '#core/flags/flags.ts'
+import {atMostOne, type Contradictions} from '#core/flags/usage.ts'
+import {splitCommand} from '#core/message/program.ts'
+import {checkQueue, checkSubject} from '#core/message/subject.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
 import {COMMAND_CONTRADICTIONS, commandFlags, readCommand} from './command-flags.ts'
 
 /** Flags that say where in a stream to begin. */

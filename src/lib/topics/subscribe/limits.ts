@@ -1,4 +1,4 @@
-import type {Reporter} from '../../core/output/reporter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {listIgnoredSubjects, type SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'
 import type {LimitOptions} from './reception.ts'

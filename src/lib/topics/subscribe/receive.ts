@@ -1,5 +1,5 @@
-import type {Reporter} from '../../core/output/reporter.ts'
-import {inboxPrefix} from '../../core/wire/internals.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {inboxPrefix} from '#core/wire/internals.ts'
 import type {Delivery} from './delivery.ts'
 import type {SubscribeFlags} from './flags.ts'
 import type {Host} from './host.ts'

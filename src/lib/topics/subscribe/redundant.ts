@@ -1,4 +1,4 @@
-import type {RedundantFlags} from '../../core/flags/redundant.ts'
+import type {RedundantFlags} from '#core/flags/redundant.ts'
 
 /** The first of these that is given counts. */
 const STARTS = ['start-sequence', 'last', 'all', 'new', 'since', 'last-per-subject']

@@ -1,8 +1,8 @@
-import {CliError, ExitCode} from '../../core/base/errors.ts'
-import {Translation} from '../../core/message/program.ts'
-import {counted} from '../../core/output/human.ts'
-import type {Reporter} from '../../core/output/reporter.ts'
-import type {Frame} from '../../core/wire/scanner.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {Translation} from '#core/message/program.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
 
 /** Receiving pauses when this many bytes wait for the program. */

@@ -1,6 +1,6 @@
-import {CliError} from '../../core/base/errors.ts'
-import type {Variables} from '../../core/connection/variables.ts'
-import {describeFailure} from '../../core/message/program.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {Variables} from '#core/connection/variables.ts'
+import {describeFailure} from '#core/message/program.ts'
 import {runChild} from './child.ts'
 
 const STDERR = 2

@@ -1,22 +1,22 @@
-import type {Integer} from '../../core/base/integers.ts'
-import {toJson} from '../../core/base/json.ts'
-import {readWallClock} from '../../core/base/timer.ts'
-import type {JetStreamApi} from '../../core/jetstream/api/api.ts'
-import type {ConsumerInfo} from '../../core/jetstream/api/consumers.ts'
-import type {Acknowledger} from '../../core/jetstream/consume/acknowledger.ts'
-import {localSecond} from '../../core/jetstream/read/output.ts'
-import {decodeHeaders, type Message, omittedSize} from '../../core/message/headers.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toJson} from '#core/base/json.ts'
+import {readWallClock} from '#core/base/timer.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
+import {localSecond} from '#core/jetstream/read/output.ts'
+import {decodeHeaders, type Message, omittedSize} from '#core/message/headers.ts'
 import {
   encodeRecord,
   type MessageRecord,
   type PrintedParts,
   renderMessage,
   toRecord,
-} from '../../core/message/record.ts'
-import {goDuration} from '../../core/output/human.ts'
-import type {OutputStream} from '../../core/output/pipe/stream.ts'
-import type {Delivered} from '../../core/wire/receiver.ts'
-import type {Frame} from '../../core/wire/scanner.ts'
+} from '#core/message/record.ts'
+import {goDuration} from '#core/output/human.ts'
+import type {OutputStream} from '#core/output/pipe/stream.ts'
+import type {Delivered} from '#core/wire/receiver.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import type {Numbered, Recipient} from './reception.ts'
 
 /** The source of messages of a stream. */

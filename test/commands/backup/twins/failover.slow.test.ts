@@ -1,8 +1,8 @@
 // The cluster loses a server during a restore. After the advice, it has the stream of the original.
 import {describe, expect, test} from 'vitest'
-import {RESTORE_CHUNK, RESTORE_END} from '../../../support/proxies/pause.ts'
-import {connectTo, until} from '../../../support/servers/client.ts'
-import {waitForPlacement} from '../../../support/servers/server.ts'
+import {RESTORE_CHUNK, RESTORE_END} from '#support/proxies/pause.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {waitForPlacement} from '#support/servers/server.ts'
 import {COUNT, followHint, saveOriginal, startHeldRestore, useStream} from './failover.ts'
 
 // An interest stream loses its messages with its consumer.

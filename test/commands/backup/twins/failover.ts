@@ -1,11 +1,11 @@
 import {expect} from 'vitest'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {startPausingProxy} from '../../../support/proxies/pause.ts'
-import type {Nats} from '../../../support/run/cli.ts'
-import {follow} from '../../../support/run/follow.ts'
-import {connectTo, until} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
-import {findMetaLeader, startSystem} from '../../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {startPausingProxy} from '#support/proxies/pause.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {follow} from '#support/run/follow.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {findMetaLeader, startSystem} from '#support/servers/system.ts'
 
 export const COUNT = 30
 

@@ -4,10 +4,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
-import {type ToStore, until} from '../../../support/servers/client.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import {type ToStore, until} from '#support/servers/client.ts'
 import {type Setting, startTwin, TRAFFIC, type Twin} from './twin.ts'
 
 const SOURCES = [

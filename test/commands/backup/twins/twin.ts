@@ -1,10 +1,10 @@
 import {expect} from 'vitest'
-import type {StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {follow} from '../../../support/run/follow.ts'
-import {connectTo, type ToStore} from '../../../support/servers/client.ts'
-import {startCluster, startServer} from '../../../support/servers/server.ts'
-import type {ServerVersion} from '../../../support/servers/versions.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {follow} from '#support/run/follow.ts'
+import {connectTo, type ToStore} from '#support/servers/client.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 /** The version before the first backup, and after it. */
 export type Setting = {before: ServerVersion; after: ServerVersion; replicas: number}

@@ -1,6 +1,6 @@
-import {LINT_CHECKS} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
-import type {Nats} from '../../../support/run/cli.ts'
-import {Viewer} from '../../../support/run/screen.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {LINT_CHECKS} from '#topics/diagnosis/lint/catalog.ts'
 import type {StreamRecord} from './record.ts'
 
 /** A warning or critical finding about state. Commands that print text do not name the check. */

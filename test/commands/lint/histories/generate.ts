@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
-import {generator} from '../../../support/random/random.ts'
-import type {ServerVersion} from '../../../support/servers/versions.ts'
+import {generator} from '#support/random/random.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 
 /** The last tokens of all subjects. */
 export const KEYS = ['a', 'b', 'c']

@@ -1,6 +1,6 @@
 import {headers as createHeaders, createInbox, type Msg} from '@nats-io/transport-node'
-import {type Client, until} from '../../../support/servers/client.ts'
-import type {ServerVersion} from '../../../support/servers/versions.ts'
+import {type Client, until} from '#support/servers/client.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 import {
   type ConsumerPlan,
   type History,

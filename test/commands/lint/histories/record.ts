@@ -1,4 +1,4 @@
-import type {ServerVersion} from '../../../support/servers/versions.ts'
+import type {ServerVersion} from '#support/servers/versions.ts'
 import {type ConsumerPlan, type History, SHORT_AGE} from './generate.ts'
 
 export type Message = {seq: number; key: string; hasTtl: boolean}

@@ -1,10 +1,10 @@
 import {rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect} from 'vitest'
-import type {LintCheckName} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
-import type {Nats} from '../../../support/run/cli.ts'
-import {type Client, connectTo, numbers, until} from '../../../support/servers/client.ts'
-import type {TestServer} from '../../../support/servers/server.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {type Client, connectTo, numbers, until} from '#support/servers/client.ts'
+import type {TestServer} from '#support/servers/server.ts'
+import type {LintCheckName} from '#topics/diagnosis/lint/catalog.ts'
 import {addConsumer, failMessage, startPublisher, startWorker} from './load.ts'
 
 /** `old` stands for 2.9 and 2.10. */

@@ -1,7 +1,7 @@
 import {join} from 'node:path'
 import {expect} from 'vitest'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {until} from '../../../support/servers/client.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {until} from '#support/servers/client.ts'
 import {type Scenario, type Setup, SILENT, testScenarios} from './harness.ts'
 import {addConsumer, failMessage, startPublisher, startWorker} from './load.ts'
 

@@ -1,9 +1,9 @@
 import {expect, test, vi} from 'vitest'
-import type {LintReport} from '../../../../src/lib/topics/diagnosis/lint/lint-report.ts'
-import {follow} from '../../../support/run/follow.ts'
-import {Viewer} from '../../../support/run/screen.ts'
-import {type Client, connectTo} from '../../../support/servers/client.ts'
-import {type System, type SystemOptions, startSystem} from '../../../support/servers/system.ts'
+import {follow} from '#support/run/follow.ts'
+import {Viewer} from '#support/run/screen.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {type System, type SystemOptions, startSystem} from '#support/servers/system.ts'
+import type {LintReport} from '#topics/diagnosis/lint/lint-report.ts'
 
 /** The servers of a scenario, and a client of the account APP. */
 export type Setup = System & {client: Client}

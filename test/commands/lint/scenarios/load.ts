@@ -1,6 +1,6 @@
 import {createInbox, errors} from '@nats-io/nats-core'
-import {atEnd} from '../../../support/lifetime.ts'
-import {type Client, until} from '../../../support/servers/client.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {type Client, until} from '#support/servers/client.ts'
 
 // Publishers and workers that run until they are stopped, or the test ends.
 

@@ -1,9 +1,9 @@
 import {stripVTControlCharacters} from 'node:util'
 import {expect} from 'vitest'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {findFirstCommand, leadsWithDeletion} from '../../../support/program/advice.ts'
-import {nats} from '../../../support/run/cli.ts'
-import {Viewer} from '../../../support/run/screen.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {findFirstCommand, leadsWithDeletion} from '#support/program/advice.ts'
+import {nats} from '#support/run/cli.ts'
+import {Viewer} from '#support/run/screen.ts'
 import {type Setup, SILENT, testScenarios} from './harness.ts'
 
 const SCREEN = {cols: 120, rows: 24}

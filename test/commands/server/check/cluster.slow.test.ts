@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import type {Nats} from '../../../support/run/cli.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startSystem} from '../../../support/servers/system.ts'
+import type {Nats} from '#support/run/cli.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const {servers, nats, app, appUrl} = await startSystem()
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startSystem} from '../../../support/servers/system.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const {servers, nats, appUrl, app} = await startSystem({config: (name) => `server_tags: [${name}]`})
 

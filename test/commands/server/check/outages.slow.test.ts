@@ -1,10 +1,10 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {freePorts} from '../../../support/servers/server.ts'
-import {startSystem} from '../../../support/servers/system.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {freePorts} from '#support/servers/server.ts'
+import {startSystem} from '#support/servers/system.ts'
 
 const STREAM = {stream: 'S'}
 const CONSUMER = {stream: 'S', consumer: 'C'}

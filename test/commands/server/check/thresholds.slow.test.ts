@@ -1,11 +1,11 @@
 // Each threshold once where its condition is true on a server, and once where it is not. Those of
 // replicas are in outages.slow.test.ts and cluster.slow.test.ts.
 import {expect, test} from 'vitest'
-import {operatorAuth, secretFile} from '../../../support/fixtures/auth.ts'
-import {certificateAuthority, tlsConfig} from '../../../support/fixtures/certs.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
-import {ACCOUNTS} from '../../../support/servers/system.ts'
+import {operatorAuth, secretFile} from '#support/fixtures/auth.ts'
+import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 const LIMITS = '{max_mem: 1MB, max_file: 1MB, max_streams: 20, max_consumers: 10}'
 const server = await startServer({

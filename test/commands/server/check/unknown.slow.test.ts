@@ -1,8 +1,8 @@
 // What servers do not know, or report wrongly for a moment, is neither an alert nor "OK".
 import {describe, expect, test} from 'vitest'
-import {startSlowProxy} from '../../../support/proxies/slow.ts'
-import {connectTo, until} from '../../../support/servers/client.ts'
-import {freePorts, startServer, waitForMessages} from '../../../support/servers/server.ts'
+import {startSlowProxy} from '#support/proxies/slow.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {freePorts, startServer, waitForMessages} from '#support/servers/server.ts'
 
 describe('a replica with `active: 0`', () => {
   /** Stands in for a cluster, whose first answers have such a replica. */

@@ -1,9 +1,5 @@
 import {expect, test} from 'vitest'
-import {
-  allInOrder,
-  createLimiter,
-  forEachConcurrently,
-} from '../../../../src/lib/core/base/concurrent.ts'
+import {allInOrder, createLimiter, forEachConcurrently} from '#core/base/concurrent.ts'
 
 const failing = (message: string, wait: Promise<unknown>) =>
   wait.then(() => Promise.reject(new Error(message)))

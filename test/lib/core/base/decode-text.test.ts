@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {decodeText, toUtf8} from '../../../../src/lib/core/base/decode-text.ts'
+import {decodeText, toUtf8} from '#core/base/decode-text.ts'
 
 const TEXT = 'name: Zoë\n- €😀\n'
 const utf16le = Buffer.from(TEXT, 'utf16le')

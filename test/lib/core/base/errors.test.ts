@@ -1,12 +1,6 @@
 import {errors} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
-import {
-  CliError,
-  describeError,
-  ExitCode,
-  NotFoundError,
-  UsageError,
-} from '../../../../src/lib/core/base/errors.ts'
+import {CliError, describeError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 
 const denied = (operation: 'publish' | 'subscription') =>
   new errors.PermissionViolationError(

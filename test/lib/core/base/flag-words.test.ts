@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {nearest} from '../../../../src/lib/core/base/flag-words.ts'
+import {nearest} from '#core/base/flag-words.ts'
 
 const words = ['stream', 'server', 'publish', 'pub', 'ls']
 

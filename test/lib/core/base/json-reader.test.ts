@@ -6,9 +6,9 @@ import {
   parsePlainJson,
   toJson,
   toJsonWithBigInts,
-} from '../../../../src/lib/core/base/json.ts'
-import {copyDeeply, copyObject, toObject} from '../../../../src/lib/core/base/objects.ts'
-import {generator} from '../../../support/random/random.ts'
+} from '#core/base/json.ts'
+import {copyDeeply, copyObject, toObject} from '#core/base/objects.ts'
+import {generator} from '#support/random/random.ts'
 
 const BIG = 9007199254740993n
 const KEYS = [

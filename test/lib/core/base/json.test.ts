@@ -1,14 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {
-  half,
-  type Integer,
-  minus,
-  parseInteger,
-  plus,
-  times,
-} from '../../../../src/lib/core/base/integers.ts'
-import {parseJson, toJson} from '../../../../src/lib/core/base/json.ts'
-import {parseBytes, parseCount, parseNanoseconds} from '../../../../src/lib/core/base/units.ts'
+import {half, type Integer, minus, parseInteger, plus, times} from '#core/base/integers.ts'
+import {parseJson, toJson} from '#core/base/json.ts'
+import {parseBytes, parseCount, parseNanoseconds} from '#core/base/units.ts'
 
 const LARGEST = 9223372036854775807n
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {poll, retry} from '../../../../src/lib/core/base/retry.ts'
-import {within} from '../../../../src/lib/core/base/timer.ts'
+import {poll, retry} from '#core/base/retry.ts'
+import {within} from '#core/base/timer.ts'
 
 const failUntil = (last: number) => async (attempt: number) => {
   if (attempt < last) throw new Error(`attempt ${attempt}`)

@@ -1,7 +1,7 @@
 import {createUser} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import {maskSecrets, maskUrls, mayBeSecret} from '../../../../src/lib/core/base/secrets.ts'
-import {quote} from '../../../../src/lib/core/base/text.ts'
+import {maskSecrets, maskUrls, mayBeSecret} from '#core/base/secrets.ts'
+import {quote} from '#core/base/text.ts'
 
 const seed = new TextDecoder().decode(createUser().getSeed())
 const jwt = 'eyJ0eXAiOiJKV1QifQ.eyJqdGkiOiJYIn0.c2lnbmF0dXJl'

@@ -4,7 +4,7 @@ import {
   isNewerThanKnown,
   isSameLevel,
   serverHas,
-} from '../../../../src/lib/core/base/server-versions.ts'
+} from '#core/base/server-versions.ts'
 
 test.each([
   ['snapshotWindow', '2.11.17 2.12.4', '2.12.5 2.14.0'],

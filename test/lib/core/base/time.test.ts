@@ -1,5 +1,5 @@
 import {afterEach, describe, expect, test} from 'vitest'
-import {parseTime, toRfc3339} from '../../../../src/lib/core/base/units.ts'
+import {parseTime, toRfc3339} from '#core/base/units.ts'
 
 const zone = process.env.TZ
 afterEach(() => {

@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, test, vi} from 'vitest'
-import {after, delay} from '../../../../src/lib/core/base/timer.ts'
+import {after, delay} from '#core/base/timer.ts'
 
 const DAY = 86_400_000
 

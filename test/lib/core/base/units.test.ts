@@ -1,10 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {
-  parseBytes,
-  parseCount,
-  parseDecimal,
-  parseDuration,
-} from '../../../../src/lib/core/base/units.ts'
+import {parseBytes, parseCount, parseDecimal, parseDuration} from '#core/base/units.ts'
 
 describe('parseDuration', () => {
   test.each([

@@ -7,10 +7,10 @@ import {
   normalizeNumber,
   openAvroSchema,
   parseExactly,
-} from '../../../support/fixtures/codecs.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {createRandomTypes} from '../../../support/random/avro.ts'
-import {generator} from '../../../support/random/random.ts'
+} from '#support/fixtures/codecs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {createRandomTypes} from '#support/random/avro.ts'
+import {generator} from '#support/random/random.ts'
 
 const folder = temporaryFolder()
 

@@ -3,8 +3,8 @@ import {dirname, join} from 'node:path'
 import {crc32, deflateRawSync} from 'node:zlib'
 import snappy from 'snappyjs'
 import {describe, expect, test} from 'vitest'
-import {openAvro, schemalessAvro} from '../../../../src/lib/core/codecs/formats/avro.ts'
-import type {ValueType} from '../../../../src/lib/core/expression/types.ts'
+import {openAvro, schemalessAvro} from '#core/codecs/formats/avro.ts'
+import type {ValueType} from '#core/expression/types.ts'
 import {
   avroContainer,
   avroLong,
@@ -12,8 +12,8 @@ import {
   encode,
   fromHex,
   openAvroSchema,
-} from '../../../support/fixtures/codecs.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
+} from '#support/fixtures/codecs.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 
 const folder = temporaryFolder()
 const open = (schema: unknown) => openAvroSchema(folder, schema)

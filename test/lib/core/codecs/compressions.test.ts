@@ -1,9 +1,9 @@
 import {gzipSync} from 'node:zlib'
 import {describe, expect, test} from 'vitest'
-import {gzip} from '../../../../src/lib/core/codecs/compressions/gzip.ts'
-import {s2} from '../../../../src/lib/core/codecs/compressions/s2.ts'
-import {zstd} from '../../../../src/lib/core/codecs/compressions/zstd.ts'
-import {generator} from '../../../support/random/random.ts'
+import {gzip} from '#core/codecs/compressions/gzip.ts'
+import {s2} from '#core/codecs/compressions/s2.ts'
+import {zstd} from '#core/codecs/compressions/zstd.ts'
+import {generator} from '#support/random/random.ts'
 
 const MIB = 1024 * 1024
 

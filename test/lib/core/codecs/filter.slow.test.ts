@@ -2,19 +2,15 @@ import {mkdtempSync, rmSync, writeFileSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {onTestFinished, test} from 'vitest'
-import type {Codec} from '../../../../src/lib/core/codecs/codec.ts'
-import {Decoder} from '../../../../src/lib/core/codecs/decoder.ts'
-import {
-  MESSAGE_FIELDS,
-  MessageFilter,
-  MessageScope,
-} from '../../../../src/lib/core/codecs/filter.ts'
-import {openAvro} from '../../../../src/lib/core/codecs/formats/avro.ts'
-import {openProtobuf} from '../../../../src/lib/core/codecs/formats/protobuf.ts'
-import {loadCodecs} from '../../../../src/lib/core/codecs/load.ts'
-import type {HeaderList} from '../../../../src/lib/core/message/headers.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {checkFilters, choice, type FilterField} from '../../../support/random/filters.ts'
+import type {Codec} from '#core/codecs/codec.ts'
+import {Decoder} from '#core/codecs/decoder.ts'
+import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '#core/codecs/filter.ts'
+import {openAvro} from '#core/codecs/formats/avro.ts'
+import {openProtobuf} from '#core/codecs/formats/protobuf.ts'
+import {loadCodecs} from '#core/codecs/load.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {checkFilters, choice, type FilterField} from '#support/random/filters.ts'
 
 const FIELDS = {
   type: {

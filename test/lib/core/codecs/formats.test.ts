@@ -1,14 +1,14 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {toJson} from '../../../../src/lib/core/base/json.ts'
-import {cbor} from '../../../../src/lib/core/codecs/formats/cbor.ts'
-import {json} from '../../../../src/lib/core/codecs/formats/json.ts'
-import {encodeJson} from '../../../../src/lib/core/codecs/formats/json-input.ts'
-import {msgpack} from '../../../../src/lib/core/codecs/formats/msgpack.ts'
-import {Schemas} from '../../../../src/lib/core/codecs/schemas.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {generator} from '../../../support/random/random.ts'
+import {toJson} from '#core/base/json.ts'
+import {cbor} from '#core/codecs/formats/cbor.ts'
+import {json} from '#core/codecs/formats/json.ts'
+import {encodeJson} from '#core/codecs/formats/json-input.ts'
+import {msgpack} from '#core/codecs/formats/msgpack.ts'
+import {Schemas} from '#core/codecs/schemas.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
 
 const folder = temporaryFolder()
 const file = (name: string, text: string) => {

@@ -1,8 +1,8 @@
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {Codec} from '../../../../src/lib/core/codecs/codec.ts'
-import {openProtobuf} from '../../../../src/lib/core/codecs/formats/protobuf.ts'
-import {fromHex, writeProtos} from '../../../support/fixtures/protobuf.ts'
+import type {Codec} from '#core/codecs/codec.ts'
+import {openProtobuf} from '#core/codecs/formats/protobuf.ts'
+import {fromHex, writeProtos} from '#support/fixtures/protobuf.ts'
 
 const ORDER = 'package shop; import "base/id.proto"; message Order { base.Id id = 1; }'
 const ID = 'package base; message Id { int32 n = 1; }'

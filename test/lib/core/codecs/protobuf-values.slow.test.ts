@@ -1,12 +1,12 @@
 import {describe, expect, test} from 'vitest'
-import {parseJson, toJson} from '../../../../src/lib/core/base/json.ts'
-import type {Codec} from '../../../../src/lib/core/codecs/codec.ts'
-import {openProtobuf} from '../../../../src/lib/core/codecs/formats/protobuf.ts'
-import {rawProtobuf} from '../../../../src/lib/core/codecs/formats/protobuf-raw.ts'
-import {MAX_DEPTH, MAX_VALUES} from '../../../../src/lib/core/codecs/limits.ts'
-import type {ValueType} from '../../../../src/lib/core/expression/types.ts'
-import {ALL_FIELDS, fromHex, wrap, writeProtos} from '../../../support/fixtures/protobuf.ts'
-import {generator} from '../../../support/random/random.ts'
+import {parseJson, toJson} from '#core/base/json.ts'
+import type {Codec} from '#core/codecs/codec.ts'
+import {openProtobuf} from '#core/codecs/formats/protobuf.ts'
+import {rawProtobuf} from '#core/codecs/formats/protobuf-raw.ts'
+import {MAX_DEPTH, MAX_VALUES} from '#core/codecs/limits.ts'
+import type {ValueType} from '#core/expression/types.ts'
+import {ALL_FIELDS, fromHex, wrap, writeProtos} from '#support/fixtures/protobuf.ts'
+import {generator} from '#support/random/random.ts'
 
 const folder = writeProtos(ALL_FIELDS)
 const All = await openProtobuf(folder, 'All')

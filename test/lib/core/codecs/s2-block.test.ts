@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {readBlock} from '../../../../src/lib/core/codecs/compressions/s2-block.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {readBlock} from '#core/codecs/compressions/s2-block.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
 
 const LIMIT = 100_000
 

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {Encoder} from '../../../../src/lib/core/codecs/encoder.ts'
-import {cbor} from '../../../../src/lib/core/codecs/formats/cbor.ts'
-import {msgpack} from '../../../../src/lib/core/codecs/formats/msgpack.ts'
+import {Encoder} from '#core/codecs/encoder.ts'
+import {cbor} from '#core/codecs/formats/cbor.ts'
+import {msgpack} from '#core/codecs/formats/msgpack.ts'
 
 const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 

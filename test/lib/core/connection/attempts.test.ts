@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {Attempts} from '../../../../src/lib/core/connection/attempts.ts'
-import type {FailureKind} from '../../../../src/lib/core/connection/errors.ts'
-import {parseServers} from '../../../../src/lib/core/connection/settings/servers.ts'
-import {generator} from '../../../support/random/random.ts'
+import {Attempts} from '#core/connection/attempts.ts'
+import type {FailureKind} from '#core/connection/errors.ts'
+import {parseServers} from '#core/connection/settings/servers.ts'
+import {generator} from '#support/random/random.ts'
 
 const TIMEOUT = 5000
 const ROUND_TRIP = 2

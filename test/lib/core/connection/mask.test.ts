@@ -1,7 +1,7 @@
 import {createUser} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {masker} from '../../../../src/lib/core/connection/trace.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {masker} from '#core/connection/trace.ts'
 
 const mask = (flags: Record<string, string>) => masker(resolveSettings(flags, {}))
 

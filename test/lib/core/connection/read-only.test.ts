@@ -1,9 +1,9 @@
 import {beforeEach, expect, test, vi} from 'vitest'
-import {Connections} from '../../../../src/lib/core/connection/connections.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {nats} from '../../../support/run/cli.ts'
-import {NOWHERE} from '../../../support/servers/nowhere.ts'
+import {Connections} from '#core/connection/connections.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
 
 beforeEach(async () => {
   const home = temporaryFolder()

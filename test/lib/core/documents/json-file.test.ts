@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {parseDocument} from '../../../../src/lib/core/documents/json-file.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
 
 test.each([
   ['', 'x is empty'],

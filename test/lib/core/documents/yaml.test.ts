@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {LineCounter} from 'yaml'
-import {parseYaml, YamlDocument} from '../../../../src/lib/core/documents/yaml.ts'
+import {parseYaml, YamlDocument} from '#core/documents/yaml.ts'
 
 function parse(text: string) {
   const lineCounter = new LineCounter()

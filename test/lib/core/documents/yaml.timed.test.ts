@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {LineCounter} from 'yaml'
-import {parseYaml} from '../../../../src/lib/core/documents/yaml.ts'
+import {parseYaml} from '#core/documents/yaml.ts'
 
 function parse(text: string) {
   const lineCounter = new LineCounter()

@@ -1,13 +1,13 @@
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {Condition} from '../../../../src/lib/core/expression/condition.ts'
-import {FUNCTIONS} from '../../../../src/lib/core/expression/functions.ts'
-import {HEADERS, HeaderFields} from '../../../../src/lib/core/expression/headers.ts'
-import {loadServerFields} from '../../../../src/lib/core/expression/server-types.ts'
-import {ANY, objectType} from '../../../../src/lib/core/expression/types.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {ROOT} from '../../../support/program/build.ts'
+import {Condition} from '#core/expression/condition.ts'
+import {FUNCTIONS} from '#core/expression/functions.ts'
+import {HEADERS, HeaderFields} from '#core/expression/headers.ts'
+import {loadServerFields} from '#core/expression/server-types.ts'
+import {ANY, objectType} from '#core/expression/types.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {ROOT} from '#support/program/build.ts'
 
 const scope = {
   config: {

@@ -1,11 +1,11 @@
 // Filters as people type them from habit.
 
 import {expect, test} from 'vitest'
-import {MESSAGE_FIELDS} from '../../../../src/lib/core/codecs/filter.ts'
-import {Condition} from '../../../../src/lib/core/expression/condition.ts'
-import {loadServerFields} from '../../../../src/lib/core/expression/server-types.ts'
-import {ANY, objectType} from '../../../../src/lib/core/expression/types.ts'
-import {recordIn} from '../../../support/run/reporter.ts'
+import {MESSAGE_FIELDS} from '#core/codecs/filter.ts'
+import {Condition} from '#core/expression/condition.ts'
+import {loadServerFields} from '#core/expression/server-types.ts'
+import {ANY, objectType} from '#core/expression/types.ts'
+import {recordIn} from '#support/run/reporter.ts'
 
 const names = objectType({...MESSAGE_FIELDS, ...loadServerFields('stream'), decoded: ANY})
 const holds = (source: string, scope: object) => new Condition(source, names).holds(scope)

@@ -1,11 +1,11 @@
 import {test} from 'vitest'
-import type {JetStreamApi} from '../../../../src/lib/core/jetstream/api/api.ts'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import type {Answer} from '../../../../src/lib/core/system-api/answer.ts'
-import {consumerFilter} from '../../../../src/lib/topics/consumer/find.ts'
-import {connectionReport} from '../../../../src/lib/topics/server/connections.ts'
-import {findStreams} from '../../../../src/lib/topics/stream/find.ts'
-import {checkFilters, choice, type FilterField} from '../../../support/random/filters.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {checkFilters, choice, type FilterField} from '#support/random/filters.ts'
+import {consumerFilter} from '#topics/consumer/find.ts'
+import {connectionReport} from '#topics/server/connections.ts'
+import {findStreams} from '#topics/stream/find.ts'
 
 // Undefined stands for a value that servers omit.
 const count = (...paths: string[]): FilterField => ({

@@ -1,9 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {
-  atMostOne,
-  type Contradictions,
-  refuseContradictions,
-} from '../../../../src/lib/core/flags/usage.ts'
+import {atMostOne, type Contradictions, refuseContradictions} from '#core/flags/usage.ts'
 
 type Flags = {
   all?: boolean

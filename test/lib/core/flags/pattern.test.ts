@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {readPattern} from '../../../../src/lib/core/flags/pattern.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {readPattern} from '#core/flags/pattern.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
 
 function findHint(text: string): string | undefined {
   try {

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {acceptWords, assignWords} from '../../../../src/lib/core/flags/repeated-argument.ts'
+import {acceptWords, assignWords} from '#core/flags/repeated-argument.ts'
 
 const declared = {stream: {}, consumer: {multiple: true}, until: {}}
 

@@ -1,10 +1,10 @@
 import {expect, test} from 'vitest'
-import {flagTableWithAliases} from '../../../../src/lib/core/flags/aliases.ts'
-import {Args, Flags, force, mayBeEmpty} from '../../../../src/lib/core/flags/flags.ts'
-import {parseWords} from '../../../../src/lib/core/flags/parse-words.ts'
-import {readTokens, type Token, toTypedWords} from '../../../../src/lib/core/flags/tokens.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {flagTableWithAliases} from '#core/flags/aliases.ts'
+import {Args, Flags, force, mayBeEmpty} from '#core/flags/flags.ts'
+import {parseWords} from '#core/flags/parse-words.ts'
+import {readTokens, type Token, toTypedWords} from '#core/flags/tokens.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
 
 const flags = {
   all: Flags.boolean({char: 'a'}),

@@ -1,12 +1,8 @@
 import {randomBytes} from 'node:crypto'
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {
-  decodeHeaders,
-  encodeHeaders,
-  parseHeaders,
-} from '../../../../src/lib/core/message/headers.ts'
-import {compileHeaders} from '../../../../src/lib/core/message/templates.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {decodeHeaders, encodeHeaders, parseHeaders} from '#core/message/headers.ts'
+import {compileHeaders} from '#core/message/templates.ts'
 
 describe('headers', () => {
   test('keep order and case, and lose the space around a value', () => {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {covers, matcher, overlap} from '../../../../src/lib/core/message/subject.ts'
-import {SubjectIndex} from '../../../../src/lib/core/message/subject-index.ts'
+import {covers, matcher, overlap} from '#core/message/subject.ts'
+import {SubjectIndex} from '#core/message/subject-index.ts'
 
 describe('matcher', () => {
   test.each([

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {findMinWait} from '../../../../src/lib/core/message/requester.ts'
+import {findMinWait} from '#core/message/requester.ts'
 
 test.each([
   ['flag', 500, 500],

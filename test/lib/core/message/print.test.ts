@@ -1,10 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import type {Message} from '../../../../src/lib/core/message/headers.ts'
-import {
-  type PrintedParts,
-  renderBody,
-  renderMessage,
-} from '../../../../src/lib/core/message/record.ts'
+import type {Message} from '#core/message/headers.ts'
+import {type PrintedParts, renderBody, renderMessage} from '#core/message/record.ts'
 
 const plain: Message = {subject: 't.a', data: Buffer.from('one')}
 const full: Message = {

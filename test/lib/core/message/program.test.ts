@@ -1,10 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {
-  OUTPUT_LEFT_OPEN,
-  runProgram,
-  splitCommand,
-} from '../../../../src/lib/core/message/program.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {OUTPUT_LEFT_OPEN, runProgram, splitCommand} from '#core/message/program.ts'
 
 describe('splitCommand', () => {
   test.each([

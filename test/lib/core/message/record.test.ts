@@ -1,9 +1,9 @@
 import {randomBytes} from 'node:crypto'
 import {describe, expect, test} from 'vitest'
-import {decodeRecord} from '../../../../src/lib/core/message/decode-record.ts'
-import type {Message} from '../../../../src/lib/core/message/headers.ts'
-import {decodeHeaders, encodeHeaders} from '../../../../src/lib/core/message/headers.ts'
-import {encodeRecord, toRecord} from '../../../../src/lib/core/message/record.ts'
+import {decodeRecord} from '#core/message/decode-record.ts'
+import type {Message} from '#core/message/headers.ts'
+import {decodeHeaders, encodeHeaders} from '#core/message/headers.ts'
+import {encodeRecord, toRecord} from '#core/message/record.ts'
 
 const TIME = Date.UTC(2026, 10, 21, 21, 13, 5, 7)
 const message = (data: string | Buffer, more: Partial<Message> = {}): Message => ({

@@ -1,10 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {
-  readBody,
-  readLines,
-  readObjects,
-  readsStdin,
-} from '../../../../src/lib/core/message/stdin.ts'
+import {readBody, readLines, readObjects, readsStdin} from '#core/message/stdin.ts'
 
 /** The input cut into chunks of `size` bytes. */
 async function* chunks(text: string | Buffer, size: number) {

@@ -2,11 +2,11 @@ import {spawnSync} from 'node:child_process'
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {subjectMapping} from '../../../../src/lib/core/message/subject-mapping.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
-import {installedServer} from '../../../support/servers/versions.ts'
+import {subjectMapping} from '#core/message/subject-mapping.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {installedServer} from '#support/servers/versions.ts'
 
 type Mapping = [source: string, destination: string, ...subjects: string[]]
 

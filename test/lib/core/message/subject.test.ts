@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {checkSubject} from '../../../../src/lib/core/message/subject.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {checkSubject} from '#core/message/subject.ts'
 
 describe('checkSubject', () => {
   test.each(['a', 'a.b-c_d', '$JS.API.INFO', 'a*b.c>', 'ü.é', 'a\u0001b'])(

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {compileTemplate} from '../../../../src/lib/core/message/templates.ts'
-import {generator} from '../../../support/random/random.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {compileTemplate} from '#core/message/templates.ts'
+import {generator} from '#support/random/random.ts'
 
 /** The text of a template or of a part of it, and its value for a count. */
 type Sample<T> = {text: string; evaluate: (count: number) => T}

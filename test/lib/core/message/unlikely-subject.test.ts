@@ -1,9 +1,6 @@
 import {expect, test} from 'vitest'
-import {checkSubject} from '../../../../src/lib/core/message/subject.ts'
-import {
-  describeUnlikelySubject,
-  guessSubjects,
-} from '../../../../src/lib/core/message/unlikely-subject.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {describeUnlikelySubject, guessSubjects} from '#core/message/unlikely-subject.ts'
 
 test.each([
   ['orders*', '"orders.>"'],

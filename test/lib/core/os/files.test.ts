@@ -17,9 +17,9 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {beforeEach, describe, expect, onTestFinished, test, vi} from 'vitest'
-import {describeError} from '../../../../src/lib/core/base/errors.ts'
-import {replaceFile} from '../../../../src/lib/core/os/files.ts'
-import {withLock} from '../../../../src/lib/core/os/lock.ts'
+import {describeError} from '#core/base/errors.ts'
+import {replaceFile} from '#core/os/files.ts'
+import {withLock} from '#core/os/lock.ts'
 
 const TIMEOUT = 150
 let folder: string

@@ -1,9 +1,9 @@
 import {statSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {makeFolder} from '../../../../src/lib/core/os/files.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {testOnLinux} from '../../../support/linux.ts'
+import {makeFolder} from '#core/os/files.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {testOnLinux} from '#support/linux.ts'
 
 describe('makeFolder', () => {
   test('creates missing folders, and returns the topmost one', () => {

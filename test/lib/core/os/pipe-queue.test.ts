@@ -2,16 +2,11 @@ import {execFileSync} from 'node:child_process'
 import {closeSync, constants, openSync, readSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {
-  ATOMIC_BYTES,
-  closeQueues,
-  findQueue,
-  takeWholeLines,
-} from '../../../../src/lib/core/os/pipe-queue.ts'
-import {writeInThread} from '../../../../src/lib/core/os/pipes.ts'
-import {atEnd, temporaryFolder} from '../../../support/lifetime.ts'
-import {READER_EVENT, testOnLinux} from '../../../support/linux.ts'
-import {generator} from '../../../support/random/random.ts'
+import {ATOMIC_BYTES, closeQueues, findQueue, takeWholeLines} from '#core/os/pipe-queue.ts'
+import {writeInThread} from '#core/os/pipes.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
+import {READER_EVENT, testOnLinux} from '#support/linux.ts'
+import {generator} from '#support/random/random.ts'
 
 function openPipe() {
   const path = join(temporaryFolder(), 'pipe')

@@ -19,8 +19,8 @@ import {
   shellCommand,
   withoutDrive,
   withSlashes,
-} from '../../../../src/lib/core/os/platform.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
+} from '#core/os/platform.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 
 describe('the home folder', () => {
   const env = {HOME: '/home/ann', USERPROFILE: 'C:\\Users\\ann'}

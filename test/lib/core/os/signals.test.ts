@@ -1,5 +1,5 @@
 import {beforeEach, expect, test, vi} from 'vitest'
-import {Interrupted, Interruption} from '../../../../src/lib/core/os/signals.ts'
+import {Interrupted, Interruption} from '#core/os/signals.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()

@@ -1,10 +1,10 @@
 import {readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {writeWhole} from '../../../../src/lib/core/os/files.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
+import {writeWhole} from '#core/os/files.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 describe('writeWhole', () => {
   const folder = temporaryFolder()

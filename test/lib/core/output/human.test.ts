@@ -7,7 +7,7 @@ import {
   goDuration,
   number,
   shortList,
-} from '../../../../src/lib/core/output/human.ts'
+} from '#core/output/human.ts'
 
 test.each([
   [0, '0s'],

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {breakLines} from '../../../../src/lib/core/output/paragraph.ts'
-import {generator} from '../../../support/random/random.ts'
+import {breakLines} from '#core/output/paragraph.ts'
+import {generator} from '#support/random/random.ts'
 
 test.each([
   ['start one with `nats server run --jetstream`, or wait', '`nats server run --jetstream`'],

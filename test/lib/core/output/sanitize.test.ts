@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {clearLine, gate, join, sanitize, styled} from '../../../../src/lib/core/output/sanitize.ts'
-import {nats} from '../../../support/run/cli.ts'
-import {quote, wrapInTerminal} from '../../../support/run/terminal.ts'
+import {clearLine, gate, join, sanitize, styled} from '#core/output/sanitize.ts'
+import {nats} from '#support/run/cli.ts'
+import {quote, wrapInTerminal} from '#support/run/terminal.ts'
 
 describe("other people's text", () => {
   test.each([

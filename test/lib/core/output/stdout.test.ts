@@ -1,7 +1,7 @@
 import {expect} from 'vitest'
-import {testOnLinux} from '../../../support/linux.ts'
-import {nats} from '../../../support/run/cli.ts'
-import {NOWHERE} from '../../../support/servers/nowhere.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {nats} from '#support/run/cli.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
 
 testOnLinux(
   '/dev/full',

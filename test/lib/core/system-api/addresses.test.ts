@@ -1,8 +1,5 @@
 import {expect, test} from 'vitest'
-import {
-  parseAddresses,
-  showAddress,
-} from '../../../../src/lib/core/system-api/monitoring/addresses.ts'
+import {parseAddresses, showAddress} from '#core/system-api/monitoring/addresses.ts'
 
 test.each([
   ['n1', ['http://n1:8222']],

@@ -1,11 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {Archive} from '../../../../src/lib/core/system-api/archive.ts'
-import {collectAnswers, type Question} from '../../../../src/lib/core/system-api/servers.ts'
-import {writeArchive} from '../../../support/fixtures/archive.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {nats} from '../../../support/run/cli.ts'
+import {Archive} from '#core/system-api/archive.ts'
+import {collectAnswers, type Question} from '#core/system-api/servers.ts'
+import {writeArchive} from '#support/fixtures/archive.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {nats} from '#support/run/cli.ts'
 
 const answer = (name: string, data: unknown, more = {}) =>
   JSON.stringify({server: {name, id: name, ...more}, data})

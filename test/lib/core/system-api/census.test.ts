@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import type {Answer} from '../../../../src/lib/core/system-api/answer.ts'
-import {Census} from '../../../../src/lib/core/system-api/census.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {Census} from '#core/system-api/census.ts'
 
 /** Its name, the seconds since its start, its count of servers, and the names of its routes. */
 type Server = [name: string, uptime: number, count: number, routes?: string[]]

@@ -1,9 +1,9 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
-import {LiveServers} from '../../../../src/lib/core/system-api/live.ts'
-import {collectAnswers, type Question} from '../../../../src/lib/core/system-api/servers.ts'
-import {type Client, connectTo} from '../../../support/servers/client.ts'
-import {connectAsCommand} from '../../../support/servers/connection.ts'
-import {type System, startSystem} from '../../../support/servers/system.ts'
+import {LiveServers} from '#core/system-api/live.ts'
+import {collectAnswers, type Question} from '#core/system-api/servers.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {type System, startSystem} from '#support/servers/system.ts'
 
 let system: System
 let client: Client

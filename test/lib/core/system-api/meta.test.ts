@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
-import {findMetaGroup} from '../../../../src/lib/core/system-api/meta.ts'
+import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {findMetaGroup} from '#core/system-api/meta.ts'
 
 /** A JSZ response, shortened. */
 const answer = (name: string, cluster: string, leader?: string) =>

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import type {Question, Servers} from '../../../../src/lib/core/system-api/servers.ts'
-import {accountId} from '../../../../src/lib/core/system-api/servers.ts'
+import type {Question, Servers} from '#core/system-api/servers.ts'
+import {accountId} from '#core/system-api/servers.ts'
 
 const key = (letter: string) => `A${letter.repeat(55)}`
 const SERVER = {

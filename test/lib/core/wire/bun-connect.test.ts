@@ -1,5 +1,5 @@
 import {afterEach, expect, test, vi} from 'vitest'
-import {resolveWithBun, tryAddresses} from '../../../../src/lib/core/wire/bun-connect.ts'
+import {resolveWithBun, tryAddresses} from '#core/wire/bun-connect.ts'
 
 afterEach(() => {
   vi.unstubAllGlobals()

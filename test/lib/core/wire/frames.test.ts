@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {frame} from '../../../../src/lib/core/wire/flood.ts'
-import {Frames, layout, readDigits, writeDigits} from '../../../../src/lib/core/wire/frames.ts'
+import {frame} from '#core/wire/flood.ts'
+import {Frames, layout, readDigits, writeDigits} from '#core/wire/frames.ts'
 
 const DATA = Buffer.from('body')
 const HEADERS = Buffer.from('NATS/1.0\r\nA: 1\r\n\r\n')

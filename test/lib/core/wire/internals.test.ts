@@ -1,12 +1,12 @@
 import {type Msg, nuid} from '@nats-io/nats-core'
 import {ProtocolHandler, RequestOne} from '@nats-io/nats-core/internal'
 import {beforeAll, describe, expect, onTestFinished, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import type {Connection} from '../../../../src/lib/core/wire/connection.ts'
-import {getProtocolHandler} from '../../../../src/lib/core/wire/internals.ts'
-import {startServer, type TestServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import type {Connection} from '#core/wire/connection.ts'
+import {getProtocolHandler} from '#core/wire/internals.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 

@@ -1,9 +1,9 @@
 import {expect, onTestFinished, test, vi} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {pauseReading, resumeReading} from '../../../../src/lib/core/wire/tap.ts'
-import {recordIn} from '../../../support/run/reporter.ts'
-import {startServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {pauseReading, resumeReading} from '#core/wire/tap.ts'
+import {recordIn} from '#support/run/reporter.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('keeps the connection while this program does not read', async () => {
   const server = await startServer()

@@ -1,9 +1,9 @@
 import {expect, onTestFinished, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {recordIn} from '../../../support/run/reporter.ts'
-import {until} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {recordIn} from '#support/run/reporter.ts'
+import {until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('disconnects from a stuck server although the system still accepts writes, and connects to another', async () => {
   const stuck = await startServer()

@@ -1,7 +1,7 @@
 import {describe as describeEvent, Parser, type ParserEvent} from '@nats-io/nats-core/internal'
 import {expect, onTestFinished, test, vi} from 'vitest'
-import {type Frame, Scanner} from '../../../../src/lib/core/wire/scanner.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {type Frame, Scanner} from '#core/wire/scanner.ts'
+import {listSeeds} from '#support/random/seeds.ts'
 
 /** Returns random whole numbers with a seed, so that a failure can be reproduced. */
 function random(seed: number) {

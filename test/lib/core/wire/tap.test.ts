@@ -1,12 +1,12 @@
 import {nuid} from '@nats-io/nats-core'
 import {beforeAll, expect, onTestFinished, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {sendOperations} from '../../../../src/lib/core/wire/connection.ts'
-import {frame} from '../../../../src/lib/core/wire/flood.ts'
-import {tapSubscription} from '../../../../src/lib/core/wire/tap.ts'
-import {startServer, type TestServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {sendOperations} from '#core/wire/connection.ts'
+import {frame} from '#core/wire/flood.ts'
+import {tapSubscription} from '#core/wire/tap.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 

@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {beforeEach, expect, test, vi} from 'vitest'
-import {delay} from '../../../../src/lib/core/base/timer.ts'
-import {waitedTime} from '../../../../src/lib/core/output/human.ts'
-import {Link} from '../../../../src/lib/core/wire/link.ts'
-import type {Probe} from '../../../../src/lib/core/wire/probe.ts'
-import {explainIfLate, Wait} from '../../../../src/lib/core/wire/wait.ts'
+import {delay} from '#core/base/timer.ts'
+import {waitedTime} from '#core/output/human.ts'
+import {Link} from '#core/wire/link.ts'
+import type {Probe} from '#core/wire/probe.ts'
+import {explainIfLate, Wait} from '#core/wire/wait.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()

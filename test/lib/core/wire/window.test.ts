@@ -1,5 +1,5 @@
 import {beforeEach, expect, onTestFinished, test, vi} from 'vitest'
-import {Window} from '../../../../src/lib/core/wire/window.ts'
+import {Window} from '#core/wire/window.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -1,12 +1,12 @@
 import {expect, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {JetStreamApi} from '../../../../src/lib/core/jetstream/api/api.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {planChanges} from '../../../../src/lib/topics/apply/plan/plan.ts'
-import {atEnd} from '../../../support/lifetime.ts'
-import {connectTo, until} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {planChanges} from '#topics/apply/plan/plan.ts'
 
 const HOUR_MS = 3_600_000
 

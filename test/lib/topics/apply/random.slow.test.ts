@@ -1,20 +1,20 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {CONSUMER_FIELDS} from '../../../../src/lib/core/jetstream/config/consumer-fields.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   convertFields,
   differences,
   type FieldKind,
   type Fields,
-} from '../../../../src/lib/core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {toYaml} from '../../../../src/lib/topics/apply/export/export.ts'
-import {readManifests} from '../../../../src/lib/topics/apply/read/read.ts'
-import {withUnit} from '../../../../src/lib/topics/apply/read/values.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
+} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {toYaml} from '#topics/apply/export/export.ts'
+import {readManifests} from '#topics/apply/read/read.ts'
+import {withUnit} from '#topics/apply/read/values.ts'
 
 /** Returns random whole numbers below a limit, which are the same in each run (mulberry32). */
 function randomNumbers(seed: number) {

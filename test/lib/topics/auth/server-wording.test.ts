@@ -1,8 +1,8 @@
 // Server 2.15.4 has other words than earlier ones.
 import {expect, test} from 'vitest'
-import {explainReason} from '../../../../src/lib/topics/auth/callout/watch.ts'
-import {checkSigner} from '../../../../src/lib/topics/auth/resolver/push-review.ts'
-import type {Account} from '../../../../src/lib/topics/auth/store/store.ts'
+import {explainReason} from '#topics/auth/callout/watch.ts'
+import {checkSigner} from '#topics/auth/resolver/push-review.ts'
+import type {Account} from '#topics/auth/store/store.ts'
 
 test.each([
   ['Not an authorization request claim', 'wrap the user JWT'],

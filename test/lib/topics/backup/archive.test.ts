@@ -2,16 +2,16 @@ import {createHash} from 'node:crypto'
 import {existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CliError, NotFoundError} from '../../../../src/lib/core/base/errors.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
+import {CliError, NotFoundError} from '#core/base/errors.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 import {
   ArchiveMeter,
   archivePath,
   type BackupDescription,
   PendingBackup,
   readDescription,
-} from '../../../../src/lib/topics/backup/folder.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
+} from '#topics/backup/folder.ts'
 
 /** A chunk of the S2 format: its type, the length of its data, and the data. */
 function chunk(type: number, ...rest: number[]): Buffer {

@@ -1,24 +1,16 @@
 import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CliError} from '../../../../src/lib/core/base/errors.ts'
-import {
-  compressChunk,
-  S2_IDENTIFIER,
-  s2,
-  storeChunk,
-} from '../../../../src/lib/core/codecs/compressions/s2.ts'
-import type {
-  ArchivedMessage,
-  ArchiveEntry,
-} from '../../../../src/lib/topics/backup/archive/format.ts'
-import {readArchive} from '../../../../src/lib/topics/backup/archive/reader.ts'
-import {BackupWriter} from '../../../../src/lib/topics/backup/archive/writer.ts'
-import {archivePath} from '../../../../src/lib/topics/backup/folder.ts'
-import {DistinctTexts} from '../../../../src/lib/topics/backup/inspect/distinct.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {CliError} from '#core/base/errors.ts'
+import {compressChunk, S2_IDENTIFIER, s2, storeChunk} from '#core/codecs/compressions/s2.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import type {ArchivedMessage, ArchiveEntry} from '#topics/backup/archive/format.ts'
+import {readArchive} from '#topics/backup/archive/reader.ts'
+import {BackupWriter} from '#topics/backup/archive/writer.ts'
+import {archivePath} from '#topics/backup/folder.ts'
+import {DistinctTexts} from '#topics/backup/inspect/distinct.ts'
 
 type Random = ReturnType<typeof generator>
 

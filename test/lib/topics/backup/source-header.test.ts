@@ -1,9 +1,6 @@
 import {expect, test} from 'vitest'
-import {
-  changeSourceHeader,
-  readSourceHeader,
-} from '../../../../src/lib/topics/backup/archive/source-header.ts'
-import {generator} from '../../../support/random/random.ts'
+import {generator} from '#support/random/random.ts'
+import {changeSourceHeader, readSourceHeader} from '#topics/backup/archive/source-header.ts'
 
 test('only the sequence and the identity of the given source change', () => {
   const {below, bytes} = generator(1)

@@ -1,11 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {s2} from '../../../../src/lib/core/codecs/compressions/s2.ts'
-import {readOldContents} from '../../../../src/lib/topics/backup/archive/tar.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {generator} from '../../../support/random/random.ts'
-import {listSeeds} from '../../../support/random/seeds.ts'
+import {s2} from '#core/codecs/compressions/s2.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import {readOldContents} from '#topics/backup/archive/tar.ts'
 
 function entry(name: string, content: Buffer, type = '0'): Buffer {
   const head = Buffer.alloc(512)

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {revealValue, TokenHasher} from '../../../../src/lib/topics/backup/edit/tokens.ts'
+import {revealValue, TokenHasher} from '#topics/backup/edit/tokens.ts'
 
 const secret = Buffer.from('0123456789abcdef0123456789abcdef')
 const NAME = 'CUSTOMER_ORDERS_EUROPE'

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
-import {readAnswer} from '../../../../src/lib/topics/consumer/watch/answer.ts'
-import {generator} from '../../../support/random/random.ts'
+import {Frame} from '#core/wire/scanner.ts'
+import {generator} from '#support/random/random.ts'
+import {readAnswer} from '#topics/consumer/watch/answer.ts'
 
 function read(subject: string, body: string | Buffer) {
   const chunk = Buffer.concat([Buffer.from(`${subject} `), Buffer.from(body)])

@@ -1,12 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
-import type {ConsumerConfig} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {buildConsumer, newConsumer} from '../../../../src/lib/topics/consumer/config/build.ts'
-import {
-  type ConsumerOptions,
-  contradictions,
-} from '../../../../src/lib/topics/consumer/config/flags.ts'
+import {refuseContradictions} from '#core/flags/usage.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {buildConsumer, newConsumer} from '#topics/consumer/config/build.ts'
+import {type ConsumerOptions, contradictions} from '#topics/consumer/config/flags.ts'
 
 const NOW = new Date('2026-11-21T21:18:45.500Z')
 const SECOND = 1e9

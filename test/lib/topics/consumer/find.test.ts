@@ -1,11 +1,11 @@
 import {describe, expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {consumerWarnings} from '../../../../src/lib/core/jetstream/health/consumer.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {consumerFilter, type FindConsumerOptions} from '../../../../src/lib/topics/consumer/find.ts'
-import {renderConsumerInfo} from '../../../../src/lib/topics/consumer/info.ts'
-import {renderConsumerReport} from '../../../../src/lib/topics/consumer/report.ts'
-import {renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {consumerFilter, type FindConsumerOptions} from '#topics/consumer/find.ts'
+import {renderConsumerInfo} from '#topics/consumer/info.ts'
+import {renderConsumerReport} from '#topics/consumer/report.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
 
 const NOW = Date.parse('2026-11-21T12:00:00Z')
 const info = (name: string, fields: object = {}) =>

@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {localTime} from '../../../../src/lib/core/output/human.ts'
-import {renderConsumerInfo, renderConsumerState} from '../../../../src/lib/topics/consumer/info.ts'
-import {renderConsumerReport} from '../../../../src/lib/topics/consumer/report.ts'
-import {renderConsumers} from '../../../../src/lib/topics/consumer/table.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {localTime} from '#core/output/human.ts'
+import {renderConsumerInfo, renderConsumerState} from '#topics/consumer/info.ts'
+import {renderConsumerReport} from '#topics/consumer/report.ts'
+import {renderConsumers} from '#topics/consumer/table.ts'
 
 const info = (config: object, rest: object = {}) =>
   ({name: 'C', stream_name: 'S', config, ts: '2026-11-21T12:00:00Z', ...rest}) as ConsumerInfo

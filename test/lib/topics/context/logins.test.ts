@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {emptyContext} from '../../../../src/lib/core/connection/context-store/context.ts'
-import {removeOverruled} from '../../../../src/lib/topics/context/logins.ts'
+import {emptyContext} from '#core/connection/context-store/context.ts'
+import {removeOverruled} from '#topics/context/logins.ts'
 
 const PAIR = {user: 'u', password: 'p'}
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
-import {withoutNames} from '../../../../src/lib/topics/diagnosis/audit/archive-file.ts'
+import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {withoutNames} from '#topics/diagnosis/audit/archive-file.ts'
 
 const kept = (data: object) => {
   const answer = readAnswer(

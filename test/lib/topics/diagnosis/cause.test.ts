@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import type {Finding} from '../../../../src/lib/core/output/layout/findings.ts'
-import {findCause} from '../../../../src/lib/topics/diagnosis/doctor/cause.ts'
-import type {System} from '../../../../src/lib/topics/diagnosis/system/system.ts'
+import type {Finding} from '#core/output/layout/findings.ts'
+import {findCause} from '#topics/diagnosis/doctor/cause.ts'
+import type {System} from '#topics/diagnosis/system/system.ts'
 
 const group = (answered: number) => ({size: 3, members: Array(answered).fill({}), peers: []})
 const stream = (name: string, answered: number) => ({

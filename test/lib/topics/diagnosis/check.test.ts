@@ -1,26 +1,19 @@
 import {expect, test} from 'vitest'
-import type {AccountInfo} from '../../../../src/lib/core/jetstream/api/requirements.ts'
-import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
-import type {Servers} from '../../../../src/lib/core/system-api/servers.ts'
-import {checkReplicas, checkUsage} from '../../../../src/lib/topics/diagnosis/check/jetstream.ts'
-import {renderMetrics} from '../../../../src/lib/topics/diagnosis/check/prometheus.ts'
-import {
-  renderNagios,
-  renderNagiosSummary,
-} from '../../../../src/lib/topics/diagnosis/check/render.ts'
-import {
-  type CheckResult,
-  type CheckTarget,
-  findWorstLevel,
-} from '../../../../src/lib/topics/diagnosis/check/run.ts'
+import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
+import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import type {Servers} from '#core/system-api/servers.ts'
+import {checkReplicas, checkUsage} from '#topics/diagnosis/check/jetstream.ts'
+import {renderMetrics} from '#topics/diagnosis/check/prometheus.ts'
+import {renderNagios, renderNagiosSummary} from '#topics/diagnosis/check/render.ts'
+import {type CheckResult, type CheckTarget, findWorstLevel} from '#topics/diagnosis/check/run.ts'
 import {
   checkServer,
   type Demands,
   meta,
   type ServerLimits,
-} from '../../../../src/lib/topics/diagnosis/check/servers.ts'
-import {readVariables} from '../../../../src/lib/topics/diagnosis/server-facts.ts'
+} from '#topics/diagnosis/check/servers.ts'
+import {readVariables} from '#topics/diagnosis/server-facts.ts'
 import {
   type CheckStatus,
   type CheckVerdict,
@@ -29,7 +22,7 @@ import {
   readLimits,
   seconds,
   timed,
-} from '../../../../src/lib/topics/diagnosis/thresholds/status.ts'
+} from '#topics/diagnosis/thresholds/status.ts'
 
 const HALF = {defaults: {warn: 500, critical: 1000}, isLow: false}
 

@@ -1,11 +1,11 @@
 import {readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {NotFoundError} from '../../../../src/lib/core/base/errors.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {readChecks} from '../../../../src/lib/topics/diagnosis/check/config-file.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {ROOT} from '../../../support/program/build.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {readChecks} from '#topics/diagnosis/check/config-file.ts'
 
 /** Reads checks. Only the context prod exists. */
 const read = (text: string) => {

@@ -1,21 +1,12 @@
 import {expect, test} from 'vitest'
-import {sameConnection} from '../../../../src/lib/core/connection/same-connection.ts'
-import type {StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {pick} from '../../../../src/lib/core/system-api/conform.ts'
-import {completeAdvice} from '../../../../src/lib/topics/diagnosis/lint/advice/complete.ts'
-import {
-  findProblems,
-  LINT_CHECKS,
-  type StreamCheckName,
-} from '../../../../src/lib/topics/diagnosis/lint/catalog.ts'
-import type {LintProblem} from '../../../../src/lib/topics/diagnosis/lint/checks/check.ts'
-import {
-  CONSUMER,
-  createLintSetup,
-  type LintSetup,
-  STREAM,
-} from '../../../../src/lib/topics/diagnosis/lint/setup.ts'
-import {leadsWithDeletion} from '../../../support/program/advice.ts'
+import {sameConnection} from '#core/connection/same-connection.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {pick} from '#core/system-api/conform.ts'
+import {leadsWithDeletion} from '#support/program/advice.ts'
+import {completeAdvice} from '#topics/diagnosis/lint/advice/complete.ts'
+import {findProblems, LINT_CHECKS, type StreamCheckName} from '#topics/diagnosis/lint/catalog.ts'
+import type {LintProblem} from '#topics/diagnosis/lint/checks/check.ts'
+import {CONSUMER, createLintSetup, type LintSetup, STREAM} from '#topics/diagnosis/lint/setup.ts'
 
 const SINGLE = {name: '', leader: 'N1', replicas: []}
 const sourcing = (name: string) => ({name, config: {sourcing: true}})

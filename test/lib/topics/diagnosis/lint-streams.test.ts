@@ -1,13 +1,13 @@
 import {expect, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../src/lib/core/connection/settings/settings.ts'
-import {createApi} from '../../../../src/lib/core/jetstream/api/api.ts'
-import {streamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
-import {abandonedChunks} from '../../../../src/lib/topics/diagnosis/lint/inspect-streams.ts'
-import {atEnd} from '../../../support/lifetime.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {createApi} from '#core/jetstream/api/api.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {abandonedChunks} from '#topics/diagnosis/lint/inspect-streams.ts'
 
 test('chunks without an object are abandoned after a day', async () => {
   const {nats, url} = await startServer({jetstream: true})

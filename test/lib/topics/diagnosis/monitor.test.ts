@@ -1,18 +1,14 @@
 import {describe, expect, test} from 'vitest'
-import type {Integer} from '../../../../src/lib/core/base/integers.ts'
-import {readConsumer} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {readConsumer} from '#core/jetstream/api/consumers.ts'
+import {readStreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type ConsumerThresholds,
   monitorConsumer,
   monitorStream,
   type StreamThresholds,
-} from '../../../../src/lib/topics/diagnosis/thresholds/monitor.ts'
-import {
-  type CheckLimits,
-  judge,
-  type Level,
-} from '../../../../src/lib/topics/diagnosis/thresholds/status.ts'
+} from '#topics/diagnosis/thresholds/monitor.ts'
+import {type CheckLimits, judge, type Level} from '#topics/diagnosis/thresholds/status.ts'
 
 test.each<[CheckLimits, [value: Integer, level: Level | undefined][]]>([
   [

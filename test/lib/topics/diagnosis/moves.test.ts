@@ -1,15 +1,15 @@
 import {expect, test} from 'vitest'
-import type {ClusterInfo, PeerInfo} from '../../../../src/lib/core/jetstream/api/cluster.ts'
+import type {ClusterInfo, PeerInfo} from '#core/jetstream/api/cluster.ts'
 import {
   clusterRows,
   peerNames,
   replicaWarnings,
   stuckMoveWarning,
-} from '../../../../src/lib/core/jetstream/cluster/cluster-info.ts'
-import type {Answer} from '../../../../src/lib/core/system-api/answer.ts'
-import {diagnose} from '../../../../src/lib/topics/diagnosis/doctor/doctor.ts'
-import {readSystem} from '../../../../src/lib/topics/diagnosis/system/system.ts'
-import {checkPeers} from '../../../../src/lib/topics/diagnosis/thresholds/replicas.ts'
+} from '#core/jetstream/cluster/cluster-info.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {diagnose} from '#topics/diagnosis/doctor/doctor.ts'
+import {readSystem} from '#topics/diagnosis/system/system.ts'
+import {checkPeers} from '#topics/diagnosis/thresholds/replicas.ts'
 
 // The states that a new replica goes through on nats-server 2.15, some for only a few milliseconds.
 const PENDING = {name: 'n2', current: false, active: 0, pending: true}

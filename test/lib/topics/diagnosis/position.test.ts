@@ -1,10 +1,10 @@
 import {expect, test} from 'vitest'
-import {readConsumer} from '../../../../src/lib/core/jetstream/api/consumers.ts'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {findAhead} from '../../../../src/lib/core/jetstream/health/progress/ahead.ts'
-import {predictDeletion} from '../../../../src/lib/core/jetstream/health/progress/deletion.ts'
-import {planNextPage} from '../../../../src/lib/core/system-api/paging.ts'
-import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/system/rules.ts'
+import {readConsumer} from '#core/jetstream/api/consumers.ts'
+import {readStreamInfo} from '#core/jetstream/api/streams.ts'
+import {findAhead} from '#core/jetstream/health/progress/ahead.ts'
+import {predictDeletion} from '#core/jetstream/health/progress/deletion.ts'
+import {planNextPage} from '#core/system-api/paging.ts'
+import {withoutQuorum} from '#topics/diagnosis/system/rules.ts'
 
 const at = (second: number) => new Date(1e12 + 1000 * second).toISOString()
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {withoutQuorum} from '../../../../src/lib/topics/diagnosis/system/rules.ts'
-import type {RaftGroup} from '../../../../src/lib/topics/diagnosis/system/system.ts'
+import {withoutQuorum} from '#topics/diagnosis/system/rules.ts'
+import type {RaftGroup} from '#topics/diagnosis/system/system.ts'
 
 const group = (...online: boolean[]) =>
   ({

@@ -1,11 +1,11 @@
 import {headers, type MsgHdrs} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
+import {commands, globalFlags, index} from '#support/program/build.ts'
+import {splitWords} from '#support/run/shell-words.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+import {entryFaults, readErrorCodes} from '#topics/errors/table.ts'
 import {interpret} from '../../../../src/argv.ts'
-import {entryFaults, readErrorCodes} from '../../../../src/lib/topics/errors/table.ts'
-import {commands, globalFlags, index} from '../../../support/program/build.ts'
-import {splitWords} from '../../../support/run/shell-words.ts'
-import {connectTo} from '../../../support/servers/client.ts'
-import {startServer} from '../../../support/servers/server.ts'
 
 const codes = readErrorCodes()
 const SECOND = 1_000_000_000

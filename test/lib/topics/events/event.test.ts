@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {KINDS, readEvent} from '../../../../src/lib/topics/events/event.ts'
-import {selectSources} from '../../../../src/lib/topics/events/follow.ts'
-import {messageTypes} from '../../../../src/lib/topics/schema/types.ts'
+import {KINDS, readEvent} from '#topics/events/event.ts'
+import {selectSources} from '#topics/events/follow.ts'
+import {messageTypes} from '#topics/schema/types.ts'
 
 const describe = (body: unknown, subject = 'x') =>
   readEvent(subject, JSON.stringify(body), 0).description

@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import type {Bucket} from '../../../../src/lib/core/jetstream/bucket/keys.ts'
-import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
-import {entryLine, frameEntry, isValue, valueSize} from '../../../../src/lib/topics/kv/entry.ts'
-import {createEntryHeaders, readEntry} from '../../../../src/lib/topics/kv/record.ts'
-import {KeyIndex} from '../../../../src/lib/topics/kv/scan.ts'
+import type {Bucket} from '#core/jetstream/bucket/keys.ts'
+import {Frame} from '#core/wire/scanner.ts'
+import {entryLine, frameEntry, isValue, valueSize} from '#topics/kv/entry.ts'
+import {createEntryHeaders, readEntry} from '#topics/kv/record.ts'
+import {KeyIndex} from '#topics/kv/scan.ts'
 
 function frameOf(headers: string, body: string): Frame {
   const frame = new Frame()

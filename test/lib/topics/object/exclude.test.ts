@@ -1,7 +1,7 @@
 import {resolve} from 'node:path'
 import {expect, test} from 'vitest'
-import {compileExcludes} from '../../../../src/lib/topics/object/exclude.ts'
-import {generator} from '../../../support/random/random.ts'
+import {generator} from '#support/random/random.ts'
+import {compileExcludes} from '#topics/object/exclude.ts'
 
 test.each([
   ['*.tmp', ['a.tmp', '.tmp', 'x/a.tmp', 'a.tmp/x'], ['atmp', 'a.tmp2']],

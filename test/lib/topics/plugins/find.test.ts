@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {typedName} from '../../../../src/lib/topics/plugins/find.ts'
+import {typedName} from '#topics/plugins/find.ts'
 
 test.each([
   ['nats-hello', false, undefined, 'nats-hello'],

@@ -1,7 +1,7 @@
 import Ajv from 'ajv/dist/2020.js'
 import {describe, expect, test} from 'vitest'
-import {findType, loadSchema, messageTypes} from '../../../../src/lib/topics/schema/types.ts'
-import {listFaults} from '../../../../src/lib/topics/schema/validate.ts'
+import {findType, loadSchema, messageTypes} from '#topics/schema/types.ts'
+import {listFaults} from '#topics/schema/validate.ts'
 
 const ajv = new Ajv({strict: false})
 

@@ -1,13 +1,8 @@
 import {mkdir, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {
-  debianSource,
-  formatStanza,
-  parseLines,
-  parseStanzas,
-} from '../../../../src/lib/topics/server-run/apt.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {debianSource, formatStanza, parseLines, parseStanzas} from '#topics/server-run/apt.ts'
 
 const stanza = (...lines: string[]) => `${lines.join('\n')}\n`
 

@@ -1,13 +1,9 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {
-  readConfig,
-  renderText,
-  type Value,
-} from '../../../../src/lib/topics/server-run/config-file.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {generator} from '../../../support/random/random.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
+import {readConfig, renderText, type Value} from '#topics/server-run/config-file.ts'
 
 const folder = temporaryFolder()
 

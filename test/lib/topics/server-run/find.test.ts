@@ -1,7 +1,9 @@
 import {mkdir, symlink, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {compareVersions} from '../../../../src/lib/core/base/versions.ts'
+import {compareVersions} from '#core/base/versions.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {installedServer} from '#support/servers/versions.ts'
 import {
   cacheFolder,
   findCached,
@@ -9,10 +11,8 @@ import {
   matchesVersion,
   newestVersion,
   serverVersion,
-} from '../../../../src/lib/topics/server-run/find.ts'
-import {parseChecksums, system} from '../../../../src/lib/topics/server-run/release.ts'
-import {temporaryFolder} from '../../../support/lifetime.ts'
-import {installedServer} from '../../../support/servers/versions.ts'
+} from '#topics/server-run/find.ts'
+import {parseChecksums, system} from '#topics/server-run/release.ts'
 
 describe('versions', () => {
   test('are sorted numerically', () => {

@@ -1,9 +1,9 @@
 import {jetstreamManager} from '@nats-io/jetstream'
 import {connect} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
-import {systemAccountAuth} from '../../../support/fixtures/auth.ts'
-import {startCluster, type TestServer} from '../../../support/servers/server.ts'
-import {SERVERS, type ServerVersion} from '../../../support/servers/versions.ts'
+import {systemAccountAuth} from '#support/fixtures/auth.ts'
+import {startCluster, type TestServer} from '#support/servers/server.ts'
+import {SERVERS, type ServerVersion} from '#support/servers/versions.ts'
 
 /** Returns the names of the servers that answer a ping. */
 async function answering({url}: TestServer): Promise<string[]> {

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '../../../../src/lib/core/system-api/answer.ts'
-import {planConnectionBalance, type ServerLoad} from '../../../../src/lib/topics/server/balance.ts'
+import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {planConnectionBalance, type ServerLoad} from '#topics/server/balance.ts'
 
 /** A server with connections 0, 1, …; the first is idle longest. */
 function load(name: string, cluster: string, count: number): ServerLoad {

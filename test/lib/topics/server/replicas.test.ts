@@ -1,10 +1,6 @@
 import {expect, test} from 'vitest'
-import {
-  compareReplicas,
-  type History,
-  type Sample,
-} from '../../../../src/lib/topics/server/replica-comparison.ts'
-import type {Figures, ReplicaReport} from '../../../../src/lib/topics/server/replicas.ts'
+import {compareReplicas, type History, type Sample} from '#topics/server/replica-comparison.ts'
+import type {Figures, ReplicaReport} from '#topics/server/replicas.ts'
 
 const replica = (
   server: string,

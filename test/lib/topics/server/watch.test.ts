@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {nameApiRequest, RequestCounts} from '../../../../src/lib/topics/server/watch.ts'
+import {nameApiRequest, RequestCounts} from '#topics/server/watch.ts'
 
 describe('names of API requests', () => {
   const all = {consumers: true, compact: true}

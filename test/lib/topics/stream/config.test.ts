@@ -1,12 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
-import type {StreamConfig} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {newStream} from '../../../../src/lib/core/jetstream/config/stream-fields.ts'
-import {
-  buildStream,
-  contradictions,
-  type StreamOptions,
-} from '../../../../src/lib/topics/stream/config/flags.ts'
+import {refuseContradictions} from '#core/flags/usage.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {buildStream, contradictions, type StreamOptions} from '#topics/stream/config/flags.ts'
 
 /** A configuration with an unknown field. */
 const existing: StreamConfig = {

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {readStreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {renderStreamInfo, renderStreamState} from '../../../../src/lib/topics/stream/info.ts'
+import {readStreamInfo} from '#core/jetstream/api/streams.ts'
+import {renderStreamInfo, renderStreamState} from '#topics/stream/info.ts'
 
 const show = (config: object, rest: object = {}) =>
   renderStreamInfo(

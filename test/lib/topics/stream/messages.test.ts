@@ -1,15 +1,11 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {compileJsonPath} from '../../../../src/lib/core/documents/json-path.ts'
-import {parsePosition} from '../../../../src/lib/core/jetstream/read/position.ts'
-import {Delivery} from '../../../../src/lib/core/jetstream/read/protocol/delivery.ts'
-import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
-import {
-  compileMatcher,
-  contextWindow,
-  type MatchOptions,
-} from '../../../../src/lib/topics/stream/grep.ts'
-import type {StreamMessage} from '../../../../src/lib/topics/stream/messages.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {compileJsonPath} from '#core/documents/json-path.ts'
+import {parsePosition} from '#core/jetstream/read/position.ts'
+import {Delivery} from '#core/jetstream/read/protocol/delivery.ts'
+import {Frame} from '#core/wire/scanner.ts'
+import {compileMatcher, contextWindow, type MatchOptions} from '#topics/stream/grep.ts'
+import type {StreamMessage} from '#topics/stream/messages.ts'
 
 describe('the reply subject of a delivery', () => {
   const read = (reply: string) => {

@@ -1,14 +1,14 @@
 import {describe, expect, test} from 'vitest'
-import {readStreamInfo, type StreamInfo} from '../../../../src/lib/core/jetstream/api/streams.ts'
-import {streamWarnings} from '../../../../src/lib/core/jetstream/health/stream.ts'
-import {renderStreamInfo} from '../../../../src/lib/topics/stream/info.ts'
+import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {renderStreamInfo} from '#topics/stream/info.ts'
 import {
   listReplications,
   renderReplication,
   renderReport,
   renderSubjects,
   toDot,
-} from '../../../../src/lib/topics/stream/report.ts'
+} from '#topics/stream/report.ts'
 
 const stream = (config: object, rest: object = {}): StreamInfo =>
   readStreamInfo({config: {name: 'A', ...config}, ...rest} as never)

@@ -1,15 +1,15 @@
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../src/lib/core/base/errors.ts'
-import {dropRedundantFlags} from '../../../../src/lib/core/flags/redundant.ts'
-import {refuseContradictions} from '../../../../src/lib/core/flags/usage.ts'
-import {SILENT} from '../../../../src/lib/core/output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {dropRedundantFlags} from '#core/flags/redundant.ts'
+import {refuseContradictions} from '#core/flags/usage.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {
   checkRequest,
   contradictions,
   readsStream,
   type SubscribeFlags,
-} from '../../../../src/lib/topics/subscribe/flags.ts'
-import {redundantFlags} from '../../../../src/lib/topics/subscribe/redundant.ts'
+} from '#topics/subscribe/flags.ts'
+import {redundantFlags} from '#topics/subscribe/redundant.ts'
 
 type Flags = Parameters<typeof checkRequest>[1]
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {Frame} from '../../../../src/lib/core/wire/scanner.ts'
-import {Report} from '../../../../src/lib/topics/subscribe/report.ts'
+import {Frame} from '#core/wire/scanner.ts'
+import {Report} from '#topics/subscribe/report.ts'
 
 function frame(subject: string, size: number): Frame {
   const frame = new Frame()

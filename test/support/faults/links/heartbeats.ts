@@ -1,4 +1,4 @@
-import {HEARTBEAT_MS} from '../../../../src/lib/core/jetstream/read/temporary.ts'
+import {HEARTBEAT_MS} from '#core/jetstream/read/temporary.ts'
 
 const FLOW_CONTROL = /^HMSG (\S+) (\S+) (\$JS\.FC\.\S+) /
 

@@ -1,18 +1,12 @@
-import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {quote} from '../../../../lib/core/base/text.ts'
-import {
-  examples,
-  Flags,
-  override,
-  positiveDuration,
-  textFlag,
-} from '../../../../lib/core/flags/flags.ts'
-import {checkSubject, covers} from '../../../../lib/core/message/subject.ts'
-import {findExported, sharedArgs} from '../../../../lib/topics/auth/change/exports.ts'
-import {signActivation} from '../../../../lib/topics/auth/change/imports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {writeNew} from '../../../../lib/topics/auth/files.ts'
-import {findAccountKey, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {examples, Flags, override, positiveDuration, textFlag} from '#core/flags/flags.ts'
+import {checkSubject, covers} from '#core/message/subject.ts'
+import {findExported, sharedArgs} from '#topics/auth/change/exports.ts'
+import {signActivation} from '#topics/auth/change/imports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {writeNew} from '#topics/auth/files.ts'
+import {findAccountKey, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsActivation extends AccountCommand {
   readonly impact = 'reads'

@@ -1,15 +1,15 @@
-import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, Flags} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {Args, examples, Flags} from '#core/flags/flags.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
 import {
   applyExportFlags,
   exportFlags,
   renderExport,
   withExport,
-} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import type {Export} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import type {Export} from '#topics/auth/jwt/claims.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 
 const RESPONSES: Record<string, string> = {one: 'Singleton', many: 'Stream', chunked: 'Chunked'}
 

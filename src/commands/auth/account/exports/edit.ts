@@ -1,14 +1,14 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {examples} from '#core/flags/flags.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
 import {
   applyExportFlags,
   exportFlags,
   findShared,
   renderExport,
   sharedArgs,
-} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -1,7 +1,7 @@
-import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {findShared, renderExport} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {findShared, renderExport} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsInfo extends AccountCommand {
   readonly impact = 'reads'

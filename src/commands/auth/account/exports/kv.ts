@@ -1,9 +1,9 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {exportsOfBucket, withExport} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+import {examples} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {exportsOfBucket, withExport} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsKv extends AccountCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {kindName} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+import {examples} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {kindName} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsLs extends AccountCommand {
   readonly impact = 'reads'

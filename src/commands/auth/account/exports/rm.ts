@@ -1,12 +1,7 @@
-import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {
-  findShared,
-  kindName,
-  removeShared,
-  sharedArgs,
-} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+import {confirmation, examples} from '#core/flags/flags.ts'
+import {findShared, kindName, removeShared, sharedArgs} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountExportsRm extends AccountCommand {
   readonly impact = 'deletes'

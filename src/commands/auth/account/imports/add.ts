@@ -1,8 +1,8 @@
-import {MissingArgument} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, Flags, textFlag} from '../../../../lib/core/flags/flags.ts'
-import {checkSubject} from '../../../../lib/core/message/subject.ts'
-import {askText} from '../../../../lib/core/output/prompt/ask.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
+import {MissingArgument} from '#core/base/errors.ts'
+import {Args, examples, Flags, textFlag} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {askText} from '#core/output/prompt/ask.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
 import {
   applyImportFlags,
   completeImport,
@@ -12,11 +12,11 @@ import {
   readActivation,
   renderImport,
   withImport,
-} from '../../../../lib/topics/auth/change/imports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {readText} from '../../../../lib/topics/auth/files.ts'
-import type {Import} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {accountArg, chooseAccount, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/imports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {readText} from '#topics/auth/files.ts'
+import type {Import} from '#topics/auth/jwt/claims.ts'
+import {accountArg, chooseAccount, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountImportsAdd extends AccountCommand {
   readonly impact = 'writes'

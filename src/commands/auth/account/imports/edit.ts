@@ -1,6 +1,6 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {findShared, sharedArgs} from '../../../../lib/topics/auth/change/exports.ts'
+import {examples} from '#core/flags/flags.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {findShared, sharedArgs} from '#topics/auth/change/exports.ts'
 import {
   applyImportFlags,
   checkCycle,
@@ -9,9 +9,9 @@ import {
   importFlags,
   renderImport,
   sourceName,
-} from '../../../../lib/topics/auth/change/imports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/imports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountImportsEdit extends AccountCommand {
   readonly impact = 'writes'

@@ -1,8 +1,8 @@
-import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {findShared} from '../../../../lib/topics/auth/change/exports.ts'
-import {renderImport, sourceName} from '../../../../lib/topics/auth/change/imports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {findShared} from '#topics/auth/change/exports.ts'
+import {renderImport, sourceName} from '#topics/auth/change/imports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountImportsInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,15 +1,11 @@
-import {quoteForShell} from '../../../../lib/core/base/text.ts'
-import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {bucketArg} from '../../../../lib/core/jetstream/bucket/flags.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {importsOfBucket} from '../../../../lib/topics/auth/change/exports.ts'
-import {
-  completeImport,
-  findSourceAccount,
-  withImport,
-} from '../../../../lib/topics/auth/change/imports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {bucketArg} from '#core/jetstream/bucket/flags.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {importsOfBucket} from '#topics/auth/change/exports.ts'
+import {completeImport, findSourceAccount, withImport} from '#topics/auth/change/imports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountImportsKv extends AccountCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../../lib/core/command.ts'
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {kindName, localSubject} from '../../../../lib/topics/auth/change/exports.ts'
-import {sourceName} from '../../../../lib/topics/auth/change/imports.ts'
-import {accountArg, chooseAccount, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {kindName, localSubject} from '#topics/auth/change/exports.ts'
+import {sourceName} from '#topics/auth/change/imports.ts'
+import {accountArg, chooseAccount, operatorArg} from '#topics/auth/store/select.ts'
 
 const HEAD = [
   'Name',

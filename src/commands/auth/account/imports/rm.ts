@@ -1,13 +1,13 @@
-import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
+import {confirmation, examples} from '#core/flags/flags.ts'
 import {
   findShared,
   kindName,
   localSubject,
   removeShared,
   sharedArgs,
-} from '../../../../lib/topics/auth/change/exports.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/change/exports.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountImportsRm extends AccountCommand {
   readonly impact = 'deletes'

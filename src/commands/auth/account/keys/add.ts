@@ -1,21 +1,21 @@
-import {CliError, ExitCode, UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, Flags, filterFlag, withGroups} from '../../../../lib/core/flags/flags.ts'
-import {askText} from '../../../../lib/core/output/prompt/ask.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {Args, examples, Flags, filterFlag, withGroups} from '#core/flags/flags.ts'
+import {askText} from '#core/output/prompt/ask.ts'
 import {
   applyUserFlags,
   isLimiting,
   NO_LIMITS,
   userFlags,
   userGroups,
-} from '../../../../lib/topics/auth/account/user-limits.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {warnAboutBearer} from '../../../../lib/topics/auth/change/user.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import type {Role} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {newKey} from '../../../../lib/topics/auth/jwt/nkeys.ts'
-import {renderRole} from '../../../../lib/topics/auth/show/render.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
-import {type Account, listRoles} from '../../../../lib/topics/auth/store/store.ts'
+} from '#topics/auth/account/user-limits.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {warnAboutBearer} from '#topics/auth/change/user.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import type {Role} from '#topics/auth/jwt/claims.ts'
+import {newKey} from '#topics/auth/jwt/nkeys.ts'
+import {renderRole} from '#topics/auth/show/render.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
+import {type Account, listRoles} from '#topics/auth/store/store.ts'
 
 export default class AuthAccountKeysAdd extends AccountCommand {
   readonly impact = 'writes'

@@ -1,5 +1,5 @@
-import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {Args, examples, mayBeEmpty, textFlag, withGroups} from '../../../../lib/core/flags/flags.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {Args, examples, mayBeEmpty, textFlag, withGroups} from '#core/flags/flags.ts'
 import {
   applyUserFlags,
   checkRoleTags,
@@ -7,14 +7,14 @@ import {
   NO_PERMISSIONS,
   userFlags,
   userGroups,
-} from '../../../../lib/topics/auth/account/user-limits.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {warnAboutBearer} from '../../../../lib/topics/auth/change/user.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import type {Role} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {renderRole} from '../../../../lib/topics/auth/show/render.ts'
-import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
-import {listRoles, listUsers} from '../../../../lib/topics/auth/store/store.ts'
+} from '#topics/auth/account/user-limits.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {warnAboutBearer} from '#topics/auth/change/user.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import type {Role} from '#topics/auth/jwt/claims.ts'
+import {renderRole} from '#topics/auth/show/render.ts'
+import {accountArg, findRole, operatorFlag} from '#topics/auth/store/select.ts'
+import {listRoles, listUsers} from '#topics/auth/store/store.ts'
 
 export default class AuthAccountKeysEdit extends AccountCommand {
   readonly impact = 'writes'

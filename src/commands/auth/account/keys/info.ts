@@ -1,8 +1,8 @@
-import {Args, examples} from '../../../../lib/core/flags/flags.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import type {Role} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {renderRole} from '../../../../lib/topics/auth/show/render.ts'
-import {accountArg, findRole} from '../../../../lib/topics/auth/store/select.ts'
+import {Args, examples} from '#core/flags/flags.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import type {Role} from '#topics/auth/jwt/claims.ts'
+import {renderRole} from '#topics/auth/show/render.ts'
+import {accountArg, findRole} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountKeysInfo extends AccountCommand {
   readonly impact = 'reads'

@@ -1,9 +1,9 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {number} from '../../../../lib/core/output/human.ts'
-import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import type {Rules} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {accountArg, listSigningKeys} from '../../../../lib/topics/auth/store/select.ts'
+import {examples} from '#core/flags/flags.ts'
+import {number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import type {Rules} from '#topics/auth/jwt/claims.ts'
+import {accountArg, listSigningKeys} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountKeysLs extends AccountCommand {
   readonly impact = 'reads'

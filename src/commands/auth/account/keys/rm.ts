@@ -1,10 +1,10 @@
-import {shellLine} from '../../../../lib/core/base/text.ts'
-import {confirmation, examples, textFlag} from '../../../../lib/core/flags/flags.ts'
-import {counted} from '../../../../lib/core/output/human.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg, findRole, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
-import {listUsers} from '../../../../lib/topics/auth/store/store.ts'
+import {shellLine} from '#core/base/text.ts'
+import {confirmation, examples, textFlag} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg, findRole, operatorFlag} from '#topics/auth/store/select.ts'
+import {listUsers} from '#topics/auth/store/store.ts'
 
 export default class AuthAccountKeysRm extends AccountCommand {
   readonly impact = 'deletes'

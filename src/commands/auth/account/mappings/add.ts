@@ -1,7 +1,7 @@
-import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {quote} from '../../../../lib/core/base/text.ts'
-import {Args, examples, mayBeEmpty, textFlag} from '../../../../lib/core/flags/flags.ts'
-import {askText} from '../../../../lib/core/output/prompt/ask.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {Args, examples, mayBeEmpty, textFlag} from '#core/flags/flags.ts'
+import {askText} from '#core/output/prompt/ask.ts'
 import {
   askSource,
   isWeight,
@@ -9,12 +9,12 @@ import {
   renderMapping,
   sourceArg,
   withMapping,
-} from '../../../../lib/topics/auth/account/mappings.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {readText, shownFile} from '../../../../lib/topics/auth/files.ts'
-import type {Mappings} from '../../../../lib/topics/auth/jwt/claims.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/account/mappings.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {readText, shownFile} from '#topics/auth/files.ts'
+import type {Mappings} from '#topics/auth/jwt/claims.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsAdd extends AccountCommand {
   readonly impact = 'writes'

@@ -1,12 +1,12 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
+import {examples} from '#core/flags/flags.ts'
 import {
   askSource,
   listDestinations,
   renderMapping,
   sourceArg,
-} from '../../../../lib/topics/auth/account/mappings.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg} from '../../../../lib/topics/auth/store/select.ts'
+} from '#topics/auth/account/mappings.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsInfo extends AccountCommand {
   readonly impact = 'reads'

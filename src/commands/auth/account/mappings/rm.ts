@@ -1,12 +1,8 @@
-import {confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {
-  askSource,
-  listDestinations,
-  sourceArg,
-} from '../../../../lib/topics/auth/account/mappings.ts'
-import {changeAccount} from '../../../../lib/topics/auth/change/change.ts'
-import {AccountCommand} from '../../../../lib/topics/auth/command.ts'
-import {accountArg, operatorFlag} from '../../../../lib/topics/auth/store/select.ts'
+import {confirmation, examples} from '#core/flags/flags.ts'
+import {askSource, listDestinations, sourceArg} from '#topics/auth/account/mappings.ts'
+import {changeAccount} from '#topics/auth/change/change.ts'
+import {AccountCommand} from '#topics/auth/command.ts'
+import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 
 export default class AuthAccountMappingsRm extends AccountCommand {
   readonly impact = 'deletes'

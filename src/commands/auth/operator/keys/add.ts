@@ -1,8 +1,8 @@
-import {NatsCommand} from '../../../../lib/core/command.ts'
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {changeOperator} from '../../../../lib/topics/auth/change/change.ts'
-import {newKey} from '../../../../lib/topics/auth/jwt/nkeys.ts'
-import {chooseOperator, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples} from '#core/flags/flags.ts'
+import {changeOperator} from '#topics/auth/change/change.ts'
+import {newKey} from '#topics/auth/jwt/nkeys.ts'
+import {chooseOperator, operatorArg} from '#topics/auth/store/select.ts'
 
 export default class AuthOperatorKeysAdd extends NatsCommand {
   readonly impact = 'writes'

@@ -1,9 +1,9 @@
-import {NatsCommand} from '../../../../lib/core/command.ts'
-import {examples, Flags} from '../../../../lib/core/flags/flags.ts'
-import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {type KeyUse, listOperatorKeys} from '../../../../lib/topics/auth/store/keys.ts'
-import {chooseOperator, operatorArg} from '../../../../lib/topics/auth/store/select.ts'
-import {hasKey, type Operator} from '../../../../lib/topics/auth/store/store.ts'
+import {NatsCommand} from '#core/command.ts'
+import {examples, Flags} from '#core/flags/flags.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {type KeyUse, listOperatorKeys} from '#topics/auth/store/keys.ts'
+import {chooseOperator, operatorArg} from '#topics/auth/store/select.ts'
+import {hasKey, type Operator} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorKeysList extends NatsCommand {
   readonly impact = 'reads'

@@ -1,10 +1,10 @@
-import {shellLine} from '../../../../lib/core/base/text.ts'
-import {NatsCommand} from '../../../../lib/core/command.ts'
-import {Args, confirmation, examples} from '../../../../lib/core/flags/flags.ts'
-import {counted} from '../../../../lib/core/output/human.ts'
-import {changeOperator} from '../../../../lib/topics/auth/change/change.ts'
-import {chooseOperator, findOne} from '../../../../lib/topics/auth/store/select.ts'
-import {listAccounts} from '../../../../lib/topics/auth/store/store.ts'
+import {shellLine} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {counted} from '#core/output/human.ts'
+import {changeOperator} from '#topics/auth/change/change.ts'
+import {chooseOperator, findOne} from '#topics/auth/store/select.ts'
+import {listAccounts} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorKeysRm extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsGetBatch} from '../../../../lib/topics/bench/kinds/js-get-batch.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsGetBatch} from '#topics/bench/kinds/js-get-batch.ts'
 
 export default class BenchJsGetBatch extends KindCommand {
   readonly impact = 'reads'

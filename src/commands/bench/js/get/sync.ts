@@ -1,5 +1,5 @@
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsGetSync} from '../../../../lib/topics/bench/kinds/js-get-sync.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsGetSync} from '#topics/bench/kinds/js-get-sync.ts'
 
 export default class BenchJsGetSync extends KindCommand {
   readonly impact = 'reads'

@@ -1,6 +1,6 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsPubAsync} from '../../../../lib/topics/bench/kinds/js-pub-async.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsPubAsync} from '#topics/bench/kinds/js-pub-async.ts'
 
 export default class BenchJsPubAsync extends KindCommand {
   readonly impact = 'writes'

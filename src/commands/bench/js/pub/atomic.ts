@@ -1,6 +1,6 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsPubAtomic} from '../../../../lib/topics/bench/kinds/js-pub-atomic.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsPubAtomic} from '#topics/bench/kinds/js-pub-atomic.ts'
 
 export default class BenchJsPubAtomic extends KindCommand {
   readonly impact = 'writes'

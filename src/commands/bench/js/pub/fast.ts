@@ -1,6 +1,6 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsPubFast} from '../../../../lib/topics/bench/kinds/js-pub-fast.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsPubFast} from '#topics/bench/kinds/js-pub-fast.ts'
 
 export default class BenchJsPubFast extends KindCommand {
   readonly impact = 'writes'

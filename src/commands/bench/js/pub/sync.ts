@@ -1,6 +1,6 @@
-import {examples} from '../../../../lib/core/flags/flags.ts'
-import {KindCommand} from '../../../../lib/topics/bench/commands/command.ts'
-import {jsPubSync} from '../../../../lib/topics/bench/kinds/js-pub-sync.ts'
+import {examples} from '#core/flags/flags.ts'
+import {KindCommand} from '#topics/bench/commands/command.ts'
+import {jsPubSync} from '#topics/bench/kinds/js-pub-sync.ts'
 
 export default class BenchJsPubSync extends KindCommand {
   readonly impact = 'writes'

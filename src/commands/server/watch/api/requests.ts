@@ -1,24 +1,12 @@
 import type {Msg} from '@nats-io/nats-core'
-import {UsageError} from '../../../../lib/core/base/errors.ts'
-import {tryJson} from '../../../../lib/core/base/json.ts'
-import {
-  count,
-  durationFlag,
-  examples,
-  Flags,
-  filterFlag,
-  withFallbacks,
-} from '../../../../lib/core/flags/flags.ts'
-import {dateTime, goDuration, number} from '../../../../lib/core/output/human.ts'
-import {renderTable} from '../../../../lib/core/output/layout/table.ts'
-import {conform} from '../../../../lib/core/system-api/conform.ts'
-import {accountId} from '../../../../lib/core/system-api/servers.ts'
-import {
-  interval,
-  nameApiRequest,
-  RequestCounts,
-  WatchCommand,
-} from '../../../../lib/topics/server/watch.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {tryJson} from '#core/base/json.ts'
+import {count, durationFlag, examples, Flags, filterFlag, withFallbacks} from '#core/flags/flags.ts'
+import {dateTime, goDuration, number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {accountId} from '#core/system-api/servers.ts'
+import {interval, nameApiRequest, RequestCounts, WatchCommand} from '#topics/server/watch.ts'
 
 /** In the system account, JetStream receives the requests of all accounts on these subjects. */
 const REQUESTS = '$JS.API.>'

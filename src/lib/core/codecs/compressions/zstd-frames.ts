@@ -1,4 +1,4 @@
-import {number} from '../../output/human.ts'
+import {number} from '#core/output/human.ts'
 import {MAX_FRAMES} from '../limits.ts'
 
 /** A frame of zstd (RFC 8878, 3.1.1). */

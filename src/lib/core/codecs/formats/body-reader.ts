@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
-import {setKey} from '../../base/objects.ts'
-import {counted} from '../../output/human.ts'
+import {setKey} from '#core/base/objects.ts'
+import {counted} from '#core/output/human.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
 import {type PlainMap, REPEATED_KEY} from '../plain.ts'
 import {printJson} from '../print-json.ts'

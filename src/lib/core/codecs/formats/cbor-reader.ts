@@ -1,5 +1,5 @@
-import type {Integer} from '../../base/integers.ts'
-import {nanoTime} from '../../base/units.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {nanoTime} from '#core/base/units.ts'
 import {
   canFormatTime,
   type PlainMap,

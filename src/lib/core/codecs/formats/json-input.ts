@@ -1,5 +1,5 @@
-import {parseJsonWith} from '../../base/json.ts'
-import {quote} from '../../base/text.ts'
+import {parseJsonWith} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
 import type {Codec} from '../codec.ts'
 import {parseExactNumber} from './json-numbers.ts'
 

@@ -1,4 +1,4 @@
-import {truncate} from '../../base/text.ts'
+import {truncate} from '#core/base/text.ts'
 import {Decimal} from './decimal.ts'
 
 /** A double keeps every number of 15 digits. */

@@ -1,6 +1,6 @@
 import {encode} from '@msgpack/msgpack'
-import {MAX_UINT64} from '../../base/integers.ts'
-import {copyDeeply} from '../../base/objects.ts'
+import {MAX_UINT64} from '#core/base/integers.ts'
+import {copyDeeply} from '#core/base/objects.ts'
 import type {Codec} from '../codec.ts'
 import {MAX_DEPTH} from '../limits.ts'
 import {PartRecorder} from '../unedited.ts'

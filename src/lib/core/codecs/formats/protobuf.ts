@@ -1,4 +1,4 @@
-import {CliError} from '../../base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 import type {Codec} from '../codec.ts'
 import {BodyDecoder} from './protobuf/decode.ts'
 import {encodeBody} from './protobuf/encode.ts'

@@ -1,8 +1,8 @@
-import {CliError, UsageError} from '../../base/errors.ts'
-import {parsePlainJson} from '../../base/json.ts'
-import {quote, quoteForShell} from '../../base/text.ts'
-import {isTooDeep, jsonProblem} from '../../documents/json-file.ts'
-import {nameFault} from '../../os/platform.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import {isTooDeep, jsonProblem} from '#core/documents/json-file.ts'
+import {nameFault} from '#core/os/platform.ts'
 
 /** An empty context, with the keys of the Go client's files in their order. */
 export const emptyContext = {

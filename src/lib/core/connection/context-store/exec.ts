@@ -1,6 +1,6 @@
-import {parsePlainJson} from '../../base/json.ts'
-import {readIfExists, replaceFile} from '../../os/files.ts'
-import {configFolder} from '../../os/platform.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {readIfExists, replaceFile} from '#core/os/files.ts'
+import {configFolder} from '#core/os/platform.ts'
 
 /** The variable in which `server exec` describes its servers to the commands that run inside it. */
 export const EXEC_VARIABLE = 'NATS_SERVER_EXEC'

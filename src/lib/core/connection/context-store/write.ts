@@ -2,10 +2,10 @@
 
 import {rmSync} from 'node:fs'
 import {join} from 'node:path'
-import {CliError, describeError} from '../../base/errors.ts'
-import {makeFolder, readIfExists, replaceFile} from '../../os/files.ts'
-import {withLock} from '../../os/lock.ts'
-import {configFolder} from '../../os/platform.ts'
+import {CliError, describeError} from '#core/base/errors.ts'
+import {makeFolder, readIfExists, replaceFile} from '#core/os/files.ts'
+import {withLock} from '#core/os/lock.ts'
+import {configFolder} from '#core/os/platform.ts'
 import {type Context, contextToText} from './context.ts'
 import {recordSelection} from './exec.ts'
 import {

@@ -1,9 +1,9 @@
 import {existsSync} from 'node:fs'
 import {join, resolve} from 'node:path'
-import {isObject} from '../../base/json.ts'
-import {parseDocument} from '../../documents/json-file.ts'
-import {readIfExists} from '../../os/files.ts'
-import {configFolder, dataHome, homeFolder} from '../../os/platform.ts'
+import {isObject} from '#core/base/json.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {readIfExists} from '#core/os/files.ts'
+import {configFolder, dataHome, homeFolder} from '#core/os/platform.ts'
 
 // Where the store is. Files are searched in all of these folders; new ones go to the first.
 

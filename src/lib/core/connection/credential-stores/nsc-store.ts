@@ -1,8 +1,8 @@
 import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
-import {UsageError} from '../../base/errors.ts'
-import {isObject, parseJson} from '../../base/json.ts'
-import {readIfExists} from '../../os/files.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isObject, parseJson} from '#core/base/json.ts'
+import {readIfExists} from '#core/os/files.ts'
 import {listKeyFolders, listStoreFolders, locate, locateSeed} from './nsc-folders.ts'
 
 /** Other forms, such as those with a query, need the program nsc. */

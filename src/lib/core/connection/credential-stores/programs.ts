@@ -1,6 +1,6 @@
 import {execFile} from 'node:child_process'
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {parsePlainJson} from '../../base/json.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
 import {findStoredUser} from './nsc-store.ts'
 
 class NotInstalledError extends CliError {}

@@ -1,5 +1,5 @@
-import {parsePlainJson} from '../../base/json.ts'
-import type {Server} from '../../wire/server.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import type {Server} from '#core/wire/server.ts'
 import {describeSource, rankSources, type Setting, type Settings} from '../settings/settings.ts'
 import {findSystemLogin} from './exec-login.ts'
 

@@ -1,8 +1,8 @@
 import type {Authenticator} from '@nats-io/nats-core'
 import {fromSeed} from '@nats-io/nkeys'
-import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
-import {parsePlainJson} from '../../base/json.ts'
-import {MASK} from '../../base/secrets.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import {MASK} from '#core/base/secrets.ts'
 import {
   describeSource,
   type Setting,

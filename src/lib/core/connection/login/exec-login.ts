@@ -1,4 +1,4 @@
-import type {Server} from '../../wire/server.ts'
+import type {Server} from '#core/wire/server.ts'
 import {readExecSession} from '../context-store/exec.ts'
 
 export const LOOPBACK = ['127.0.0.1', 'localhost']

@@ -1,6 +1,6 @@
-import {MASK, mayBeSecret} from '../../base/secrets.ts'
-import {truncate} from '../../base/text.ts'
-import {homeFolder} from '../../os/platform.ts'
+import {MASK, mayBeSecret} from '#core/base/secrets.ts'
+import {truncate} from '#core/base/text.ts'
+import {homeFolder} from '#core/os/platform.ts'
 
 /** These settings are a location. The JWT and the seed may also be the secret itself. */
 export const LOCATIONS = ['creds', 'nkey', 'jwt', 'seed', 'tlscert', 'tlskey', 'tlsca'] as const

@@ -1,5 +1,5 @@
 import type {Auth} from '@nats-io/nats-core'
-import type {Server} from '../../wire/server.ts'
+import type {Server} from '#core/wire/server.ts'
 import type {Settings} from '../settings/settings.ts'
 import {chooseLogin, type Login} from './auth.ts'
 import {openTextSecrets} from './secrets.ts'

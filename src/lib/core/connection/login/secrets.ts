@@ -1,9 +1,9 @@
 // The one reader of passwords, tokens, credentials and TLS files.
-import {decodeText} from '../../base/decode-text.ts'
-import {CliError, UsageError} from '../../base/errors.ts'
-import {MASK} from '../../base/secrets.ts'
-import {truncate} from '../../base/text.ts'
-import {identifyStream, readWhole} from '../../os/files.ts'
+import {decodeText} from '#core/base/decode-text.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {MASK} from '#core/base/secrets.ts'
+import {truncate} from '#core/base/text.ts'
+import {identifyStream, readWhole} from '#core/os/files.ts'
 import {
   describeSource,
   type Setting,

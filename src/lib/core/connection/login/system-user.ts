@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {describeError, ExitCode} from '../../base/errors.ts'
-import {parsePlainJson} from '../../base/json.ts'
+import {describeError, ExitCode} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
 
 /** A subscriber to `>` in another account receives the request, and does not answer. */
 const MAX_WAIT_MS = 1000

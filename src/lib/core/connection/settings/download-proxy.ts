@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 
 /**
  * The proxy for a download, as curl chooses it: the given one, or else HTTPS_PROXY or HTTP_PROXY,

@@ -1,4 +1,4 @@
-import {formatAddress, type Server} from '../../wire/server.ts'
+import {formatAddress, type Server} from '#core/wire/server.ts'
 import {contextNames, findContext} from '../context-store/store.ts'
 import {resolveSettings, type Settings} from './settings.ts'
 

@@ -1,7 +1,7 @@
-import {UsageError} from '../../base/errors.ts'
-import {maskUrls} from '../../base/secrets.ts'
-import {quote} from '../../base/text.ts'
-import type {ProxyServer} from '../../wire/server.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {maskUrls} from '#core/base/secrets.ts'
+import {quote} from '#core/base/text.ts'
+import type {ProxyServer} from '#core/wire/server.ts'
 import {describeSource, type Setting, type Settings} from './settings.ts'
 
 const KINDS = {

@@ -1,8 +1,8 @@
 import type {NatsConnection, ServerInfo} from '@nats-io/nats-core'
-import {UsageError} from '../../base/errors.ts'
-import {MASK, maskUrls} from '../../base/secrets.ts'
-import {quote} from '../../base/text.ts'
-import {formatUrl, isWebSocket, type Server} from '../../wire/server.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {quote} from '#core/base/text.ts'
+import {formatUrl, isWebSocket, type Server} from '#core/wire/server.ts'
 
 const DEFAULT_PORTS = {nats: 4222, tls: 4222, ws: 80, wss: 443}
 

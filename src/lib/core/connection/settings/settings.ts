@@ -1,8 +1,8 @@
-import {UsageError} from '../../base/errors.ts'
-import {quote} from '../../base/text.ts'
-import {MAX_TIMER_MS} from '../../base/timer.ts'
-import {parseDuration} from '../../base/units.ts'
-import type {Server} from '../../wire/server.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {MAX_TIMER_MS} from '#core/base/timer.ts'
+import {parseDuration} from '#core/base/units.ts'
+import type {Server} from '#core/wire/server.ts'
 import {parseServers} from './servers.ts'
 
 /**

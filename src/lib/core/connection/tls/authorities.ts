@@ -1,6 +1,6 @@
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-import {authorityFiles, findCertificateStore} from '../../os/platform.ts'
+import {authorityFiles, findCertificateStore} from '#core/os/platform.ts'
 import {isUnknownAuthority} from './invalid-certificate.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g

@@ -1,6 +1,6 @@
 // Reads the contents of --tlsca, --tlscert and --tlskey.
 import type {SecureContextOptions} from 'node:tls'
-import {UsageError} from '../../base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {shownLocation} from '../login/location.ts'
 import {describeSource, type Setting, type Settings} from '../settings/settings.ts'
 

@@ -1,7 +1,7 @@
 import {isIP} from 'node:net'
 import {type DetailedPeerCertificate, type PeerCertificate, rootCertificates} from 'node:tls'
-import {CliError, ExitCode} from '../../base/errors.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {
   type Certificate,
   decodeCertificates,

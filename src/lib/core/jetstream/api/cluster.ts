@@ -1,5 +1,5 @@
-import type {Integer} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
 
 export type PeerInfo = Json & {
   name: string

@@ -1,5 +1,5 @@
-import {InvalidArgument, UsageError} from '../../base/errors.ts'
-import {quote} from '../../base/text.ts'
+import {InvalidArgument, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 
 /** Names are tokens of subjects and names of folders. */
 const INVALID = /[\s.*>/\\\u0000-\u001f\u007f]/

@@ -1,6 +1,6 @@
-import {CliError, describeError, ExitCode} from '../../base/errors.ts'
-import {goDuration} from '../../output/human.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {goDuration} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary} from './api.ts'
 
 /** How long a reader that has an end waits for its stream or consumer. */

@@ -1,8 +1,8 @@
-import {forEachConcurrently} from '../../base/concurrent.ts'
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {toJson} from '../../base/json.ts'
-import {CONCURRENCY} from '../../base/limits.ts'
-import {shortList} from '../../output/human.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {shortList} from '#core/output/human.ts'
 
 /** All pages of a listing of streams or consumers. */
 export type Listing<T> = {

@@ -1,6 +1,6 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {within} from '../../base/timer.ts'
-import type {Settings} from '../../connection/settings/settings.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {within} from '#core/base/timer.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
 
 /** How much a command needs a request: see the methods of `JetStreamApi` with these names. */
 export type Need = 'required' | 'ifPermitted' | 'safetyCheck' | 'optional'

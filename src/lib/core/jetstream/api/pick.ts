@@ -1,9 +1,9 @@
-import {MissingArgument, NotFoundError} from '../../base/errors.ts'
-import type {Integer} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
-import {parseCount} from '../../base/units.ts'
-import {Args, Flags} from '../../flags/flags.ts'
-import {shouldAsk} from '../../output/prompt/questions.ts'
+import {MissingArgument, NotFoundError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {parseCount} from '#core/base/units.ts'
+import {Args, Flags} from '#core/flags/flags.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {ifOnline, type JetStreamApi} from './api.ts'
 import {checkName, isSystemStream} from './name.ts'
 
@@ -108,7 +108,7 @@ async function find(
 
   const names = (await list()).sort()
   if (names.length === 0) throw new NotFoundError(`there are no ${kind}s`)
-  const {pickName} = await import('../../output/prompt/ask.ts')
+  const {pickName} = await import('#core/output/prompt/ask.ts')
   return {name: await pickName(`Select a ${kind === 'stream' ? 'Stream' : 'Consumer'}`, names)}
 }
 
@@ -118,7 +118,7 @@ async function find(
  * @param answer the flag or argument that replaces the prompt
  */
 export async function askSequence(question: string, answer: string): Promise<Integer> {
-  const {askText} = await import('../../output/prompt/ask.ts')
+  const {askText} = await import('#core/output/prompt/ask.ts')
   const check = (text: string) => (parseCount(text) ? undefined : 'enter a sequence, starting at 1')
   return parseCount(await askText(question, answer, '', check))!
 }

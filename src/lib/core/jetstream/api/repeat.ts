@@ -1,6 +1,6 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {getTransport, isConnected} from '../../wire/internals.ts'
-import {Wait} from '../../wire/wait.ts'
+import {getTransport, isConnected} from '#core/wire/internals.ts'
+import {Wait} from '#core/wire/wait.ts'
 
 export const REPEAT_MS = 1500
 /** How often to look at the connection. A listener would cost every request more time. */

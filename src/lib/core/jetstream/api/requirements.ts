@@ -1,6 +1,6 @@
-import {CliError, ExitCode, isDenied} from '../../base/errors.ts'
-import type {Integer} from '../../base/integers.ts'
-import {isObject, type Json} from '../../base/json.ts'
+import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject, type Json} from '#core/base/json.ts'
 import {
   type Behaviour,
   findLevelVersion,
@@ -10,8 +10,8 @@ import {
   meetsRequirement,
   type Requirement,
   serverHas,
-} from '../../base/server-versions.ts'
-import {getServerInfo} from '../../connection/settings/servers.ts'
+} from '#core/base/server-versions.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from './api.ts'
 import type {Need} from './permissions.ts'
 

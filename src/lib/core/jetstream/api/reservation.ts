@@ -1,4 +1,4 @@
-import {serverHas} from '../../base/server-versions.ts'
+import {serverHas} from '#core/base/server-versions.ts'
 import {findStorageKind, findStorageLimit, findTier, type Placed} from './account-limits.ts'
 import type {AccountInfo} from './requirements.ts'
 

@@ -1,8 +1,8 @@
-import {type Integer, minus, plus, readInteger} from '../../base/integers.ts'
-import {isObject, type Json} from '../../base/json.ts'
-import {type Behaviour, inferOldVersion, serverHas} from '../../base/server-versions.ts'
-import {getServerInfo} from '../../connection/settings/servers.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {type Integer, minus, plus, readInteger} from '#core/base/integers.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {type Behaviour, inferOldVersion, serverHas} from '#core/base/server-versions.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from './api.ts'
 
 /**

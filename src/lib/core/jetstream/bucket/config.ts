@@ -1,4 +1,4 @@
-import type {Integer} from '../../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {type Conversions, changesByFlags, checkConfig} from '../config/fields.ts'
 import {changeStream, checkTransforms} from '../config/stream-fields.ts'

@@ -11,7 +11,7 @@ import {
   sizeLimit,
   withFacts,
   withFallbacks,
-} from '../../flags/flags.ts'
+} from '#core/flags/flags.ts'
 import {checkBucket} from './kind.ts'
 
 const arg = Args.custom<string>({parse: async (input) => checkBucket(input)})

@@ -1,4 +1,4 @@
-import type {HeaderList} from '../../message/headers.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {bucketInfo, KV, toBucketName, toStreamName} from './kind.ts'

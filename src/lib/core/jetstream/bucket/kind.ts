@@ -1,18 +1,18 @@
-import {forEachConcurrently} from '../../base/concurrent.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {
   type CliError,
   InvalidArgument,
   MissingArgument,
   NotFoundError,
   UsageError,
-} from '../../base/errors.ts'
-import {didYouMean} from '../../base/flag-words.ts'
-import type {Integer} from '../../base/integers.ts'
-import {CONCURRENCY} from '../../base/limits.ts'
-import {quote, shellLine} from '../../base/text.ts'
-import {confirmation, Flags} from '../../flags/flags.ts'
-import {pickName} from '../../output/prompt/ask.ts'
-import {shouldAsk} from '../../output/prompt/questions.ts'
+} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {quote, shellLine} from '#core/base/text.ts'
+import {confirmation, Flags} from '#core/flags/flags.ts'
+import {pickName} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {findFailedRequest, isNotFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {purgeStream} from '../api/destructive/requests.ts'

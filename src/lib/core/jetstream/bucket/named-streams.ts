@@ -1,5 +1,5 @@
-import {mapConcurrently} from '../../base/concurrent.ts'
-import {CONCURRENCY} from '../../base/limits.ts'
+import {mapConcurrently} from '#core/base/concurrent.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import type {Listing} from '../api/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'

@@ -1,6 +1,6 @@
 // Asks for the settings of a stream or consumer, and checks each answer at once.
-import {CliError} from '../../base/errors.ts'
-import {writeError} from '../../output/stdout.ts'
+import {CliError} from '#core/base/errors.ts'
+import {writeError} from '#core/output/stdout.ts'
 import {sameValue} from '../config/fields.ts'
 
 /** Something that the server will probably refuse, or that can hardly be meant. */

@@ -1,8 +1,8 @@
 // Chooses the size and the replicas that the user left open, where the account needs other ones.
 
-import {greatest, largest, least, smallest} from '../../base/integers.ts'
-import {bytes, counted} from '../../output/human.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {greatest, largest, least, smallest} from '#core/base/integers.ts'
+import {bytes, counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {
   DEFAULT_MAX_BYTES,
   findStorageKind,

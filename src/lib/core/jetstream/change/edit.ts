@@ -1,14 +1,14 @@
-import {followsGoClient} from '../../base/compat.ts'
-import {CliError, ExitCode, UsageError} from '../../base/errors.ts'
-import {isObject, type Json} from '../../base/json.ts'
-import {isNewerThanKnown, NEWEST_SERIES} from '../../base/server-versions.ts'
-import {shellLine} from '../../base/text.ts'
-import {parseDocument} from '../../documents/json-file.ts'
-import {dryRunFlag, Flags, force, globalFlags, textFlag} from '../../flags/flags.ts'
-import {readNamedFile} from '../../os/files.ts'
-import {shouldAsk} from '../../output/prompt/questions.ts'
-import type {Reporter} from '../../output/reporter.ts'
-import {isOutputTerminal} from '../../output/terminal.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {isNewerThanKnown, NEWEST_SERIES} from '#core/base/server-versions.ts'
+import {shellLine} from '#core/base/text.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {dryRunFlag, Flags, force, globalFlags, textFlag} from '#core/flags/flags.ts'
+import {readNamedFile} from '#core/os/files.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {isOutputTerminal} from '#core/output/terminal.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {
   type LossFlags,
@@ -144,7 +144,7 @@ async function editConfig<T extends Json, Info>(
 ): Promise<Info | undefined> {
   const [{configFromYaml, configToYaml}, {editText}] = await Promise.all([
     import('../config/yaml.ts'),
-    import('../../output/programs.ts'),
+    import('#core/output/programs.ts'),
   ])
   const server = await jetstreamVersion(api)
   const text = configToYaml(withoutServerMetadata(before), fields, {server, about})

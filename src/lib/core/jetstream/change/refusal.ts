@@ -1,4 +1,4 @@
-import {type Behaviour, serverHas} from '../../base/server-versions.ts'
+import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
 import {ApiError} from '../api/api.ts'
 
 /** The code and the description with which servers refuse a request, if it breaks the rule. */

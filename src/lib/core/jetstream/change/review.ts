@@ -1,10 +1,10 @@
 // Warns about a change of a stream, bucket or consumer, and ends a dry run or asks for confirmation.
 // docs/contributing/architecture.md has the steps before and after.
 
-import type {Replacement} from '../../output/layout/replaced.ts'
-import type {Reporter} from '../../output/reporter.ts'
-import {styled, type Text} from '../../output/sanitize.ts'
-import {writeError} from '../../output/stdout.ts'
+import type {Replacement} from '#core/output/layout/replaced.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {styled, type Text} from '#core/output/sanitize.ts'
+import {writeError} from '#core/output/stdout.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {Announcement, Forecast, LossFlags, LossPlan} from '../api/destructive/announcement.ts'
 import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'

@@ -1,5 +1,5 @@
 // Creates and edits consumers.
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import {Announcement, type LossFlags} from '../api/destructive/announcement.ts'

@@ -1,6 +1,6 @@
 // Creates and edits streams and buckets.
-import {Exit, ExitCode} from '../../base/errors.ts'
-import type {Json} from '../../base/json.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
 import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'

@@ -1,9 +1,9 @@
 // Sends a change that has been announced, and verifies the response.
 
-import {CliError, describeError, ExitCode, UsageError} from '../../base/errors.ts'
-import {firstVersion} from '../../base/server-versions.ts'
-import {shellLine} from '../../base/text.ts'
-import {parseNanoseconds} from '../../base/units.ts'
+import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {firstVersion} from '#core/base/server-versions.ts'
+import {shellLine} from '#core/base/text.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
 import {ApiError, hasErrorCode, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import {type ConsumerConfig, type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'

@@ -1,7 +1,7 @@
 // A single server holds one replica. What the connected server says about itself proves nothing,
 // because a leaf node can pass the requests of an account on to a cluster. So the API is probed.
-import {serverHas} from '../../base/server-versions.ts'
-import {counted} from '../../output/human.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import {counted} from '#core/output/human.ts'
 import {ApiError, ifFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'

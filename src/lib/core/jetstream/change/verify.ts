@@ -1,9 +1,9 @@
 // Compares what the server has saved with what was sent.
 
-import {CliError, ExitCode} from '../../base/errors.ts'
-import type {Json} from '../../base/json.ts'
-import {poll} from '../../base/retry.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {poll} from '#core/base/retry.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ignored, type Requirement} from '../api/requirements.ts'
 import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'

@@ -1,6 +1,6 @@
 // What a command asks for.
 
-import type {Integer} from '../../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import type {ConsumerConfig} from '../api/consumers.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {BUCKET_FIELDS} from '../bucket/fields.ts'

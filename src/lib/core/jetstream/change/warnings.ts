@@ -1,7 +1,7 @@
 // Changes that servers accept, but that can hardly be meant.
-import {smallest} from '../../base/integers.ts'
-import {covers} from '../../message/subject.ts'
-import {bytes, shortList} from '../../output/human.ts'
+import {smallest} from '#core/base/integers.ts'
+import {covers} from '#core/message/subject.ts'
+import {bytes, shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'

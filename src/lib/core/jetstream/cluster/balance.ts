@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listPeers} from './cluster-info.ts'

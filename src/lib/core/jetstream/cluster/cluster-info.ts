@@ -1,6 +1,6 @@
-import type {Integer} from '../../base/integers.ts'
-import {age, counted, isTime, span} from '../../output/human.ts'
-import type {Row} from '../../output/layout/record.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {age, counted, isTime, span} from '#core/output/human.ts'
+import type {Row} from '#core/output/layout/record.ts'
 import type {ClusterInfo, PeerInfo} from '../api/cluster.ts'
 
 export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>

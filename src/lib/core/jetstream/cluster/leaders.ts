@@ -1,6 +1,6 @@
-import {number} from '../../output/human.ts'
-import {renderTable} from '../../output/layout/table.ts'
-import type {Span} from '../../output/sanitize.ts'
+import {number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 
 export type Leader = {server: string; cluster: string; led: number}

@@ -1,5 +1,5 @@
-import {age, isTime, localTime, serverClock} from '../../output/human.ts'
-import type {Row, Section} from '../../output/layout/record.ts'
+import {age, isTime, localTime, serverClock} from '#core/output/human.ts'
+import type {Row, Section} from '#core/output/layout/record.ts'
 import type {ClusterInfo, DesiredCluster} from '../api/cluster.ts'
 import {targetNames} from './cluster-info.ts'
 

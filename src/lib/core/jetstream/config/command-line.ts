@@ -1,7 +1,7 @@
-import {isInteger} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
-import {shellLine} from '../../base/text.ts'
-import {formatNanoseconds} from '../../base/units.ts'
+import {isInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {shellLine} from '#core/base/text.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
 import {differences, type Fields} from './fields.ts'
 
 type Settings<Options> = {

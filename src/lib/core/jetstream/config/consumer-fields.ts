@@ -1,4 +1,4 @@
-import type {Json} from '../../base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import type {ConsumerConfig} from '../api/consumers.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {changeFields} from './exclusions.ts'

@@ -1,4 +1,4 @@
-import type {Json} from '../../base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import {isZero, sameValue} from './fields.ts'
 
 /** Fields that a stream or consumer cannot have after a change of another one. */

@@ -1,4 +1,4 @@
-import type {DeclaredFlags} from '../../flags/facts.ts'
+import type {DeclaredFlags} from '#core/flags/facts.ts'
 import type {Fields} from './fields.ts'
 
 /** The names of a field as a flag: `ack-wait` and `ack_wait`. */

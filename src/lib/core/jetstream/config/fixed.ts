@@ -1,6 +1,6 @@
-import {readInteger} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
-import {type Behaviour, serverHas} from '../../base/server-versions.ts'
+import {readInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
 import {type Difference, isZero} from './fields.ts'
 
 /** @param after the wanted configuration */

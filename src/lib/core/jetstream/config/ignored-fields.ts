@@ -1,6 +1,6 @@
-import {followsGoClient} from '../../base/compat.ts'
-import {isObject, type Json} from '../../base/json.ts'
-import {setKey} from '../../base/objects.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {setKey} from '#core/base/objects.ts'
 import type {FieldKind, Fields} from './fields.ts'
 
 /** Fields that earlier servers had, and that their `info --json` printed. */

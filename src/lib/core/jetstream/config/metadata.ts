@@ -1,7 +1,7 @@
-import type {Integer} from '../../base/integers.ts'
-import {isObject, type Json} from '../../base/json.ts'
-import {number} from '../../output/human.ts'
-import type {Row} from '../../output/layout/record.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {number} from '#core/output/human.ts'
+import type {Row} from '#core/output/layout/record.ts'
 import type {StreamConfig} from '../api/streams.ts'
 
 /** The metadata key of a former mirror whose keys still have the prefix of its origin. */

@@ -1,4 +1,4 @@
-import type {Json} from '../../base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import {convertFields, type FieldKind, type Fields, isZero} from './fields.ts'
 
 // Settings of servers that are newer than this program.

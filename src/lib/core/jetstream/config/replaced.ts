@@ -1,5 +1,5 @@
-import type {Json} from '../../base/json.ts'
-import type {ReplacedSetting} from '../../output/layout/replaced.ts'
+import type {Json} from '#core/base/json.ts'
+import type {ReplacedSetting} from '#core/output/layout/replaced.ts'
 import {type Difference, type Fields, findFieldKind, renderValue, unsetValue} from './fields.ts'
 
 /** A difference with readable values. A field that is not set has the value that servers use. */

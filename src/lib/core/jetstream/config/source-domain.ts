@@ -1,5 +1,5 @@
-import {UsageError} from '../../base/errors.ts'
-import {isObject, type Json, toJson} from '../../base/json.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isObject, type Json, toJson} from '#core/base/json.ts'
 
 /**
  * Replaces the `domain` of a mirror or source, which only client libraries know, with the API prefix

@@ -1,10 +1,10 @@
 import {isMap, LineCounter, stringify} from 'yaml'
-import {UsageError} from '../../base/errors.ts'
-import {isInteger, toInteger} from '../../base/integers.ts'
-import type {Json} from '../../base/json.ts'
-import {knowsField} from '../../base/server-versions.ts'
-import {formatNanoseconds} from '../../base/units.ts'
-import {parseYaml} from '../../documents/yaml.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isInteger, toInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {knowsField} from '#core/base/server-versions.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
+import {parseYaml} from '#core/documents/yaml.ts'
 import {
   convertFields,
   type Field,

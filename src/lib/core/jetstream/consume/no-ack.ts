@@ -1,4 +1,4 @@
-import type {Reporter} from '../../output/reporter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {describeRefusal} from '../api/permissions.ts'

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {isDenied, UsageError} from '../../base/errors.ts'
-import {retry} from '../../base/retry.ts'
-import {checkLiveness} from '../../wire/liveness.ts'
+import {isDenied, UsageError} from '#core/base/errors.ts'
+import {retry} from '#core/base/retry.ts'
+import {checkLiveness} from '#core/wire/liveness.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 
 /** Without a confirmation in this time, an acknowledgement is sent again. */

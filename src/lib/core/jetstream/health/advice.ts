@@ -1,8 +1,8 @@
 // The type of all advice, and that about a consumer for `consumer watch`, `consumer info`, `lint` and
 // `server doctor`. test/commands/consumer/advice.slow.test.ts follows each command with real workers.
-import {largest} from '../../base/integers.ts'
-import {shellLine} from '../../base/text.ts'
-import {formatNanoseconds} from '../../base/units.ts'
+import {largest} from '#core/base/integers.ts'
+import {shellLine} from '#core/base/text.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {countRedeliveries, type Deliveries, isAcknowledging} from './consumer.ts'
 

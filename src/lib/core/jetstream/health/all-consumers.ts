@@ -1,5 +1,5 @@
-import {describeError} from '../../base/errors.ts'
-import {counted} from '../../output/human.ts'
+import {describeError} from '#core/base/errors.ts'
+import {counted} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {describeMissingConsumers, listConsumersOfStreams} from '../api/consumers.ts'
 import {describeRefusal} from '../api/permissions.ts'

@@ -1,6 +1,6 @@
-import {largest, minus} from '../../base/integers.ts'
-import {formatNanoseconds} from '../../base/units.ts'
-import {counted, isTime, localTime, number, serverClock} from '../../output/human.ts'
+import {largest, minus} from '#core/base/integers.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
+import {counted, isTime, localTime, number, serverClock} from '#core/output/human.ts'
 import {type ConsumerInfo, isPush} from '../api/consumers.ts'
 import {clusterProblems, critical, type HealthProblem, isLeftToExpire, warning} from './health.ts'
 

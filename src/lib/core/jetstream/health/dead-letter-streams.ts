@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {overlap} from '../../message/subject.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {overlap} from '#core/message/subject.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {unreachable} from '../api/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'

@@ -1,5 +1,5 @@
-import {covers, overlap} from '../../message/subject.ts'
-import {counted} from '../../output/human.ts'
+import {covers, overlap} from '#core/message/subject.ts'
+import {counted} from '#core/output/human.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 
 /** The start of the subjects of all advisories about consumers. */

@@ -1,5 +1,5 @@
-import {serverClock} from '../../output/human.ts'
-import type {Problem} from '../../output/layout/findings.ts'
+import {serverClock} from '#core/output/human.ts'
+import type {Problem} from '#core/output/layout/findings.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {leaderWarning, replicaWarnings, stuckMoveWarning} from '../cluster/cluster-info.ts'

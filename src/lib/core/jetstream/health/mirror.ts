@@ -1,4 +1,4 @@
-import {isTime, localTime, number, serverClock} from '../../output/human.ts'
+import {isTime, localTime, number, serverClock} from '#core/output/human.ts'
 import {formatOrigin} from '../api/domains.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {critical, type HealthProblem} from './health.ts'

@@ -1,5 +1,5 @@
-import type {Integer} from '../../base/integers.ts'
-import {age, bytes, counted, duration, isTime, serverClock} from '../../output/human.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {age, bytes, counted, duration, isTime, serverClock} from '#core/output/human.ts'
 import {ApiError} from '../api/api.ts'
 import {formatOrigin} from '../api/domains.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'

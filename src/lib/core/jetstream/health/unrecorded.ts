@@ -1,5 +1,5 @@
-import {covers, overlap} from '../../message/subject.ts'
-import {counted, shortList} from '../../output/human.ts'
+import {covers, overlap} from '#core/message/subject.ts'
+import {counted, shortList} from '#core/output/human.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {countExhausted, type Deliveries, describeGivingUp} from './consumer.ts'
 import {CONSUMER_ADVISORIES, LIMIT_REACHED} from './dead-letters.ts'

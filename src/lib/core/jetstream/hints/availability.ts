@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {
   ApiError,
   isNotFound,

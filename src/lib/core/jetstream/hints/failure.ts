@@ -1,4 +1,4 @@
-import {within} from '../../base/timer.ts'
+import {within} from '#core/base/timer.ts'
 import type {JetStreamApi} from '../api/api.ts'
 
 /** The running command: `stream:add`, and its flags by name. */

@@ -1,7 +1,7 @@
 // Finds a setting by any of its names: the field, or the flag of a stream, consumer or bucket.
-import {flagTable, nearest} from '../../base/flag-words.ts'
-import {FLAG_SYNONYMS, findSynonyms, isSameName} from '../../base/synonyms.ts'
-import {type Syntax, withUsage} from '../../flags/syntax.ts'
+import {flagTable, nearest} from '#core/base/flag-words.ts'
+import {FLAG_SYNONYMS, findSynonyms, isSameName} from '#core/base/synonyms.ts'
+import {type Syntax, withUsage} from '#core/flags/syntax.ts'
 import {BUCKET_FIELDS} from '../bucket/fields.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import type {Fields} from '../config/fields.ts'

@@ -1,5 +1,5 @@
-import {didYouMean} from '../../base/flag-words.ts'
-import {shellLine} from '../../base/text.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {type StreamInfo, streamNames} from '../api/streams.ts'

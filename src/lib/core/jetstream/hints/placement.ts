@@ -1,4 +1,4 @@
-import {bytes, counted} from '../../output/human.ts'
+import {bytes, counted} from '#core/output/human.ts'
 import {lacksTier} from '../api/account-limits.ts'
 import {accountInfo} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'

@@ -1,5 +1,5 @@
-import {serverHas} from '../../base/server-versions.ts'
-import {bytes} from '../../output/human.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import {bytes} from '#core/output/human.ts'
 import {
   DEFAULT_MAX_BYTES,
   findStorageKind,

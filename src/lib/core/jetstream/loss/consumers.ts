@@ -1,5 +1,5 @@
-import {greatest, type Integer, least, minus, plus} from '../../base/integers.ts'
-import {covers, matcher} from '../../message/subject.ts'
+import {greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {covers, matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {
   type ConsumerConfig,

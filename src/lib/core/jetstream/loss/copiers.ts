@@ -1,5 +1,5 @@
-import {CliError} from '../../base/errors.ts'
-import {shortList} from '../../output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {Forecast} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'

@@ -1,4 +1,4 @@
-import {half, type Integer, isInteger, least, minus, plus} from '../../base/integers.ts'
+import {half, type Integer, isInteger, least, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {atMost, exactly, type Loss, mergeLosses, whenInactive} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'

@@ -1,5 +1,5 @@
-import {CliError} from '../../base/errors.ts'
-import {least} from '../../base/integers.ts'
+import {CliError} from '#core/base/errors.ts'
+import {least} from '#core/base/integers.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamOperation} from '../api/destructive/operation.ts'

@@ -1,5 +1,5 @@
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {bytes, counted} from '../../output/human.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {bytes, counted} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'

@@ -1,4 +1,4 @@
-import {CliError} from '../../base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 import {isNotFound, isOffline, type JetStreamApi} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'

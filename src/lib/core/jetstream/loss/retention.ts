@@ -1,5 +1,5 @@
-import type {Integer} from '../../base/integers.ts'
-import {matcher} from '../../message/subject.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {atMost, type Loss, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'

@@ -1,5 +1,5 @@
-import {covers, overlap} from '../../message/subject.ts'
-import {SubjectIndex} from '../../message/subject-index.ts'
+import {covers, overlap} from '#core/message/subject.ts'
+import {SubjectIndex} from '#core/message/subject-index.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {unreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'

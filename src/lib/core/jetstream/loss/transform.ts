@@ -1,6 +1,6 @@
-import {UsageError} from '../../base/errors.ts'
-import {hasWildcard, overlap} from '../../message/subject.ts'
-import {subjectMapping} from '../../message/subject-mapping.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {hasWildcard, overlap} from '#core/message/subject.ts'
+import {subjectMapping} from '#core/message/subject-mapping.ts'
 import type {Transform} from '../api/streams.ts'
 
 const WILDCARD = /^(?:\$(\d+)|\{\{\s*wildcard\s*\(\s*(\d+)\s*\)\s*\}\})$/i

@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import type {CliError} from '../../base/errors.ts'
-import type {Integer} from '../../base/integers.ts'
-import type {HeaderList} from '../../message/headers.ts'
-import type {Outgoing} from '../../message/outgoing.ts'
-import {getLink, type Link} from '../../wire/link.ts'
-import {Wait} from '../../wire/wait.ts'
+import type {CliError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {HeaderList} from '#core/message/headers.ts'
+import type {Outgoing} from '#core/message/outgoing.ts'
+import {getLink, type Link} from '#core/wire/link.ts'
+import {Wait} from '#core/wire/wait.ts'
 import type {PubAck, PublishOutcome, UnknownOutcomeError} from './outcome.ts'
 
 /** The message id, by which a stream recognizes duplicates. Servers ignore an empty one. */

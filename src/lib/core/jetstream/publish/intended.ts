@@ -1,5 +1,5 @@
-import {delay} from '../../base/timer.ts'
-import {covers} from '../../message/subject.ts'
+import {delay} from '#core/base/timer.ts'
+import {covers} from '#core/message/subject.ts'
 import {hasErrorCode, type JetStreamApi, readDomain} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'

@@ -1,6 +1,6 @@
-import {forEachConcurrently} from '../../base/concurrent.ts'
-import {compareValues, type Integer, least, minus, plus} from '../../base/integers.ts'
-import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../base/limits.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {compareValues, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {CONCURRENCY, MAX_REQUESTED_BYTES} from '#core/base/limits.ts'
 import type {Fetched, Getter} from './getter.ts'
 import {BASE64_GROWTH} from './stored-message.ts'
 

@@ -1,5 +1,5 @@
-import {greatest, type Integer, minus, plus} from '../../base/integers.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
 import {jetstreamHas} from '../api/requirements.ts'

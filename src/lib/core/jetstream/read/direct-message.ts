@@ -1,8 +1,8 @@
-import {CliError} from '../../base/errors.ts'
-import {type Integer, parseInteger} from '../../base/integers.ts'
-import {headerBlock} from '../../wire/internals.ts'
-import type {Delivered} from '../../wire/receiver.ts'
-import {Frame} from '../../wire/scanner.ts'
+import {CliError} from '#core/base/errors.ts'
+import {type Integer, parseInteger} from '#core/base/integers.ts'
+import {headerBlock} from '#core/wire/internals.ts'
+import type {Delivered} from '#core/wire/receiver.ts'
+import {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 

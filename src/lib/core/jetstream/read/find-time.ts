@@ -1,5 +1,5 @@
-import {half, type Integer, minus, plus, times} from '../../base/integers.ts'
-import type {Delivered} from '../../wire/receiver.ts'
+import {half, type Integer, minus, plus, times} from '#core/base/integers.ts'
+import type {Delivered} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'

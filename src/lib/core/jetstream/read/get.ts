@@ -1,4 +1,4 @@
-import type {Integer} from '../../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
 import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'

@@ -1,6 +1,6 @@
-import {createLimiter, type Limiter} from '../../base/concurrent.ts'
-import {describeError, ExitCode} from '../../base/errors.ts'
-import {type Integer, plus} from '../../base/integers.ts'
+import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
+import {describeError, ExitCode} from '#core/base/errors.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
 import {isTemporary, type JetStreamApi} from '../api/api.ts'
 import type {Permissions} from '../api/permissions.ts'
 import {

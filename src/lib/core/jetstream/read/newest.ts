@@ -1,5 +1,5 @@
-import {greatest, plus} from '../../base/integers.ts'
-import type {Receiver} from '../../wire/receiver.ts'
+import {greatest, plus} from '#core/base/integers.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {currentEnd} from '../api/stream-state.ts'
 import {Getter} from './getter.ts'

@@ -1,9 +1,9 @@
-import {dateTime} from '../../output/human.ts'
-import {OutputStream} from '../../output/pipe/stream.ts'
-import {type Styles, styled, styles} from '../../output/sanitize.ts'
-import {write} from '../../output/stdout.ts'
-import {hasColor} from '../../output/terminal.ts'
-import type {Receiver} from '../../wire/receiver.ts'
+import {dateTime} from '#core/output/human.ts'
+import {OutputStream} from '#core/output/pipe/stream.ts'
+import {type Styles, styled, styles} from '#core/output/sanitize.ts'
+import {write} from '#core/output/stdout.ts'
+import {hasColor} from '#core/output/terminal.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
 
 /**
  * Reads messages that `message` writes to an output. A slow reader of the output slows down the

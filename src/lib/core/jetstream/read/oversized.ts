@@ -1,7 +1,7 @@
-import {ExitCode} from '../../base/errors.ts'
-import type {Integer} from '../../base/integers.ts'
-import {bytes} from '../../output/human.ts'
-import type {Frame} from '../../wire/scanner.ts'
+import {ExitCode} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {bytes} from '#core/output/human.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getMaxPayload, LargeResponseError} from '../api/response-size.ts'
 

@@ -1,7 +1,7 @@
-import {UsageError} from '../../base/errors.ts'
-import {type Integer, MAX_UINT64, parseInteger} from '../../base/integers.ts'
-import {nanoTime, parseDuration, parseNanoTime, toRfc3339} from '../../base/units.ts'
-import {Flags} from '../../flags/flags.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Integer, MAX_UINT64, parseInteger} from '#core/base/integers.ts'
+import {nanoTime, parseDuration, parseNanoTime, toRfc3339} from '#core/base/units.ts'
+import {Flags} from '#core/flags/flags.ts'
 
 /**
  * A sequence, or a time in milliseconds since the epoch. A sequence with a `flag` was given where a

@@ -1,6 +1,6 @@
-import type {Integer} from '../../base/integers.ts'
-import {parseJson} from '../../base/json.ts'
-import {decodeHeaders, type Message} from '../../message/headers.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {parseJson} from '#core/base/json.ts'
+import {decodeHeaders, type Message} from '#core/message/headers.ts'
 import {ApiError, type JetStreamApi} from '../api/api.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 

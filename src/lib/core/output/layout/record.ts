@@ -1,4 +1,4 @@
-import {largest} from '../../base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 
 /** A list or text with several lines is shown below its label; rows with undefined are omitted. */
 export type Row = [label: string, value: string | number | boolean | string[] | undefined]

@@ -1,4 +1,4 @@
-import {isSecretName, MASK, maskSecrets} from '../../base/secrets.ts'
+import {isSecretName, MASK, maskSecrets} from '#core/base/secrets.ts'
 
 /** A saved setting that gets another value. An empty or missing value means that it is not set. */
 export type ReplacedSetting = {

@@ -1,5 +1,5 @@
 import CliTable from 'cli-table3'
-import {followsGoClient} from '../../base/compat.ts'
+import {followsGoClient} from '#core/base/compat.ts'
 import {colorScheme, Span, sanitize} from '../sanitize.ts'
 import type {Screen} from '../terminal.ts'
 import {ASCII, cut, pad, textWidth} from './width.ts'

@@ -1,4 +1,4 @@
-import {largest, smallest} from '../../base/integers.ts'
+import {largest, smallest} from '#core/base/integers.ts'
 import {pad, textWidth} from '../layout/width.ts'
 import {perScreen, type Span} from '../sanitize.ts'
 

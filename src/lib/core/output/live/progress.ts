@@ -1,4 +1,4 @@
-import {largest} from '../../base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import {counted, duration, goDuration, bytes as humanBytes, number} from '../human.ts'
 import {type Styles, styled, styles} from '../sanitize.ts'
 import {clearProgress, showProgress} from '../stdout.ts'

@@ -1,4 +1,4 @@
-import {CliError, describeError, ExitCode} from '../../base/errors.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import type {Notice, Reporter} from '../reporter.ts'
 import {join, type Text} from '../sanitize.ts'
 import {showLive} from './live-screen.ts'

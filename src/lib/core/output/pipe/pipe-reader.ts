@@ -1,7 +1,7 @@
 import {closeSync} from 'node:fs'
-import {delay} from '../../base/timer.ts'
-import {findPipe} from '../../os/pipes.ts'
-import {reopenPipe} from '../../os/platform.ts'
+import {delay} from '#core/base/timer.ts'
+import {findPipe} from '#core/os/pipes.ts'
+import {reopenPipe} from '#core/os/platform.ts'
 import {OutputClosed} from '../stdout.ts'
 import {isTerminal} from '../terminal.ts'
 

@@ -1,4 +1,4 @@
-import {UsageError} from '../../base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeError} from '../stdout.ts'
 import {describeSkipping, shouldAsk} from './questions.ts'

@@ -1,7 +1,7 @@
 import {constants, openSync} from 'node:fs'
 import {Writable} from 'node:stream'
 import type {WriteStream} from 'node:tty'
-import {isWindows} from '../../os/platform.ts'
+import {isWindows} from '#core/os/platform.ts'
 import {gate} from '../sanitize.ts'
 import {takeUnseen} from '../stdout.ts'
 import {isErrorTerminal} from '../terminal.ts'

@@ -1,12 +1,12 @@
 import {get as getPlain, type IncomingMessage} from 'node:http'
 import {get as getSecure} from 'node:https'
-import {CliError, ExitCode} from '../../base/errors.ts'
-import {setDeadline} from '../../base/timer.ts'
-import {explainInvalidCertificate} from '../../connection/tls/invalid-certificate.ts'
-import {type OpenTls, withTlsOptions} from '../../connection/tls/tls.ts'
-import {bytes, waitedTime} from '../../output/human.ts'
-import {withoutInsecureVariable} from '../../wire/insecure-variable.ts'
-import {isIpAddress, type TlsOptions} from '../../wire/server.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {setDeadline} from '#core/base/timer.ts'
+import {explainInvalidCertificate} from '#core/connection/tls/invalid-certificate.ts'
+import {type OpenTls, withTlsOptions} from '#core/connection/tls/tls.ts'
+import {bytes, waitedTime} from '#core/output/human.ts'
+import {withoutInsecureVariable} from '#core/wire/insecure-variable.ts'
+import {isIpAddress, type TlsOptions} from '#core/wire/server.ts'
 
 /** Enough for the details of 100,000 consumers, and less than the longest string of Node. */
 const MAX_BYTES = 256 * 2 ** 20

@@ -1,6 +1,6 @@
-import {UsageError} from '../../base/errors.ts'
-import {isObject, type Json, tryJson} from '../../base/json.ts'
-import {truncate} from '../../base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isObject, type Json, tryJson} from '#core/base/json.ts'
+import {truncate} from '#core/base/text.ts'
 import type {EndpointKind} from '../servers.ts'
 import {AddressError, getPage, type HttpOptions} from './http.ts'
 

@@ -1,5 +1,5 @@
-import {allInOrder} from '../../base/concurrent.ts'
-import {isObject, type Json, toJson} from '../../base/json.ts'
+import {allInOrder} from '#core/base/concurrent.ts'
+import {isObject, type Json, toJson} from '#core/base/json.ts'
 import type {Answer, ServerInfo} from '../answer.ts'
 import {toStatistics} from '../archived-answers.ts'
 import {conform, texts} from '../conform.ts'

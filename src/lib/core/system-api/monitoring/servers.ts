@@ -1,10 +1,10 @@
 import {setMaxListeners} from 'node:events'
-import {forEachConcurrently} from '../../base/concurrent.ts'
-import {CliError, ExitCode, NotFoundError} from '../../base/errors.ts'
-import {CONCURRENCY} from '../../base/limits.ts'
-import type {Settings} from '../../connection/settings/settings.ts'
-import {openTls} from '../../connection/tls/tls.ts'
-import type {Reporter} from '../../output/reporter.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {openTls} from '#core/connection/tls/tls.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {Answer, AnswerFault, ServerInfo} from '../answer.ts'
 import {
   describeFaults,

@@ -1,4 +1,4 @@
-import {counted} from '../../output/human.ts'
+import {counted} from '#core/output/human.ts'
 import type {ServerInfo} from '../answer.ts'
 import {conform, conformEach} from '../conform.ts'
 import type {Links} from './port.ts'

@@ -1,20 +1,20 @@
-import type {UsageError} from '../../../core/base/errors.ts'
-import {type Integer, isInteger} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/base/json.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {checkBucket, KV} from '../../../core/jetstream/bucket/kind.ts'
-import {changeConsumer} from '../../../core/jetstream/config/consumer-fields.ts'
-import {changeFields} from '../../../core/jetstream/config/exclusions.ts'
-import {differences, type Fields, isZero} from '../../../core/jetstream/config/fields.ts'
-import {ownMetadata, SET, serverMetadata} from '../../../core/jetstream/config/metadata.ts'
-import {withoutUnknownFields} from '../../../core/jetstream/config/newer.ts'
+import type {UsageError} from '#core/base/errors.ts'
+import {type Integer, isInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
+import {changeConsumer} from '#core/jetstream/config/consumer-fields.ts'
+import {changeFields} from '#core/jetstream/config/exclusions.ts'
+import {differences, type Fields, isZero} from '#core/jetstream/config/fields.ts'
+import {ownMetadata, SET, serverMetadata} from '#core/jetstream/config/metadata.ts'
+import {withoutUnknownFields} from '#core/jetstream/config/newer.ts'
 import {
   changeStream,
   defaultWindow,
   deriveStream,
   getsFirstWindow,
-} from '../../../core/jetstream/config/stream-fields.ts'
-import {MAX_HISTORY} from '../../kv/config.ts'
+} from '#core/jetstream/config/stream-fields.ts'
+import {MAX_HISTORY} from '#topics/kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
 
 /**

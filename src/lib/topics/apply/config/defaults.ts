@@ -1,11 +1,11 @@
-import type {Json} from '../../../core/base/json.ts'
-import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import type {Fields} from '../../../core/jetstream/config/fields.ts'
-import {newStream, STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import {newConsumer} from '../../consumer/config/build.ts'
-import {newKvConfig} from '../../kv/config.ts'
-import {newObjectConfig} from '../../object/config.ts'
+import type {Json} from '#core/base/json.ts'
+import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '#core/jetstream/config/fields.ts'
+import {newStream, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {newConsumer} from '#topics/consumer/config/build.ts'
+import {newKvConfig} from '#topics/kv/config.ts'
+import {newObjectConfig} from '#topics/object/config.ts'
 
 /**
  * An asset on a server: a stream (also of a bucket or object store), a consumer, or a key of a

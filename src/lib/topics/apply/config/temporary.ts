@@ -1,4 +1,4 @@
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 
 /** The prefix of the names of temporary streams. */
 export const TEMPORARY = 'nats-apply-'

@@ -1,5 +1,5 @@
-import {fileKey} from '../../../core/os/platform.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {fileKey} from '#core/os/platform.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {type Exported, isExported, toSections, toYaml} from './export.ts'
 import type {FindProtection} from './export-replaced.ts'
 import {

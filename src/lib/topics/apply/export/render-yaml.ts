@@ -1,5 +1,5 @@
 import {Document, isScalar, type Scalar, visit} from 'yaml'
-import {parseYaml} from '../../../core/documents/yaml.ts'
+import {parseYaml} from '#core/documents/yaml.ts'
 
 type Change = (text: string) => string
 

@@ -1,20 +1,20 @@
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
-import {didYouMean} from '../../../core/base/flag-words.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {joinWithAnd} from '../../../core/base/text.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import type {Json} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {joinWithAnd} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
-} from '../../../core/jetstream/api/consumers.ts'
-import {unreachable} from '../../../core/jetstream/api/pages.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {listAtLeast} from '../../../core/jetstream/bucket/named-streams.ts'
-import {counted} from '../../../core/output/human.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {unreachable} from '#core/jetstream/api/pages.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import {listAtLeast} from '#core/jetstream/bucket/named-streams.ts'
+import {counted} from '#core/output/human.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
 
 /** Consumers that servers create for mirrors and sources. */

@@ -1,7 +1,7 @@
-import {type ConsumerConfig, listFilters} from '../../../core/jetstream/api/consumers.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {exceeds} from '../../../core/jetstream/change/refusal.ts'
-import {LIMITED_FIELDS} from '../../../core/jetstream/change/refusals/consumer-rules.ts'
+import {type ConsumerConfig, listFilters} from '#core/jetstream/api/consumers.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {exceeds} from '#core/jetstream/change/refusal.ts'
+import {LIMITED_FIELDS} from '#core/jetstream/change/refusals/consumer-rules.ts'
 import {
   type Change,
   type ConsumerChange,

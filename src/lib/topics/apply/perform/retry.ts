@@ -1,6 +1,6 @@
-import {retry} from '../../../core/base/retry.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {explainIfLate} from '../../../core/wire/wait.ts'
+import {retry} from '#core/base/retry.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {explainIfLate} from '#core/wire/wait.ts'
 
 const ATTEMPTS = 3
 const FIRST_WAIT_MS = 50

@@ -1,11 +1,8 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import type {Loss} from '../../../core/jetstream/api/destructive/loss.ts'
-import type {
-  ConsumerOperation,
-  StreamOperation,
-} from '../../../core/jetstream/api/destructive/operation.ts'
-import {KV, OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import type {Difference} from '../../../core/jetstream/config/fields.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Loss} from '#core/jetstream/api/destructive/loss.ts'
+import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
+import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import type {Difference} from '#core/jetstream/config/fields.ts'
 import type {Asset} from '../config/defaults.ts'
 
 /** A difference between the files and the server. */

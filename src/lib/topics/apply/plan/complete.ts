@@ -1,10 +1,10 @@
-import {least} from '../../../core/base/integers.ts'
-import {DEFAULT_MAX_BYTES} from '../../../core/jetstream/api/account-limits.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import {AccountDefaults, reportChosen} from '../../../core/jetstream/change/complete.ts'
-import type {OpenField} from '../../../core/jetstream/change/wanted.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {least} from '#core/base/integers.ts'
+import {DEFAULT_MAX_BYTES} from '#core/jetstream/api/account-limits.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {AccountDefaults, reportChosen} from '#core/jetstream/change/complete.ts'
+import type {OpenField} from '#core/jetstream/change/wanted.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {Wanted} from '../read/read.ts'
 
 /**

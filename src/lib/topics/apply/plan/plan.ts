@@ -1,31 +1,24 @@
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError, UsageError} from '../../../core/base/errors.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {toRequirement} from '../../../core/base/server-versions.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {consumerInfo} from '../../../core/jetstream/api/consumers.ts'
-import type {
-  ConsumerOperation,
-  StreamOperation,
-} from '../../../core/jetstream/api/destructive/operation.ts'
-import {checkVersion, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
-import {
-  type StreamConfig,
-  type StreamInfo,
-  streamInfo,
-} from '../../../core/jetstream/api/streams.ts'
-import {KV} from '../../../core/jetstream/bucket/kind.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {consumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
+import {checkVersion, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {KV} from '#core/jetstream/bucket/kind.ts'
 import {
   findConsumerWarnings,
   findOrphanedConsumers,
   findStreamWarnings,
   hasSubjects,
-} from '../../../core/jetstream/change/warnings.ts'
-import {type Difference, differences} from '../../../core/jetstream/config/fields.ts'
-import {isFixed} from '../../../core/jetstream/config/fixed.ts'
-import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
-import {type Reporter, SILENT} from '../../../core/output/reporter.ts'
+} from '#core/jetstream/change/warnings.ts'
+import {type Difference, differences} from '#core/jetstream/config/fields.ts'
+import {isFixed} from '#core/jetstream/config/fixed.ts'
+import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
+import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.ts'
 import type {Wanted} from '../read/read.ts'

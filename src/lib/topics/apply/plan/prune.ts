@@ -1,21 +1,15 @@
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError, UsageError} from '../../../core/base/errors.ts'
-import {isObject, type Json} from '../../../core/base/json.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {joinWithAnd} from '../../../core/base/text.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {
-  createListingLimiter,
-  listReachableConsumers,
-} from '../../../core/jetstream/api/consumers.ts'
-import type {
-  ConsumerOperation,
-  StreamOperation,
-} from '../../../core/jetstream/api/destructive/operation.ts'
-import {type Listing, unreachable} from '../../../core/jetstream/api/pages.ts'
-import {listReachableStreams, type StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import {SET} from '../../../core/jetstream/config/metadata.ts'
-import {estimateLoss} from '../../../core/jetstream/loss/estimate.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {joinWithAnd} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {createListingLimiter, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
+import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
+import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {SET} from '#core/jetstream/config/metadata.ts'
+import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
 import type {Wanted} from '../read/read.ts'

@@ -1,7 +1,7 @@
-import type {Json} from '../../../core/base/json.ts'
-import {listStoredSubjects, type StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
-import {SubjectIndex} from '../../../core/message/subject-index.ts'
+import type {Json} from '#core/base/json.ts'
+import {listStoredSubjects, type StreamConfig} from '#core/jetstream/api/streams.ts'
+import {listOrigins} from '#core/jetstream/loss/origins.ts'
+import {SubjectIndex} from '#core/message/subject-index.ts'
 
 type Changed = {before?: Json; after?: Json}
 

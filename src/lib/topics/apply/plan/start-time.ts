@@ -1,8 +1,8 @@
-import {CliError} from '../../../core/base/errors.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {serverHas} from '../../../core/base/server-versions.ts'
-import {hasNoGaps, toSequenceRange} from '../../../core/jetstream/api/stream-state.ts'
-import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import {hasNoGaps, toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 
 /**
  * Server 2.9 crashes when it searches a memory stream with gaps for the start of a new consumer.

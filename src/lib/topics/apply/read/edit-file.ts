@@ -1,9 +1,9 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {type ConfigFile, readConfigFile} from '../../../core/jetstream/change/edit.ts'
-import {configFaults, type Fields, unknownFields} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import {shortList} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type ConfigFile, readConfigFile} from '#core/jetstream/change/edit.ts'
+import {configFaults, type Fields, unknownFields} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {shortList} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 type Names = {stream?: string; consumer?: string}
 

@@ -1,9 +1,9 @@
 import {readdirSync, realpathSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
-import {UsageError} from '../../../core/base/errors.ts'
-import {inputName} from '../../../core/message/stdin.ts'
-import {LOST_AND_FOUND, statIfExists} from '../../../core/os/files.ts'
-import {compileWildcards} from '../../../core/os/platform.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {inputName} from '#core/message/stdin.ts'
+import {LOST_AND_FOUND, statIfExists} from '#core/os/files.ts'
+import {compileWildcards} from '#core/os/platform.ts'
 
 const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
 

@@ -1,6 +1,6 @@
-import {CliError, UsageError} from '../../../core/base/errors.ts'
-import type {YamlEntry} from '../../../core/documents/yaml.ts'
-import {checkNewKey} from '../../kv/entry.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import type {YamlEntry} from '#core/documents/yaml.ts'
+import {checkNewKey} from '#topics/kv/entry.ts'
 import {type FileSource, readTextValue} from './values.ts'
 
 /**

@@ -1,8 +1,8 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {CONSUMER_FIELDS} from '../../../core/jetstream/config/consumer-fields.ts'
-import type {Fields} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
+import type {Fields} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {createDialect, type Dialect} from './values.ts'
 
 // Manifests of the JetStream controller for Kubernetes: the resources of jetstream.nats.io/v1beta1

@@ -1,7 +1,7 @@
 import {realpathSync} from 'node:fs'
 import {join, relative, resolve, sep} from 'node:path'
-import {UsageError} from '../../../core/base/errors.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 
 /** A file that an argument of the command line leads to. */

@@ -1,6 +1,6 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {maskUrls} from '../../../core/base/secrets.ts'
-import type {YamlEntry} from '../../../core/documents/yaml.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {maskUrls} from '#core/base/secrets.ts'
+import type {YamlEntry} from '#core/documents/yaml.ts'
 import {type FileSource, readTextValue} from './values.ts'
 
 /** Fields of manifests for Kubernetes that determine how the controller connects. */

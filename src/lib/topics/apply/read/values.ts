@@ -1,20 +1,20 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {type Integer, isInteger, parseInteger} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {formatNanoseconds, parseBytes, parseCount, toRfc3339} from '../../../core/base/units.ts'
-import type {YamlDocument, YamlEntry, YamlValue} from '../../../core/documents/yaml.ts'
-import {readDurationLimit} from '../../../core/flags/flags.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Integer, isInteger, parseInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {formatNanoseconds, parseBytes, parseCount, toRfc3339} from '#core/base/units.ts'
+import type {YamlDocument, YamlEntry, YamlValue} from '#core/documents/yaml.ts'
+import {readDurationLimit} from '#core/flags/flags.ts'
 import {
   type Field,
   type FieldKind,
   type Fields,
   valueFaults,
-} from '../../../core/jetstream/config/fields.ts'
-import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
-import {findField} from '../../../core/jetstream/hints/fields.ts'
-import {checkSubject} from '../../../core/message/subject.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+} from '#core/jetstream/config/fields.ts'
+import {expandDomain} from '#core/jetstream/config/source-domain.ts'
+import {findField} from '#core/jetstream/hints/fields.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /**
  * The fields by the names that a file uses for them. A path such as `external.api` is a field of an

@@ -1,6 +1,6 @@
-import {type Json, toJson} from '../../../core/base/json.ts'
-import {joinWithAnd, truncate} from '../../../core/base/text.ts'
-import {describeLoss} from '../../../core/jetstream/api/destructive/operation.ts'
+import {type Json, toJson} from '#core/base/json.ts'
+import {joinWithAnd, truncate} from '#core/base/text.ts'
+import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
 import {
   type Difference,
   differences,
@@ -8,11 +8,11 @@ import {
   type Fields,
   findFieldKind,
   unsetValue,
-} from '../../../core/jetstream/config/fields.ts'
-import {SET} from '../../../core/jetstream/config/metadata.ts'
-import {counted} from '../../../core/output/human.ts'
-import {paragraph} from '../../../core/output/paragraph.ts'
-import {join, type Span, styles, type Text} from '../../../core/output/sanitize.ts'
+} from '#core/jetstream/config/fields.ts'
+import {SET} from '#core/jetstream/config/metadata.ts'
+import {counted} from '#core/output/human.ts'
+import {paragraph} from '#core/output/paragraph.ts'
+import {join, type Span, styles, type Text} from '#core/output/sanitize.ts'
 import {formatAssetTitle, getAssetFields, newConfig} from '../config/defaults.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
 import type {Change, ChangeAction, ConsumerChange, KeyChange, StreamChange} from '../plan/change.ts'

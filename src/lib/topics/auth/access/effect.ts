@@ -1,4 +1,4 @@
-import type {Reporter} from '../../../core/output/reporter.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /** One way in which a change of claims alters who may do what. */
 export type Effect = {

@@ -1,6 +1,6 @@
 import {isDeepStrictEqual} from 'node:util'
-import {quote} from '../../../core/base/text.ts'
-import {covers, overlap} from '../../../core/message/subject.ts'
+import {quote} from '#core/base/text.ts'
+import {covers, overlap} from '#core/message/subject.ts'
 import type {Permissions} from '../jwt/claims.ts'
 import type {Applied} from './applied.ts'
 import {dropped, type Effect, implied, named, without} from './effect.ts'

@@ -1,6 +1,6 @@
 import {isDeepStrictEqual} from 'node:util'
-import {quote} from '../../../core/base/text.ts'
-import {covers} from '../../../core/message/subject.ts'
+import {quote} from '#core/base/text.ts'
+import {covers} from '#core/message/subject.ts'
 import type {AccountClaims, Export, Mapping, Revocations} from '../jwt/claims.ts'
 import {type Effect, implied, named, ownedBy} from './effect.ts'
 

@@ -1,4 +1,4 @@
-import {shellLine} from '../../../core/base/text.ts'
+import {shellLine} from '#core/base/text.ts'
 import {hasPermissions} from '../account/user-limits.ts'
 import {
   type Account,

@@ -1,4 +1,4 @@
-import {shellLine} from '../../../core/base/text.ts'
+import {shellLine} from '#core/base/text.ts'
 import {isCurrent} from '../jwt/jwt.ts'
 import {findUserRole, isRevoked, listUserSigners, type User} from '../store/store.ts'
 import {applyToRole, applyToUser} from './applied.ts'

@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
-import {UsageError} from '../../../core/base/errors.ts'
-import type {Integer} from '../../../core/base/integers.ts'
-import {quote, shellLine} from '../../../core/base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {quote, shellLine} from '#core/base/text.ts'
 import {
   durationFlag,
   Flags,
@@ -11,9 +11,9 @@ import {
   sizeLimit,
   textFlag,
   valueFlag,
-} from '../../../core/flags/flags.ts'
-import {bytes, number} from '../../../core/output/human.ts'
-import type {Row, Section} from '../../../core/output/layout/record.ts'
+} from '#core/flags/flags.ts'
+import {bytes, number} from '#core/output/human.ts'
+import type {Row, Section} from '#core/output/layout/record.ts'
 import {tagFlag, withTags} from '../flags.ts'
 import type {AccountClaims, AccountLimits, Claims, JetStreamLimits} from '../jwt/claims.ts'
 

@@ -1,11 +1,11 @@
-import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
-import {didYouMean} from '../../../core/base/flag-words.ts'
-import {quote} from '../../../core/base/text.ts'
-import {Args} from '../../../core/flags/flags.ts'
-import {subjectMapping} from '../../../core/message/subject-mapping.ts'
-import {number} from '../../../core/output/human.ts'
-import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
-import {askText} from '../../../core/output/prompt/ask.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import {quote} from '#core/base/text.ts'
+import {Args} from '#core/flags/flags.ts'
+import {subjectMapping} from '#core/message/subject-mapping.ts'
+import {number} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {askText} from '#core/output/prompt/ask.ts'
 import type {Mapping, Mappings} from '../jwt/claims.ts'
 
 const SOURCE = 'Subject that messages are published to'
@@ -21,7 +21,7 @@ const FIELDS = ['subject', 'weight', 'cluster']
  * @param file its name in errors
  */
 export async function parseMappings(text: string, file: string): Promise<Mappings> {
-  const {YamlDocument} = await import('../../../core/documents/yaml.ts')
+  const {YamlDocument} = await import('#core/documents/yaml.ts')
   const document = new YamlDocument(
     text,
     file,

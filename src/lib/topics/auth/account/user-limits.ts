@@ -1,6 +1,6 @@
 import {isIP} from 'node:net'
-import {UsageError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {
   count,
   Flags,
@@ -10,10 +10,10 @@ import {
   nanoseconds,
   repeatable,
   sizeLimit,
-} from '../../../core/flags/flags.ts'
-import {checkSubject} from '../../../core/message/subject.ts'
-import {span} from '../../../core/output/human.ts'
-import type {Row, Section} from '../../../core/output/layout/record.ts'
+} from '#core/flags/flags.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {span} from '#core/output/human.ts'
+import type {Row, Section} from '#core/output/layout/record.ts'
 import type {Permissions, Role, Rules, UserLimits} from '../jwt/claims.ts'
 import {PERMISSION_GROUP, shownLimit} from './limits.ts'
 

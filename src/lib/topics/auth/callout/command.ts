@@ -1,10 +1,10 @@
 import {once} from 'node:events'
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {failure} from '../../../core/base/errors.ts'
-import {NatsCommand} from '../../../core/command.ts'
-import {outputBusy} from '../../../core/os/pipe-queue.ts'
-import {flush} from '../../../core/output/stdout.ts'
-import {pauseReading, resumeReading} from '../../../core/wire/tap.ts'
+import {failure} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import {outputBusy} from '#core/os/pipe-queue.ts'
+import {flush} from '#core/output/stdout.ts'
+import {pauseReading, resumeReading} from '#core/wire/tap.ts'
 import {type LoginRecord, renderLogin} from './login.ts'
 
 type Listener = {subject: string; queue?: string; receive(message: Msg): void}

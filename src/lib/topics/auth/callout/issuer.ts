@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError, UsageError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {signJwt} from '../jwt/jwt.ts'
 import {kindOfKey, requireSeed} from '../jwt/nkeys.ts'
 import {findRole} from '../store/select.ts'

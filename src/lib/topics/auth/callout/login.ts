@@ -1,4 +1,4 @@
-import {clock, goDuration} from '../../../core/output/human.ts'
+import {clock, goDuration} from '#core/output/human.ts'
 import {nameClient} from './request.ts'
 import type {CalloutRequest} from './response.ts'
 

@@ -1,5 +1,5 @@
 import type {KeyPair} from '@nats-io/nkeys'
-import type {Json} from '../../../core/base/json.ts'
+import type {Json} from '#core/base/json.ts'
 import {signJwt} from '../jwt/jwt.ts'
 
 /** Servers send the requests of an auth callout here, in the account of the callout (ADR-26). */

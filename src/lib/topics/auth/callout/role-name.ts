@@ -1,5 +1,5 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import type {Permissions} from '../jwt/claims.ts'
 import {isPlaceholder} from './request.ts'
 

@@ -1,6 +1,6 @@
 import type {Msg} from '@nats-io/nats-core'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError, describeError} from '../../../core/base/errors.ts'
+import {CliError, describeError} from '#core/base/errors.ts'
 import type {Backlog} from './backlog.ts'
 import type {Grant} from './grant.ts'
 import type {Issuer} from './issuer.ts'

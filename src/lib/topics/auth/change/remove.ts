@@ -1,6 +1,6 @@
 import {rmSync} from 'node:fs'
 import {dirname} from 'node:path'
-import {counted} from '../../../core/output/human.ts'
+import {counted} from '#core/output/human.ts'
 import type {KeyUse} from '../store/keys.ts'
 import {
   type Account,

@@ -1,4 +1,4 @@
-import type {Integer} from '../../../core/base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 
 /*
  * The claims of NATS JWTs, version 2 (https://docs.nats.io/running-a-nats-service/nats_admin/security/jwt). Fields

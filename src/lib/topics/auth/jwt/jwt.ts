@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {fromPublic, type KeyPair} from '@nats-io/nkeys'
-import {CliError} from '../../../core/base/errors.ts'
-import {isObject, type Json, toJson, tryJson} from '../../../core/base/json.ts'
+import {CliError} from '#core/base/errors.ts'
+import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import type {Claims, Import, Type} from './claims.ts'
 import {kindOfKey} from './nkeys.ts'
 

@@ -1,7 +1,7 @@
 import {type ED25519KeyPairOptions, generateKeyPairSync, randomBytes} from 'node:crypto'
 import {fromPublic, fromSeed, type KeyPair, Prefix} from '@nats-io/nkeys'
-import {decodeText} from '../../../core/base/decode-text.ts'
-import {CliError, UsageError} from '../../../core/base/errors.ts'
+import {decodeText} from '#core/base/decode-text.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
 
 /** The types of keys, as they are named on the command line. */
 export const KEY_KINDS = {

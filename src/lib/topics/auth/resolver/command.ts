@@ -1,5 +1,5 @@
-import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
-import {shellLine} from '../../../core/base/text.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {AccountCommand} from '../command.ts'
 import {isSystem} from '../store/select.ts'
 import {ignoreBroken, listAccounts, listUsers, type Operator} from '../store/store.ts'

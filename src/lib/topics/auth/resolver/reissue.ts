@@ -1,10 +1,10 @@
 // Servers 2.15.4 and later refuse a JWT that is older than the stored one, or than the deletion of
 // its account.
 
-import {describeError} from '../../../core/base/errors.ts'
-import {shellLine} from '../../../core/base/text.ts'
-import {delay} from '../../../core/base/timer.ts'
-import {overlap} from '../../../core/message/subject.ts'
+import {describeError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {delay} from '#core/base/timer.ts'
+import {overlap} from '#core/message/subject.ts'
 import {listUndone} from '../access/sharing.ts'
 import {reissueAccount} from '../change/change.ts'
 import type {Account} from '../store/store.ts'

@@ -1,5 +1,5 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {shellLine} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {isSystem} from '../store/select.ts'
 import {type Account, isTrusted, type Operator} from '../store/store.ts'
 

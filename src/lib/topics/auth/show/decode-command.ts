@@ -1,6 +1,6 @@
 import {existsSync} from 'node:fs'
-import {NatsCommand} from '../../../core/command.ts'
-import {Args, examples} from '../../../core/flags/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {Args, examples} from '#core/flags/flags.ts'
 import {readText, shownFile} from '../files.ts'
 import {decodeJwt} from './decode.ts'
 

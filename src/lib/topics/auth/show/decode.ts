@@ -1,6 +1,6 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {isObject, toJson} from '../../../core/base/json.ts'
-import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
+import {CliError} from '#core/base/errors.ts'
+import {isObject, toJson} from '#core/base/json.ts'
+import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
 import type {
   AccountClaims,
   ActivationClaims,

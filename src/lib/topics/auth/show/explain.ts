@@ -1,6 +1,6 @@
-import {duration} from '../../../core/output/human.ts'
-import {type Row, renderRecord, type Section} from '../../../core/output/layout/record.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {duration} from '#core/output/human.ts'
+import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {applyToUser} from '../access/applied.ts'
 import {hasPermissions, permissionSections} from '../account/user-limits.ts'
 import type {

@@ -1,6 +1,6 @@
-import {isObject} from '../../../core/base/json.ts'
-import {toObject} from '../../../core/base/objects.ts'
-import {MASK, maskSeeds} from '../../../core/base/secrets.ts'
+import {isObject} from '#core/base/json.ts'
+import {toObject} from '#core/base/objects.ts'
+import {MASK, maskSeeds} from '#core/base/secrets.ts'
 
 /** An authorization request has the login of the client in these fields. */
 const SECRET_FIELDS = ['pass', 'auth_token']

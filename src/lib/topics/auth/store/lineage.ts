@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {join} from 'node:path'
-import {nscFolder} from '../../../core/connection/credential-stores/nsc-folders.ts'
-import {readIfExists, writeOwnFile} from '../../../core/os/files.ts'
+import {nscFolder} from '#core/connection/credential-stores/nsc-folders.ts'
+import {readIfExists, writeOwnFile} from '#core/os/files.ts'
 import type {Account} from './store.ts'
 
 /*

@@ -1,16 +1,16 @@
 import {existsSync, readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
-import {CliError} from '../../../core/base/errors.ts'
-import {largest} from '../../../core/base/integers.ts'
-import {shellLine} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import {largest} from '#core/base/integers.ts'
+import {shellLine} from '#core/base/text.ts'
 import {
   listKeyFolders,
   listStoreFolders,
   locate,
   locateSeed,
-} from '../../../core/connection/credential-stores/nsc-folders.ts'
-import {isMissing, readIfExists, replaceFile, writeOwnFile} from '../../../core/os/files.ts'
+} from '#core/connection/credential-stores/nsc-folders.ts'
+import {isMissing, readIfExists, replaceFile, writeOwnFile} from '#core/os/files.ts'
 import type {
   AccountClaims,
   Claims,

@@ -1,8 +1,8 @@
 import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {listStoreFolders} from '../../../core/connection/credential-stores/nsc-folders.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {listStoreFolders} from '#core/connection/credential-stores/nsc-folders.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 // There are two stores if nsc.json names one and the usual folder exists too.
 

@@ -1,6 +1,6 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import type {Json} from '../../../core/base/json.ts'
-import type {StreamState} from '../../../core/jetstream/api/streams.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
 
 /*
  * The archive of nats-server 2.15 is a stream of S2 chunks. Uncompressed, it is MAGIC followed by

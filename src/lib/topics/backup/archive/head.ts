@@ -1,4 +1,4 @@
-import type {Integer} from '../../../core/base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import {toExact} from './format.ts'
 import {Damage} from './input.ts'
 

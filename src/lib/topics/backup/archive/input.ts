@@ -1,11 +1,6 @@
 import {type FileHandle, open} from 'node:fs/promises'
-import {
-  isStream,
-  measureChunk,
-  readChunk,
-  S2_IDENTIFIER,
-} from '../../../core/codecs/compressions/s2.ts'
-import type {Allocate} from '../../../core/codecs/compressions/s2-block.ts'
+import {isStream, measureChunk, readChunk, S2_IDENTIFIER} from '#core/codecs/compressions/s2.ts'
+import type {Allocate} from '#core/codecs/compressions/s2-block.ts'
 
 /** The largest block of S2. */
 const MAX_BLOCK_BYTES = 4 * 2 ** 20

@@ -4,7 +4,7 @@ import {
   compressChunk,
   MAX_CHUNK_BYTES,
   storeChunk,
-} from '../../../core/codecs/compressions/s2.ts'
+} from '#core/codecs/compressions/s2.ts'
 import {type ArchivedMessage, MAX_HEAD_BYTES} from './format.ts'
 import {encodeHead} from './head.ts'
 

@@ -1,8 +1,8 @@
-import {type Integer, isInteger, MAX_UINT64} from '../../../core/base/integers.ts'
-import {isObject, type Json, parseJson} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {isTooDeep} from '../../../core/documents/json-file.ts'
-import type {StreamState} from '../../../core/jetstream/api/streams.ts'
+import {type Integer, isInteger, MAX_UINT64} from '#core/base/integers.ts'
+import {isObject, type Json, parseJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {isTooDeep} from '#core/documents/json-file.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
 import {type ArchiveEntry, CONSUMER_PREFIX, STATE_NAME, toExact} from './format.ts'
 import {Damage} from './input.ts'
 

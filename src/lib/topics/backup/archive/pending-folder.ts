@@ -1,11 +1,11 @@
 import {closeSync, fsyncSync, futimesSync, mkdtempSync, openSync, rmSync} from 'node:fs'
 import {dirname, join, resolve} from 'node:path'
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {makeFolder, replaceFile, statIfExists} from '../../../core/os/files.ts'
-import {isPartial, partialPath, removeAbandoned} from '../../../core/os/partial-file.ts'
-import {renameFile} from '../../../core/os/platform.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {makeFolder, replaceFile, statIfExists} from '#core/os/files.ts'
+import {isPartial, partialPath, removeAbandoned} from '#core/os/partial-file.ts'
+import {renameFile} from '#core/os/platform.ts'
 import {
   type BackupDescription,
   DESCRIPTION,

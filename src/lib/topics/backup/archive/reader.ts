@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
-import {CliError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {
   type ArchiveEntry,
   MAGIC,

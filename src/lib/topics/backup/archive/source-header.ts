@@ -4,10 +4,10 @@
 //
 // Since 2.15, IDENTITY is a hash of the origin's time of creation. A restored origin has a new one,
 // and is then copied from its start (`trySetupSourceConsumer` in the server's stream.go).
-import {type Integer, least, parseInteger} from '../../../core/base/integers.ts'
-import type {StreamInfo, StreamSource} from '../../../core/jetstream/api/streams.ts'
-import {toServerHash} from '../../../core/jetstream/cluster/hash.ts'
-import {listTransforms} from '../../../core/jetstream/loss/routes.ts'
+import {type Integer, least, parseInteger} from '#core/base/integers.ts'
+import type {StreamInfo, StreamSource} from '#core/jetstream/api/streams.ts'
+import {toServerHash} from '#core/jetstream/cluster/hash.ts'
+import {listTransforms} from '#core/jetstream/loss/routes.ts'
 
 /** Headers are read as Latin-1, which keeps every byte. */
 const HEADER =

@@ -1,5 +1,5 @@
-import {toJson} from '../../../core/base/json.ts'
-import type {StreamState} from '../../../core/jetstream/api/streams.ts'
+import {toJson} from '#core/base/json.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
 import {
   type ArchivedConsumer,
   CONSUMER_PREFIX,

@@ -1,6 +1,6 @@
 // Servers before 2.15 send a tar file with the files of the stream, compressed with S2.
-import {isObject, tryJson} from '../../../core/base/json.ts'
-import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
+import {isObject, tryJson} from '#core/base/json.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {ArchiveInput, Damage} from './input.ts'
 
 const BLOCK_BYTES = 512

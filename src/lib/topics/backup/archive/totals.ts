@@ -1,6 +1,6 @@
-import {type Integer, plus} from '../../../core/base/integers.ts'
-import {nanoTime} from '../../../core/base/units.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import {nanoTime} from '#core/base/units.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import {type ArchivedMessage, toExact} from './format.ts'
 
 /** What servers write where there is no time. */

@@ -1,5 +1,5 @@
-import {CliError} from '../../../core/base/errors.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import type {ArchivedMessage} from './format.ts'
 import {type ReadOptions, readArchive} from './reader.ts'
 import {MessageTotals} from './totals.ts'

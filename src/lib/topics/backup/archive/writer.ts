@@ -1,8 +1,8 @@
-import {CliError} from '../../../core/base/errors.ts'
-import type {Integer} from '../../../core/base/integers.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {S2_IDENTIFIER, storeChunk} from '../../../core/codecs/compressions/s2.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toJson} from '#core/base/json.ts'
+import {S2_IDENTIFIER, storeChunk} from '#core/codecs/compressions/s2.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import type {BackupDescription} from '../folder.ts'
 import {
   type ArchivedConsumer,

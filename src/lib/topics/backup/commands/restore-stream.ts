@@ -7,11 +7,11 @@ import {
   ignoredAll,
   repeatable,
   textFlag,
-} from '../../../core/flags/flags.ts'
-import {readConfigFile} from '../../../core/jetstream/change/edit.ts'
-import {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
+} from '#core/flags/flags.ts'
+import {readConfigFile} from '#core/jetstream/change/edit.ts'
+import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import type {Text} from '#core/output/sanitize.ts'
 import {checkQuorum, RestoredStream, waitForCluster} from '../confirm.ts'
 import {readDescription, readDescriptions} from '../folder.ts'
 import {overrideConfig} from '../override.ts'

@@ -1,13 +1,13 @@
-import {NatsCommand} from '../../../core/command.ts'
-import {sameConnection} from '../../../core/connection/same-connection.ts'
-import {count, Flags, lossFlags} from '../../../core/flags/flags.ts'
+import {NatsCommand} from '#core/command.ts'
+import {sameConnection} from '#core/connection/same-connection.ts'
+import {count, Flags, lossFlags} from '#core/flags/flags.ts'
 import {
   type Announcement,
   type LossFlags,
   reportForecasts,
-} from '../../../core/jetstream/api/destructive/announcement.ts'
-import {type Notice, toWarning} from '../../../core/output/reporter.ts'
-import {beforeEnd} from '../../../core/output/stdout.ts'
+} from '#core/jetstream/api/destructive/announcement.ts'
+import {type Notice, toWarning} from '#core/output/reporter.ts'
+import {beforeEnd} from '#core/output/stdout.ts'
 import {planCopies} from '../plan/copies.ts'
 import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 import {adviseOneReplica, type OtherStreams} from '../plan/replicas.ts'

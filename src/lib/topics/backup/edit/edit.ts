@@ -1,5 +1,5 @@
-import {greatest, type Integer} from '../../../core/base/integers.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import {greatest, type Integer} from '#core/base/integers.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
 import {readArchive} from '../archive/reader.ts'
 import {MessageTotals} from '../archive/totals.ts'

@@ -1,11 +1,4 @@
-import {
-  count,
-  Flags,
-  type FlagValues,
-  repeatable,
-  sequence,
-  textFlag,
-} from '../../../core/flags/flags.ts'
+import {count, Flags, type FlagValues, repeatable, sequence, textFlag} from '#core/flags/flags.ts'
 
 const A_TIME = 'an RFC 3339 time, or a duration back from now'
 

@@ -1,12 +1,12 @@
 import {closeSync, fsyncSync, openSync, rmSync, writeFileSync} from 'node:fs'
 import {basename, join, resolve} from 'node:path'
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {isObject} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {parseDocument} from '../../../core/documents/json-file.ts'
-import {readNamedFile} from '../../../core/os/files.ts'
-import {partialPath, removeAbandoned} from '../../../core/os/partial-file.ts'
-import {renameFile} from '../../../core/os/platform.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {isObject} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import {readNamedFile} from '#core/os/files.ts'
+import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
+import {renameFile} from '#core/os/platform.ts'
 
 export const SECRET_BYTES = 32
 /** Just below the longest string of Node. */

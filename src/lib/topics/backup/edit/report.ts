@@ -1,6 +1,6 @@
-import type {StreamState} from '../../../core/jetstream/api/streams.ts'
-import {bytes, number} from '../../../core/output/human.ts'
-import {type Row, renderRecord} from '../../../core/output/layout/record.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
+import {bytes, number} from '#core/output/human.ts'
+import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import type {DropCounts} from './selection.ts'
 
 export type EditReport = {

@@ -1,5 +1,5 @@
 import {createHmac} from 'node:crypto'
-import {toBytes} from '../../../core/message/headers.ts'
+import {toBytes} from '#core/message/headers.ts'
 import {DistinctTexts} from '../inspect/distinct.ts'
 import type {ObfuscationKeys} from './key-file.ts'
 

@@ -1,6 +1,6 @@
-import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
-import {bytes, counted, number, span} from '../../../core/output/human.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
+import {bytes, counted, number, span} from '#core/output/human.ts'
 import type {EditFlags} from './flags.ts'
 
 type EditResult = {

@@ -1,7 +1,7 @@
 import {join} from 'node:path'
-import {CliError} from '../../../core/base/errors.ts'
-import {Interrupted} from '../../../core/os/signals.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {CliError} from '#core/base/errors.ts'
+import {Interrupted} from '#core/os/signals.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {FailedStream} from '../each.ts'
 
 /** The result for the backup of an account. */

@@ -1,10 +1,10 @@
 import {createHash} from 'node:crypto'
-import {CliError, NotFoundError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
-import {Flags} from '../../../core/flags/flags.ts'
-import {statIfExists} from '../../../core/os/files.ts'
-import {bytes} from '../../../core/output/human.ts'
-import {Progress} from '../../../core/output/live/progress.ts'
+import {CliError, NotFoundError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {Flags} from '#core/flags/flags.ts'
+import {statIfExists} from '#core/os/files.ts'
+import {bytes} from '#core/output/human.ts'
+import {Progress} from '#core/output/live/progress.ts'
 import {archivePath, type BackupDescription, NEW_ARCHIVE, readDescription} from '../folder.ts'
 
 export const progressFlag = Flags.boolean({

@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
-import {CliError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import type {ArchiveEntry} from '../archive/format.ts'
 import {ArchiveInput, Damage} from '../archive/input.ts'
 import {type ReadOptions, readArchive} from '../archive/reader.ts'

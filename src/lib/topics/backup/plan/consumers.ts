@@ -1,10 +1,10 @@
-import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import {isObject, type Json} from '../../../core/base/json.ts'
-import {joinWithAnd} from '../../../core/base/text.ts'
-import {type ConsumerConfig, isPush, listFilters} from '../../../core/jetstream/api/consumers.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {matcher} from '../../../core/message/subject.ts'
-import {shortList} from '../../../core/output/human.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import {isObject, type Json} from '#core/base/json.ts'
+import {joinWithAnd} from '#core/base/text.ts'
+import {type ConsumerConfig, isPush, listFilters} from '#core/jetstream/api/consumers.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {matcher} from '#core/message/subject.ts'
+import {shortList} from '#core/output/human.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
 
 export type ConsumerChoice = {withConsumers: boolean; isCopy: boolean}

@@ -1,8 +1,8 @@
 // What only the plans of all streams together show: how mirrors and sources fit their origins.
 
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {readOrigin, type StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {shortList} from '../../../core/output/human.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {readOrigin, type StreamConfig} from '#core/jetstream/api/streams.ts'
+import {shortList} from '#core/output/human.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {describeSkipping, hasStarted} from './mirrors.ts'
 import type {RestorePlan} from './plan.ts'

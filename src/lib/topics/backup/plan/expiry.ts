@@ -1,8 +1,8 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
-import {findTtl, findTtlText} from '../../../core/message/ttl.ts'
-import {isTime} from '../../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
+import {findTtl, findTtlText} from '#core/message/ttl.ts'
+import {isTime} from '#core/output/human.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 
 const GO_DURATION = /^\+?((\d+\.?\d*|\.\d+)(ns|us|µs|ms|s|m|h))+$/

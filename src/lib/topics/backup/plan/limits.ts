@@ -1,6 +1,6 @@
-import {atMost, exactly, type Loss} from '../../../core/jetstream/api/destructive/loss.ts'
-import type {StreamConfig, StreamState} from '../../../core/jetstream/api/streams.ts'
-import {MAX_SUBJECTS} from '../../../core/jetstream/read/subjects.ts'
+import {atMost, exactly, type Loss} from '#core/jetstream/api/destructive/loss.ts'
+import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
+import {MAX_SUBJECTS} from '#core/jetstream/read/subjects.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import {MessageTotals} from '../archive/totals.ts'
 

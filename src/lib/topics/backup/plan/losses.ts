@@ -1,6 +1,6 @@
-import {CliError} from '../../../core/base/errors.ts'
-import type {Integer} from '../../../core/base/integers.ts'
-import {joinWithAnd} from '../../../core/base/text.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {joinWithAnd} from '#core/base/text.ts'
 import {
   addLosses,
   atMost,
@@ -8,9 +8,9 @@ import {
   type Loss,
   mergeLosses,
   NO_LOSS,
-} from '../../../core/jetstream/api/destructive/loss.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {counted, span} from '../../../core/output/human.ts'
+} from '#core/jetstream/api/destructive/loss.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {counted, span} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {DropReason, RestoredContents} from './contents.ts'
 import {estimateExpired} from './expiry.ts'

@@ -1,8 +1,8 @@
 // A mirror has the sequences of its origin. If it is ahead, it skips the messages that reuse them.
-import {greatest, type Integer, least, minus, plus} from '../../../core/base/integers.ts'
-import type {StreamState} from '../../../core/jetstream/api/streams.ts'
-import {hasEarlierMessages, isBefore} from '../../../core/jetstream/health/mirror.ts'
-import {counted} from '../../../core/output/human.ts'
+import {greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import type {StreamState} from '#core/jetstream/api/streams.ts'
+import {hasEarlierMessages, isBefore} from '#core/jetstream/health/mirror.ts'
+import {counted} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
 

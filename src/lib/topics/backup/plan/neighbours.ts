@@ -1,13 +1,9 @@
-import {joinWithAnd} from '../../../core/base/text.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {
-  type StreamConfig,
-  type StreamInfo,
-  streamInfo,
-} from '../../../core/jetstream/api/streams.ts'
-import {toCopiedConfig} from '../../../core/jetstream/config/metadata.ts'
-import {listOrigins} from '../../../core/jetstream/loss/origins.ts'
+import {joinWithAnd} from '#core/base/text.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
+import {listOrigins} from '#core/jetstream/loss/origins.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
 import {describeSkipping} from './mirrors.ts'

@@ -1,7 +1,7 @@
-import {type Integer, plus} from '../../../core/base/integers.ts'
-import type {StreamConfig, StreamSource} from '../../../core/jetstream/api/streams.ts'
-import {listTransforms} from '../../../core/jetstream/loss/routes.ts'
-import {matcher} from '../../../core/message/subject.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import type {StreamConfig, StreamSource} from '#core/jetstream/api/streams.ts'
+import {listTransforms} from '#core/jetstream/loss/routes.ts'
+import {matcher} from '#core/message/subject.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
 import type {SourceHeader} from '../archive/source-header.ts'
 

@@ -1,11 +1,11 @@
 // The server that receives a replicated stream gives it another time of creation than its peers do,
 // so its identity changes with its leader. Raising the replicas after the restore avoids that.
 
-import {shellLine} from '../../../core/base/text.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import type {StreamConfig, StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import {shortList} from '../../../core/output/human.ts'
+import {shellLine} from '#core/base/text.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
+import {shortList} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
 import type {RestorePlan} from './plan.ts'

@@ -1,23 +1,23 @@
 // Lets the sources of restored streams continue where they were: see archive/source-header.ts.
 // Where that position is uncertain, the server copies messages twice, and the restore warns.
 
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {type Integer, least, minus, plus} from '../../../core/base/integers.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type StreamInfo,
   type StreamSource,
   type StreamState,
   streamInfo,
-} from '../../../core/jetstream/api/streams.ts'
-import {findBucketKind} from '../../../core/jetstream/bucket/kind.ts'
-import {listTransforms} from '../../../core/jetstream/loss/routes.ts'
-import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
-import {getMessage} from '../../../core/jetstream/read/get.ts'
-import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
-import {isTime} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+} from '#core/jetstream/api/streams.ts'
+import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
+import {listTransforms} from '#core/jetstream/loss/routes.ts'
+import {findSequence} from '#core/jetstream/read/find-sequence.ts'
+import {getMessage} from '#core/jetstream/read/get.ts'
+import {parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {isTime} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {getIdentity, type HeaderChange} from '../archive/source-header.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {RestorePlan} from './plan.ts'

@@ -1,22 +1,14 @@
-import {mapConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {findLevelVersion, OLDEST_VERSION, serverHas} from '../../../core/base/server-versions.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {
-  type AccountInfo,
-  checkFeatures,
-  jetstreamHas,
-} from '../../../core/jetstream/api/requirements.ts'
-import {
-  listStoredSubjects,
-  type StreamConfig,
-  streamNames,
-} from '../../../core/jetstream/api/streams.ts'
-import {checkReplicasPossible} from '../../../core/jetstream/change/single-server.ts'
-import {configNeeds} from '../../../core/jetstream/config/fields.ts'
-import {STREAM_FIELDS} from '../../../core/jetstream/config/stream-fields.ts'
+import {mapConcurrently} from '#core/base/concurrent.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {findLevelVersion, OLDEST_VERSION, serverHas} from '#core/base/server-versions.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import {type AccountInfo, checkFeatures, jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import {listStoredSubjects, type StreamConfig, streamNames} from '#core/jetstream/api/streams.ts'
+import {checkReplicasPossible} from '#core/jetstream/change/single-server.ts'
+import {configNeeds} from '#core/jetstream/config/fields.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 
 // Checks of the servers that a stream is restored on.
 

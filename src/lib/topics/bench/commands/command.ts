@@ -1,14 +1,14 @@
-import type {GoClient} from '../../../core/base/compat.ts'
-import {UsageError} from '../../../core/base/errors.ts'
-import {quoteForShell} from '../../../core/base/text.ts'
-import {NatsCommand} from '../../../core/command.ts'
-import {globalFlags} from '../../../core/flags/flags.ts'
-import {isFlagToken, type Token, toTypedWords} from '../../../core/flags/tokens.ts'
-import type {Announcement, LossFlags} from '../../../core/jetstream/api/destructive/announcement.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {counted, duration, number} from '../../../core/output/human.ts'
-import {RateBar} from '../../../core/output/live/progress.ts'
-import type {Notice, Reporter} from '../../../core/output/reporter.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {NatsCommand} from '#core/command.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {isFlagToken, type Token, toTypedWords} from '#core/flags/tokens.ts'
+import type {Announcement, LossFlags} from '#core/jetstream/api/destructive/announcement.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {counted, duration, number} from '#core/output/human.ts'
+import {RateBar} from '#core/output/live/progress.ts'
+import type {Notice, Reporter} from '#core/output/reporter.ts'
 import {
   assignRoles,
   assignShares,
@@ -180,9 +180,7 @@ export abstract class BenchCommand extends NatsCommand {
     const {checkBenchmarks} = await import('../run/preflight/check.ts')
     await checkBenchmarks(api, plans).catch(async (error) => {
       // A benchmark can purge its stream before it fails.
-      const {reportForecasts} = await import(
-        '../../../core/jetstream/api/destructive/announcement.ts'
-      )
+      const {reportForecasts} = await import('#core/jetstream/api/destructive/announcement.ts')
       reportForecasts(forecast.plan.forecasts ?? [], this.reporter)
       throw error
     })

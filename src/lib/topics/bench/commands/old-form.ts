@@ -1,8 +1,8 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {type FlagShape, flagTable, nearest, shownFlag} from '../../../core/base/flag-words.ts'
-import {quote, shellLine} from '../../../core/base/text.ts'
-import {parseBytes} from '../../../core/base/units.ts'
-import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '../../../core/flags/tokens.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type FlagShape, flagTable, nearest, shownFlag} from '#core/base/flag-words.ts'
+import {quote, shellLine} from '#core/base/text.ts'
+import {parseBytes} from '#core/base/units.ts'
+import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '#core/flags/tokens.ts'
 import type {BenchKindName} from '../kinds/index.ts'
 import {STAMP_BYTES} from '../plan/plan.ts'
 

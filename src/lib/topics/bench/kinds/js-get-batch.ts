@@ -1,4 +1,4 @@
-import {durationFlag, textFlag} from '../../../core/flags/flags.ts'
+import {durationFlag, textFlag} from '#core/flags/flags.ts'
 import {batch, createBenchFlags, expectedSize, stream} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'

@@ -1,4 +1,4 @@
-import {Flags} from '../../../core/flags/flags.ts'
+import {Flags} from '#core/flags/flags.ts'
 import {
   type BenchOptions,
   createBenchFlags,

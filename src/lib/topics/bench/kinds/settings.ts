@@ -1,7 +1,7 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {checkName} from '../../../core/jetstream/api/name.ts'
-import {checkBucket} from '../../../core/jetstream/bucket/kind.ts'
-import {checkSubject} from '../../../core/message/subject.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {checkBucket} from '#core/jetstream/bucket/kind.ts'
+import {checkSubject} from '#core/message/subject.ts'
 import type {BenchOptions} from '../plan/flags.ts'
 import {
   type BucketPlan,

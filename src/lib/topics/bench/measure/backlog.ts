@@ -1,6 +1,6 @@
 // Decides whether the backlog of a run with a rate has grown. It has if messages that were due late in
 // the run waited longer than early ones. Slow responses alone prove nothing: they occur at any rate.
-import {largest} from '../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import {INTERVAL_MS, type LatencyIntervals, listSamples} from './latency-timeline.ts'
 
 /** The run is cut into parts with equally many messages. */

@@ -1,5 +1,5 @@
 import {setImmediate as nextTurn} from 'node:timers/promises'
-import {delay} from '../../../core/base/timer.ts'
+import {delay} from '#core/base/timer.ts'
 
 /**
  * The difference between performance.now(), which starts with the thread, and the clock of the

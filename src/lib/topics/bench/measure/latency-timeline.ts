@@ -1,5 +1,5 @@
 // Latencies over time, as coarse histograms that can be merged over threads and agents.
-import {largest} from '../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 
 export const INTERVAL_MS = 100
 /** With more intervals, their length doubles. */

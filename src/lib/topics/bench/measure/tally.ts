@@ -4,8 +4,8 @@ import {
   encodeIntoCompressedBase64,
   type Histogram,
 } from 'hdr-histogram-js'
-import {describeError, type ErrorDescription} from '../../../core/base/errors.ts'
-import {largest, smallest} from '../../../core/base/integers.ts'
+import {describeError, type ErrorDescription} from '#core/base/errors.ts'
+import {largest, smallest} from '#core/base/integers.ts'
 import type {GroupMember} from '../plan/plan.ts'
 import {clock} from './clock.ts'
 import type {ClientRecord} from './delivery/records.ts'

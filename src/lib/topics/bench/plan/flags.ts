@@ -1,7 +1,7 @@
 import type {Interfaces} from '@oclif/core'
-import {UsageError} from '../../../core/base/errors.ts'
-import {quote} from '../../../core/base/text.ts'
-import {parseBytes, parseCount, parseDecimal} from '../../../core/base/units.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
+import {parseBytes, parseCount, parseDecimal} from '#core/base/units.ts'
 import {
   Args,
   bytesFlag,
@@ -18,8 +18,8 @@ import {
   valueFlag,
   withFallbacks,
   withGroups,
-} from '../../../core/flags/flags.ts'
-import {readNamedBytes} from '../../../core/os/files.ts'
+} from '#core/flags/flags.ts'
+import {readNamedBytes} from '#core/os/files.ts'
 import {MAX_SUBJECTS} from './subjects.ts'
 
 /** The maximum of `--clients` and `--subscribers`. */

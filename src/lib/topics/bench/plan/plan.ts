@@ -1,4 +1,4 @@
-import {bytes, duration, goDuration} from '../../../core/output/human.ts'
+import {bytes, duration, goDuration} from '#core/output/human.ts'
 
 /**
  * The settings of a benchmark of any kind. Times are in milliseconds, sizes in bytes, rates in

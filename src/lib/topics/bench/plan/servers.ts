@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import type {Settings} from '../../../core/connection/settings/settings.ts'
-import {formatAddress, formatUrl, hostAndPort, type Server} from '../../../core/wire/server.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {formatAddress, formatUrl, hostAndPort, type Server} from '#core/wire/server.ts'
 
 /**
  * The order in which a client tries the servers: its own, then the others. The clients of a server

@@ -1,4 +1,4 @@
-import {number} from '../../../core/output/human.ts'
+import {number} from '#core/output/human.ts'
 import {describeLostSequences} from '../measure/delivery/describe.ts'
 import {findLongestPause, type Pause} from '../measure/delivery/pauses.ts'
 import {formatLatency, NOT_MEASURED} from '../result/figures.ts'

@@ -1,4 +1,4 @@
-import {bytes, duration} from '../../../core/output/human.ts'
+import {bytes, duration} from '#core/output/human.ts'
 import {formatLatency, rate} from '../result/figures.ts'
 import type {BenchmarkResult, RateLimit, RateRange, RateStep} from '../result/result.ts'
 

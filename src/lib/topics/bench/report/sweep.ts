@@ -1,7 +1,7 @@
 // The results of a sweep as a table with one row for each combination, for the terminal and HTML.
 
-import {renderTable} from '../../../core/output/layout/table.ts'
-import {join, styled, type Text} from '../../../core/output/sanitize.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {
   describeLatencies,
   FAILURES,

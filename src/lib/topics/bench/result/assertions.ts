@@ -1,8 +1,8 @@
-import {type CliError, ExitCode, UsageError} from '../../../core/base/errors.ts'
-import type {Integer} from '../../../core/base/integers.ts'
-import {quote} from '../../../core/base/text.ts'
-import {parseBytes, parseDecimal, parseDuration} from '../../../core/base/units.ts'
-import {counted} from '../../../core/output/human.ts'
+import {type CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {quote} from '#core/base/text.ts'
+import {parseBytes, parseDecimal, parseDuration} from '#core/base/units.ts'
+import {counted} from '#core/output/human.ts'
 import {type BenchmarkPlan, countsDuplicates} from '../kinds/index.ts'
 import {
   FIGURES,

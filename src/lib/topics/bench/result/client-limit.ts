@@ -1,5 +1,5 @@
-import {counted} from '../../../core/output/human.ts'
-import {SMALL_BYTES} from '../../../core/wire/link.ts'
+import {counted} from '#core/output/human.ts'
+import {SMALL_BYTES} from '#core/wire/link.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import type {ClientWindow} from '../kinds/kind.ts'
 import type {ClientResult, Run} from './result.ts'

@@ -1,4 +1,4 @@
-import {bytes, number} from '../../../core/output/human.ts'
+import {bytes, number} from '#core/output/human.ts'
 import {getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, countsDuplicates, kinds, measuresLoss} from '../kinds/index.ts'
 import {findLongestPause} from '../measure/delivery/pauses.ts'

@@ -1,11 +1,6 @@
-import {
-  CliError,
-  describeError,
-  type ErrorDescription,
-  ExitCode,
-} from '../../../core/base/errors.ts'
-import {largest, smallest} from '../../../core/base/integers.ts'
-import {counted, duration, number} from '../../../core/output/human.ts'
+import {CliError, describeError, type ErrorDescription, ExitCode} from '#core/base/errors.ts'
+import {largest, smallest} from '#core/base/integers.ts'
+import {counted, duration, number} from '#core/output/human.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from '../kinds/index.ts'
 import {hasBacklogGrown} from '../measure/backlog.ts'

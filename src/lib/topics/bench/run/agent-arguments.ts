@@ -36,7 +36,7 @@ export function toAgentWords(kind: BenchKindName, given: GivenFlag[]): string[] 
  * @throws UsageError
  */
 export async function readWords(kind: BenchKindName, words: string[]): Promise<BenchOptions> {
-  const {parseWords} = await import('../../../core/flags/parse-words.ts')
+  const {parseWords} = await import('#core/flags/parse-words.ts')
   const command = {id: `bench ${kind}`, flags: flagsForAgents(kind), args: kinds[kind].args}
   const {args, flags} = await parseWords(words, command)
   return {...args, ...flags}

@@ -1,15 +1,10 @@
 import {setMaxListeners} from 'node:events'
 import {monitorEventLoopDelay} from 'node:perf_hooks'
 import {deferred} from '@nats-io/nats-core'
-import {
-  CliError,
-  describeError,
-  type ErrorDescription,
-  ExitCode,
-} from '../../../core/base/errors.ts'
-import type {Settings} from '../../../core/connection/settings/settings.ts'
-import {forwardTo, type Notice, type Reporter} from '../../../core/output/reporter.ts'
-import {getLink} from '../../../core/wire/link.ts'
+import {CliError, describeError, type ErrorDescription, ExitCode} from '#core/base/errors.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {forwardTo, type Notice, type Reporter} from '#core/output/reporter.ts'
+import {getLink} from '#core/wire/link.ts'
 import {
   assignRoles,
   countPoolMessages,

@@ -1,5 +1,5 @@
 // Runs a benchmark or a search, and checks its assertions.
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from './engine.ts'
 
 export async function measure(

@@ -1,7 +1,7 @@
 // The code of a worker thread of a benchmark: a group that the main thread controls with messages
 // (threads.ts).
 import {parentPort, workerData} from 'node:worker_threads'
-import {describeError} from '../../../core/base/errors.ts'
+import {describeError} from '#core/base/errors.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
 import {alignClock, machineClock} from '../measure/clock.ts'
 import type {RunTime} from '../plan/plan.ts'

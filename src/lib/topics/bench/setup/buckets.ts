@@ -1,23 +1,13 @@
-import {NotFoundError} from '../../../core/base/errors.ts'
-import {shellLine} from '../../../core/base/text.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
-import {
-  type StreamConfig,
-  type StreamInfo,
-  streamInfo,
-} from '../../../core/jetstream/api/streams.ts'
-import {applyBucketOptions} from '../../../core/jetstream/bucket/config.ts'
-import {
-  type BucketKind,
-  bucketInfo,
-  KV,
-  OBJECT,
-  toStreamName,
-} from '../../../core/jetstream/bucket/kind.ts'
-import {listSubjects} from '../../../core/jetstream/read/subjects.ts'
-import {newObjectConfig} from '../../object/config.ts'
-import {metaSubject, metaSubjects} from '../../object/meta.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
+import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
+import {type BucketKind, bucketInfo, KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {listSubjects} from '#core/jetstream/read/subjects.ts'
+import {newObjectConfig} from '#topics/object/config.ts'
+import {metaSubject, metaSubjects} from '#topics/object/meta.ts'
 import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'

@@ -1,7 +1,7 @@
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import type {StreamInfo} from '../../../core/jetstream/api/streams.ts'
-import type {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
-import type {DryRun} from '../../../core/jetstream/change/refusals/dry-run.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {AccountDefaults} from '#core/jetstream/change/complete.ts'
+import type {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
 
 /** What a dry run knows instead of a SetupContext. */

@@ -1,16 +1,16 @@
 import {createInbox} from '@nats-io/nats-core'
-import {describeError, ExitCode} from '../../../core/base/errors.ts'
-import {least, minus, plus} from '../../../core/base/integers.ts'
-import {ApiError, ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {describeError, ExitCode} from '#core/base/errors.ts'
+import {least, minus, plus} from '#core/base/integers.ts'
+import {ApiError, ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,
   consumerInfoIfPermitted,
-} from '../../../core/jetstream/api/consumers.ts'
-import {deleteConsumer, sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
-import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {inboxPrefix} from '../../../core/wire/internals.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {deleteConsumer, sendConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {inboxPrefix} from '#core/wire/internals.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 

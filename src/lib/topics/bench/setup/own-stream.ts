@@ -1,4 +1,4 @@
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
 
 const OWN_STREAMS = ['benchstream', 'KV_benchbucket']

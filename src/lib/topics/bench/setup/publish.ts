@@ -1,22 +1,22 @@
-import {CliError, ExitCode, NotFoundError} from '../../../core/base/errors.ts'
-import {didYouMean} from '../../../core/base/flag-words.ts'
-import type {Integer} from '../../../core/base/integers.ts'
-import {toRequirement} from '../../../core/base/server-versions.ts'
-import {shellLine} from '../../../core/base/text.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {purgeStream} from '../../../core/jetstream/api/destructive/requests.ts'
+import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
+import {didYouMean} from '#core/base/flag-words.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import {shellLine} from '#core/base/text.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {
   checkVersion,
   jetstreamVersion,
   newerThan,
   type Requirement,
-} from '../../../core/jetstream/api/requirements.ts'
+} from '#core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
   type StreamInfo,
   streamInfo,
   streamNames,
-} from '../../../core/jetstream/api/streams.ts'
+} from '#core/jetstream/api/streams.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'

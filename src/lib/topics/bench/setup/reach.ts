@@ -1,11 +1,11 @@
 import {headers} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode} from '../../../core/base/errors.ts'
-import {parsePlainJson} from '../../../core/base/json.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {matcher} from '../../../core/message/subject.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {parsePlainJson} from '#core/base/json.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {matcher} from '#core/message/subject.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {SettingsWith} from '../plan/plan.ts'
 import {subjectDigits} from '../plan/subjects.ts'
 
@@ -95,7 +95,7 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
 /** For a dry run, which must not deliver a message to anybody. It finds no mapping before 2.11. */
 export function probeByTrace({connection, timeout}: JetStreamApi): Probe {
   return async (subject, stream) => {
-    const {canTrace, toRoute, traceMessage} = await import('../../publish/trace.ts')
+    const {canTrace, toRoute, traceMessage} = await import('#topics/publish/trace.ts')
     if (!canTrace(connection)) return 'none'
 
     const message = {subject, data: new Uint8Array()}

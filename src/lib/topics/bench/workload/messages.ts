@@ -1,14 +1,8 @@
 import {nuid} from '@nats-io/nats-core'
-import {CliError, PAYLOAD_LIMITS} from '../../../core/base/errors.ts'
-import {encodeHeaders, parseHeaders} from '../../../core/message/headers.ts'
-import {
-  type FrameMessage,
-  Frames,
-  layout,
-  type Vary,
-  writeDigits,
-} from '../../../core/wire/frames.ts'
-import {type Frame, hasBytes} from '../../../core/wire/scanner.ts'
+import {CliError, PAYLOAD_LIMITS} from '#core/base/errors.ts'
+import {encodeHeaders, parseHeaders} from '#core/message/headers.ts'
+import {type FrameMessage, Frames, layout, type Vary, writeDigits} from '#core/wire/frames.ts'
+import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {type BenchmarkSettings, MARK_BYTES, STAMP_BYTES} from '../plan/plan.ts'
 import {subjectDigits, subjectOrder} from '../plan/subjects.ts'
 import type {BenchClient} from './client.ts'

@@ -1,5 +1,5 @@
 import {randomFillSync} from 'node:crypto'
-import type {Vary} from '../../../core/wire/frames.ts'
+import type {Vary} from '#core/wire/frames.ts'
 
 /** A call of the generator for each small body would take longer than sending it. */
 const pool = Buffer.allocUnsafeSlow(64 * 1024)

@@ -1,11 +1,11 @@
 // Values of fields that differ from those of their flags.
-import {UsageError} from '../../../core/base/errors.ts'
-import {times} from '../../../core/base/integers.ts'
-import {quote} from '../../../core/base/text.ts'
-import {parseBytes, toRfc3339} from '../../../core/base/units.ts'
-import type {FlagFacts} from '../../../core/flags/facts.ts'
-import {simplify} from '../../../core/flags/printed-values.ts'
-import type {Token} from '../../../core/flags/tokens.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {times} from '#core/base/integers.ts'
+import {quote} from '#core/base/text.ts'
+import {parseBytes, toRfc3339} from '#core/base/units.ts'
+import type {FlagFacts} from '#core/flags/facts.ts'
+import {simplify} from '#core/flags/printed-values.ts'
+import type {Token} from '#core/flags/tokens.ts'
 
 type Translate = FlagFacts['translate']
 

@@ -1,4 +1,4 @@
-import {UsageError} from '../../../core/base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {
   aboutFlag,
   count,
@@ -14,10 +14,10 @@ import {
   textFlag,
   withFacts,
   withFallbacks,
-} from '../../../core/flags/flags.ts'
-import {atMostOne, type Contradictions} from '../../../core/flags/usage.ts'
-import {nameField} from '../../../core/jetstream/config/field-names.ts'
-import type {Field} from '../../../core/jetstream/config/fields.ts'
+} from '#core/flags/flags.ts'
+import {atMostOne, type Contradictions} from '#core/flags/usage.ts'
+import {nameField} from '#core/jetstream/config/field-names.ts'
+import type {Field} from '#core/jetstream/config/fields.ts'
 import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
 const unlimited = limit(-1)

@@ -1,9 +1,9 @@
-import {MissingArgument} from '../../../core/base/errors.ts'
-import {readDurationLimit, readLimit, readNanoseconds} from '../../../core/flags/flags.ts'
-import {checkName} from '../../../core/jetstream/api/name.ts'
-import {askQuestions} from '../../../core/jetstream/change/answers.ts'
-import {proposeMaxPending} from '../../../core/jetstream/change/compare.ts'
-import {DEFAULT_MAX_PENDING} from '../../../core/jetstream/config/consumer-fields.ts'
+import {MissingArgument} from '#core/base/errors.ts'
+import {readDurationLimit, readLimit, readNanoseconds} from '#core/flags/flags.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {askQuestions} from '#core/jetstream/change/answers.ts'
+import {proposeMaxPending} from '#core/jetstream/change/compare.ts'
+import {DEFAULT_MAX_PENDING} from '#core/jetstream/config/consumer-fields.ts'
 import {
   type AnswerCheck,
   askChoice,
@@ -11,9 +11,9 @@ import {
   askYes,
   checkWith,
   needAnswers,
-} from '../../../core/output/prompt/ask.ts'
-import {shouldAsk} from '../../../core/output/prompt/questions.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {backoffSteps, newConsumer, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'

@@ -1,9 +1,9 @@
 // Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
 
-import {UsageError} from '../../../core/base/errors.ts'
-import {dropOrRefuse} from '../../../core/flags/redundant.ts'
-import {type ConsumerConfig, isPush} from '../../../core/jetstream/api/consumers.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {dropOrRefuse} from '#core/flags/redundant.ts'
+import {type ConsumerConfig, isPush} from '#core/jetstream/api/consumers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
 
 /** Removes the flags of the other mode (push or pull), and of another priority policy. */

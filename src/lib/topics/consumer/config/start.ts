@@ -1,19 +1,15 @@
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {
-  type ConsumerConfig,
-  consumerInfo,
-  listFilters,
-} from '../../../core/jetstream/api/consumers.ts'
-import {describeRefusal} from '../../../core/jetstream/api/permissions.ts'
-import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {hasNoGaps, type SequenceRange} from '../../../core/jetstream/api/stream-state.ts'
-import {streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {checkPosition} from '../../../core/jetstream/read/check-sequence.ts'
-import {findSequence} from '../../../core/jetstream/read/find-sequence.ts'
-import {canSearchByTime} from '../../../core/jetstream/read/find-time.ts'
-import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
-import {parseMicroseconds} from '../../../core/jetstream/read/position.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerConfig, consumerInfo, listFilters} from '#core/jetstream/api/consumers.ts'
+import {describeRefusal} from '#core/jetstream/api/permissions.ts'
+import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import {hasNoGaps, type SequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
+import {findSequence} from '#core/jetstream/read/find-sequence.ts'
+import {canSearchByTime} from '#core/jetstream/read/find-time.ts'
+import {stateIfPermitted} from '#core/jetstream/read/method.ts'
+import {parseMicroseconds} from '#core/jetstream/read/position.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 
 /**
  * Checks the value of --deliver against the end of the stream.

@@ -1,7 +1,7 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {parseInteger} from '../../../core/base/integers.ts'
-import {parseDuration, parseTime, toRfc3339} from '../../../core/base/units.ts'
-import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {parseInteger} from '#core/base/integers.ts'
+import {parseDuration, parseTime, toRfc3339} from '#core/base/units.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 
 /** Values of --deliver, of the Go client and of the API. */
 const POLICIES: Record<string, string> = {

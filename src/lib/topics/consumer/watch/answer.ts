@@ -1,8 +1,8 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import {isObject, tryJson} from '../../../core/base/json.ts'
-import {parseNanoseconds} from '../../../core/base/units.ts'
-import {Delivery} from '../../../core/jetstream/read/protocol/delivery.ts'
-import type {Frame} from '../../../core/wire/scanner.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {isObject, tryJson} from '#core/base/json.ts'
+import {parseNanoseconds} from '#core/base/units.ts'
+import {Delivery} from '#core/jetstream/read/protocol/delivery.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 
 /** The answer of a worker to a delivery. */
 export type Answer = {

@@ -1,6 +1,6 @@
-import {type Integer, largest, minus, plus, smallest} from '../../../core/base/integers.ts'
-import type {ConsumerConfig} from '../../../core/jetstream/api/consumers.ts'
-import {countRedeliveries} from '../../../core/jetstream/health/consumer.ts'
+import {type Integer, largest, minus, plus, smallest} from '#core/base/integers.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
+import {countRedeliveries} from '#core/jetstream/health/consumer.ts'
 import type {Answer} from './answer.ts'
 import {ROUTE_MS, type Snapshot, UnseenAnswers} from './unseen.ts'
 

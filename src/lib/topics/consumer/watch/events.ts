@@ -1,7 +1,7 @@
-import {toJson} from '../../../core/base/json.ts'
-import {isoTime} from '../../../core/base/units.ts'
-import {clock, counted, goDuration, number} from '../../../core/output/human.ts'
-import type {OutputStream} from '../../../core/output/pipe/stream.ts'
+import {toJson} from '#core/base/json.ts'
+import {isoTime} from '#core/base/units.ts'
+import {clock, counted, goDuration, number} from '#core/output/human.ts'
+import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Answer} from './answer.ts'
 import type {Lateness} from './deliveries.ts'
 

@@ -1,16 +1,12 @@
-import {type Integer, plus} from '../../../core/base/integers.ts'
-import {shellLine} from '../../../core/base/text.ts'
-import {type ConsumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
-import {type Advice, advise, adviseOnLateAnswers} from '../../../core/jetstream/health/advice.ts'
-import {
-  consumerProblems,
-  countRedeliveries,
-  SILENCE_MS,
-} from '../../../core/jetstream/health/consumer.ts'
-import type {HealthProblem} from '../../../core/jetstream/health/health.ts'
-import {counted, goDuration, number} from '../../../core/output/human.ts'
-import {breakLines} from '../../../core/output/paragraph.ts'
-import {toWarning} from '../../../core/output/reporter.ts'
+import {type Integer, plus} from '#core/base/integers.ts'
+import {shellLine} from '#core/base/text.ts'
+import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
+import {type Advice, advise, adviseOnLateAnswers} from '#core/jetstream/health/advice.ts'
+import {consumerProblems, countRedeliveries, SILENCE_MS} from '#core/jetstream/health/consumer.ts'
+import type {HealthProblem} from '#core/jetstream/health/health.ts'
+import {counted, goDuration, number} from '#core/output/human.ts'
+import {breakLines} from '#core/output/paragraph.ts'
+import {toWarning} from '#core/output/reporter.ts'
 import type {Answer} from './answer.ts'
 import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'

@@ -1,4 +1,4 @@
-import {type ConsumerInfo, isPush} from '../../../core/jetstream/api/consumers.ts'
+import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
 
 /** The state of a consumer at some time between the request and its response. */
 export type Snapshot = {info: ConsumerInfo; requested: number; received: number}

@@ -1,13 +1,13 @@
-import {createLimiter, mapConcurrently} from '../../../core/base/concurrent.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {ifFound} from '../../../core/jetstream/api/api.ts'
+import {createLimiter, mapConcurrently} from '#core/base/concurrent.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {ifFound} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
   listReachableConsumers,
-} from '../../../core/jetstream/api/consumers.ts'
-import {unreachable} from '../../../core/jetstream/api/pages.ts'
-import {SubjectIndex} from '../../../core/message/subject-index.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {unreachable} from '#core/jetstream/api/pages.ts'
+import {SubjectIndex} from '#core/message/subject-index.ts'
 import {groupBy} from '../group.ts'
 import {type Copy, listLetters, originKey} from './copies.ts'
 import type {CopyPlace} from './places.ts'

@@ -1,5 +1,5 @@
-import {withoutFirstWrite} from '../../../core/message/decode-record.ts'
-import type {HeaderList} from '../../../core/message/headers.ts'
+import {withoutFirstWrite} from '#core/message/decode-record.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 
 /**
  * Headers that a server would obey again: it would delete other messages or the copy, count or

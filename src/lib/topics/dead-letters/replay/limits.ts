@@ -1,11 +1,11 @@
-import {plus} from '../../../core/base/integers.ts'
+import {plus} from '#core/base/integers.ts'
 import {
   estimatePublication,
   type Limit,
   type Publication,
   type StreamEffect,
-} from '../../../core/jetstream/loss/publication.ts'
-import type {Routes} from '../../../core/jetstream/loss/routes.ts'
+} from '#core/jetstream/loss/publication.ts'
+import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {groupBy} from '../group.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'

@@ -1,10 +1,10 @@
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type Destination,
   listLocalSources,
   type Routes,
   readRoutes,
-} from '../../../core/jetstream/loss/routes.ts'
+} from '#core/jetstream/loss/routes.ts'
 import {groupBy} from '../group.ts'
 import {type LetterOrigin, streamKey} from '../origin.ts'
 

@@ -1,8 +1,8 @@
-import {quote} from '../../../core/base/text.ts'
-import type {StreamConfig} from '../../../core/jetstream/api/streams.ts'
-import {listLocalSources, listTransforms, type Routes} from '../../../core/jetstream/loss/routes.ts'
-import {applyTransform, reverseTransform} from '../../../core/jetstream/loss/transform.ts'
-import {covers} from '../../../core/message/subject.ts'
+import {quote} from '#core/base/text.ts'
+import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import {listLocalSources, listTransforms, type Routes} from '#core/jetstream/loss/routes.ts'
+import {applyTransform, reverseTransform} from '#core/jetstream/loss/transform.ts'
+import {covers} from '#core/message/subject.ts'
 import {refuse} from '../problems.ts'
 import type {OriginalPosition} from './originals.ts'
 

@@ -1,6 +1,6 @@
-import {largest} from '../../../core/base/integers.ts'
-import {bytes, counted, number} from '../../../core/output/human.ts'
-import type {ObjectProblem} from '../../../core/output/layout/findings.ts'
+import {largest} from '#core/base/integers.ts'
+import {bytes, counted, number} from '#core/output/human.ts'
+import type {ObjectProblem} from '#core/output/layout/findings.ts'
 import {describeSpace, isNear, type ServerFacts} from '../server-facts.ts'
 import {
   busyServers,

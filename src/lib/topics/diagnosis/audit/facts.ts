@@ -1,8 +1,8 @@
-import {NotFoundError} from '../../../core/base/errors.ts'
-import type {Answer, AnswerFault} from '../../../core/system-api/answer.ts'
-import type {Metadata} from '../../../core/system-api/archive-format.ts'
-import {conform} from '../../../core/system-api/conform.ts'
-import type {Question, Servers} from '../../../core/system-api/servers.ts'
+import {NotFoundError} from '#core/base/errors.ts'
+import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import type {Metadata} from '#core/system-api/archive-format.ts'
+import {conform} from '#core/system-api/conform.ts'
+import type {Question, Servers} from '#core/system-api/servers.ts'
 import {type Space, space} from '../server-facts.ts'
 import {readSystem, type System} from '../system/system.ts'
 

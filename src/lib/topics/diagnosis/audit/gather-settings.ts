@@ -1,8 +1,8 @@
-import {followsGoClient} from '../../../core/base/compat.ts'
-import {UsageError} from '../../../core/base/errors.ts'
-import {isObject, parseJson, toJson} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {parseCount, parseDuration} from '../../../core/base/units.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {isObject, parseJson, toJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {parseCount, parseDuration} from '#core/base/units.ts'
 import {
   Flags,
   type FlagValues,
@@ -11,11 +11,11 @@ import {
   withFallback,
   withFallbacks,
   withVariable,
-} from '../../../core/flags/flags.ts'
-import {readNamedFile} from '../../../core/os/files.ts'
-import {goDuration} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
-import {selection} from '../../../core/system-api/flags.ts'
+} from '#core/flags/flags.ts'
+import {readNamedFile} from '#core/os/files.ts'
+import {goDuration} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {selection} from '#core/system-api/flags.ts'
 
 /* The settings of `audit gather`: flags first, then the file of --config, then the defaults. */
 

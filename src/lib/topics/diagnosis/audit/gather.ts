@@ -1,8 +1,8 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {toJson} from '#core/base/json.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {
   type Answer,
   type AnswerFault,
@@ -12,17 +12,17 @@ import {
   NO_ANSWER,
   type ServerInfo,
   STOPPED,
-} from '../../../core/system-api/answer.ts'
+} from '#core/system-api/answer.ts'
 import {
   type ArchiveFault,
   describeProblem,
   METADATA_FILE,
   type Metadata,
-} from '../../../core/system-api/archive-format.ts'
-import {conform} from '../../../core/system-api/conform.ts'
-import {askServer} from '../../../core/system-api/requests.ts'
-import {type Question, REQUEST_KINDS} from '../../../core/system-api/servers.ts'
-import {userInfo} from '../../../core/system-api/user-info.ts'
+} from '#core/system-api/archive-format.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {askServer} from '#core/system-api/requests.ts'
+import {type Question, REQUEST_KINDS} from '#core/system-api/servers.ts'
+import {userInfo} from '#core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
 import {SubscriptionPages} from './subscription-pages.ts'

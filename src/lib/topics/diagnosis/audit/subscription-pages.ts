@@ -1,6 +1,6 @@
-import type {Json} from '../../../core/base/json.ts'
-import {conform} from '../../../core/system-api/conform.ts'
-import type {Question} from '../../../core/system-api/servers.ts'
+import type {Json} from '#core/base/json.ts'
+import {conform} from '#core/system-api/conform.ts'
+import type {Question} from '#core/system-api/servers.ts'
 
 const PAGE = {
   num_subscriptions: 0,

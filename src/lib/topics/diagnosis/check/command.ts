@@ -1,20 +1,14 @@
 import type {Interfaces} from '@oclif/core'
-import type {GoClient} from '../../../core/base/compat.ts'
-import {CliError, type ErrorDescription, Exit, UsageError} from '../../../core/base/errors.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {quote} from '../../../core/base/text.ts'
-import {delay} from '../../../core/base/timer.ts'
-import {NatsCommand} from '../../../core/command.ts'
-import {describeReadError} from '../../../core/connection/login/location.ts'
-import {
-  durationFlag,
-  Flags,
-  filterFlag,
-  withFallbacks,
-  withGroups,
-} from '../../../core/flags/flags.ts'
-import {replaceFile} from '../../../core/os/files.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
+import type {GoClient} from '#core/base/compat.ts'
+import {CliError, type ErrorDescription, Exit, UsageError} from '#core/base/errors.ts'
+import {toJson} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
+import {delay} from '#core/base/timer.ts'
+import {NatsCommand} from '#core/command.ts'
+import {describeReadError} from '#core/connection/login/location.ts'
+import {durationFlag, Flags, filterFlag, withFallbacks, withGroups} from '#core/flags/flags.ts'
+import {replaceFile} from '#core/os/files.ts'
+import type {Text} from '#core/output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
 import {
   type CheckResult,

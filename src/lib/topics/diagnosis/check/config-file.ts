@@ -1,13 +1,13 @@
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import type {Settings} from '../../../core/connection/settings/settings.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
 import {
   flagValue,
   validFields,
   YamlDocument,
   type YamlEntry,
   type YamlFlag,
-} from '../../../core/documents/yaml.ts'
-import {readNamedFile} from '../../../core/os/files.ts'
+} from '#core/documents/yaml.ts'
+import {readNamedFile} from '#core/os/files.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'
 import {jetstream} from './jetstream.ts'

@@ -1,24 +1,20 @@
-import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import {count, durationFlag, Flags, withFallbacks} from '../../../core/flags/flags.ts'
-import {type Listing, unreachable} from '../../../core/jetstream/api/pages.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import {count, durationFlag, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
 import {
   type AccountInfo,
   accountInfo,
   listTiers,
   type Usage,
-} from '../../../core/jetstream/api/requirements.ts'
-import {
-  listReachableStreams,
-  listStreams,
-  type StreamInfo,
-} from '../../../core/jetstream/api/streams.ts'
+} from '#core/jetstream/api/requirements.ts'
+import {listReachableStreams, listStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   isJoining,
   isMoveProgressing,
   listPeers,
   stuckMoveWarning,
-} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {bytes, counted, number, serverClock} from '../../../core/output/human.ts'
+} from '#core/jetstream/cluster/cluster-info.ts'
+import {bytes, counted, number, serverClock} from '#core/output/human.ts'
 import {
   hasUnsettled,
   listDownReplicas,

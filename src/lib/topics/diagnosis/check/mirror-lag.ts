@@ -1,8 +1,8 @@
 // A server takes the lag of a mirror from the last message that has arrived. Behind a narrow link,
 // that is 0 while most messages are still in transit.
-import {greatest, type Integer, minus, plus} from '../../../core/base/integers.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {readOrigin, type StreamInfo, streamInfo} from '../../../core/jetstream/api/streams.ts'
+import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {readOrigin, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readSettled} from '../thresholds/replicas.ts'
 
 /** The messages of its origin that a mirror lacks; undefined if the two cannot be compared. */

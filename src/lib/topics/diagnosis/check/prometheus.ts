@@ -1,5 +1,5 @@
 import {Counter, Gauge, Registry} from 'prom-client'
-import type {Integer} from '../../../core/base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 import {formatStatus, NAMESPACE} from './render.ts'
 import {type CheckResult, CODES, findWorstLevel} from './run.ts'
 

@@ -1,5 +1,5 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import {counted, number} from '../../../core/output/human.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {counted, number} from '#core/output/human.ts'
 import {type CheckStatus, isInverted, type Level, type Measure} from '../thresholds/status.ts'
 import {type CheckResult, findWorstLevel, LEVELS} from './run.ts'
 

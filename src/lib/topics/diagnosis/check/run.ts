@@ -1,18 +1,18 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Interfaces} from '@oclif/core'
-import {forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {describeError} from '../../../core/base/errors.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {setDeadline, within} from '../../../core/base/timer.ts'
-import {closeConnection, openConnection} from '../../../core/connection/connect.ts'
-import {withSystemLogin} from '../../../core/connection/login/local-login.ts'
-import {isSystemUser} from '../../../core/connection/login/system-user.ts'
-import {resolveSystemContext} from '../../../core/connection/settings/partner.ts'
-import type {Settings} from '../../../core/connection/settings/settings.ts'
-import {createApi, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {waitedTime} from '../../../core/output/human.ts'
-import {SILENT} from '../../../core/output/reporter.ts'
-import type {Servers} from '../../../core/system-api/servers.ts'
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {describeError} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {setDeadline, within} from '#core/base/timer.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {withSystemLogin} from '#core/connection/login/local-login.ts'
+import {isSystemUser} from '#core/connection/login/system-user.ts'
+import {resolveSystemContext} from '#core/connection/settings/partner.ts'
+import type {Settings} from '#core/connection/settings/settings.ts'
+import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {waitedTime} from '#core/output/human.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import type {CheckStatus, CheckVerdict, Level} from '../thresholds/status.ts'
 
 export type CheckResult = CheckVerdict & {
@@ -212,7 +212,7 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
     connection,
     jetstream: async () => createApi(await connection(), settings),
     async servers() {
-      const {LiveServers} = await import('../../../core/system-api/live.ts')
+      const {LiveServers} = await import('#core/system-api/live.ts')
       system ??= connectSystem()
       return new LiveServers(await system, settings.timeout.value)
     },

@@ -1,8 +1,8 @@
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {bytesFlag, count, durationFlag, Flags} from '../../../core/flags/flags.ts'
-import {bytes, counted, duration} from '../../../core/output/human.ts'
-import {readMetaGroup} from '../../../core/system-api/meta.ts'
-import {collectAnswers} from '../../../core/system-api/servers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {bytesFlag, count, durationFlag, Flags} from '#core/flags/flags.ts'
+import {bytes, counted, duration} from '#core/output/human.ts'
+import {readMetaGroup} from '#core/system-api/meta.ts'
+import {collectAnswers} from '#core/system-api/servers.ts'
 import {describeCertificateExpiry, readVariables, type ServerFacts} from '../server-facts.ts'
 import {isUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {

@@ -1,4 +1,4 @@
-import type {DeclaredFlag} from '../../../core/flags/facts.ts'
+import type {DeclaredFlag} from '#core/flags/facts.ts'
 import type {MonitoringCheck} from './run.ts'
 
 /** A flag of a check, or a property in its configuration file. */

@@ -1,7 +1,7 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {quoteForShell} from '../../../core/base/text.ts'
-import {type Advice, advise} from '../../../core/jetstream/health/advice.ts'
-import {counted, number} from '../../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {type Advice, advise} from '#core/jetstream/health/advice.ts'
+import {counted, number} from '#core/output/human.ts'
 import {
   type Finding,
   type Note,
@@ -9,9 +9,9 @@ import {
   renderFindings,
   type Severity,
   worstFirst,
-} from '../../../core/output/layout/findings.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
-import type {Servers} from '../../../core/system-api/servers.ts'
+} from '#core/output/layout/findings.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import {ACCOUNT_CHECKS, LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
 import * as rules from '../system/rules.ts'
 import {formatMetaTitle, formatStreamTitle, readSystem, type System} from '../system/system.ts'

@@ -1,19 +1,15 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {delay} from '../../../core/base/timer.ts'
-import {command, formatCommands} from '../../../core/jetstream/health/advice.ts'
-import {mayBeBehind} from '../../../core/jetstream/health/progress/behind.ts'
-import {findPossiblySkipped} from '../../../core/jetstream/health/progress/missed.ts'
-import {needsSecondSample} from '../../../core/jetstream/health/progress/problems.ts'
-import {
-  countBacklog,
-  INTERVAL_MS,
-  type Sample,
-} from '../../../core/jetstream/health/progress/sample.ts'
-import {isQuiet, mayBeStuck} from '../../../core/jetstream/health/progress/stuck.ts'
-import {counted} from '../../../core/output/human.ts'
-import {NOT_CHECKED, type Note} from '../../../core/output/layout/findings.ts'
-import {mayBeTooLarge} from '../../../core/system-api/answer.ts'
-import type {Servers} from '../../../core/system-api/servers.ts'
+import {CliError} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
+import {command, formatCommands} from '#core/jetstream/health/advice.ts'
+import {mayBeBehind} from '#core/jetstream/health/progress/behind.ts'
+import {findPossiblySkipped} from '#core/jetstream/health/progress/missed.ts'
+import {needsSecondSample} from '#core/jetstream/health/progress/problems.ts'
+import {countBacklog, INTERVAL_MS, type Sample} from '#core/jetstream/health/progress/sample.ts'
+import {isQuiet, mayBeStuck} from '#core/jetstream/health/progress/stuck.ts'
+import {counted} from '#core/output/human.ts'
+import {NOT_CHECKED, type Note} from '#core/output/layout/findings.ts'
+import {mayBeTooLarge} from '#core/system-api/answer.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import {findProblems, PROGRESS_CHECKS} from '../lint/catalog.ts'
 import {createLintSetup} from '../lint/setup.ts'
 import {

@@ -1,7 +1,7 @@
-import {quoteForShell} from '../../../core/base/text.ts'
-import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '../../../core/system-api/answer.ts'
-import {parseAddresses, showAddress} from '../../../core/system-api/monitoring/addresses.ts'
-import type {Servers} from '../../../core/system-api/servers.ts'
+import {quoteForShell} from '#core/base/text.ts'
+import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '#core/system-api/answer.ts'
+import {parseAddresses, showAddress} from '#core/system-api/monitoring/addresses.ts'
+import type {Servers} from '#core/system-api/servers.ts'
 import type {StreamCheckName} from '../lint/catalog.ts'
 import {
   formatStreamTitle,

@@ -1,31 +1,31 @@
-import {createLimiter, forEachConcurrently} from '../../../core/base/concurrent.ts'
-import {CliError} from '../../../core/base/errors.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {type JetStreamApi, readDomain} from '../../../core/jetstream/api/api.ts'
-import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
+import {createLimiter, forEachConcurrently} from '#core/base/concurrent.ts'
+import {CliError} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
+import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
-} from '../../../core/jetstream/api/consumers.ts'
-import {formatOrigin, getOwnDomain} from '../../../core/jetstream/api/domains.ts'
-import {type Listing, unreachable} from '../../../core/jetstream/api/pages.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {formatOrigin, getOwnDomain} from '#core/jetstream/api/domains.ts'
+import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
 import {
   listReachableStreams,
   readOrigin,
   type StreamInfo,
   streamInfo,
   streamNames,
-} from '../../../core/jetstream/api/streams.ts'
-import {OBJECT, toBucketName} from '../../../core/jetstream/bucket/kind.ts'
-import {describeDown, listOfflinePeers} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {findMirrorOrigin} from '../../../core/jetstream/health/mirror.ts'
-import {observeStreams} from '../../../core/jetstream/health/progress/observe.ts'
-import {createSample, type Sample} from '../../../core/jetstream/health/progress/sample.ts'
-import {serverClock} from '../../../core/output/human.ts'
-import {forwardTo} from '../../../core/output/reporter.ts'
-import {conform} from '../../../core/system-api/conform.ts'
-import {ABANDONED, findOrphanedChunks, type Orphan} from '../../object/contents.ts'
+} from '#core/jetstream/api/streams.ts'
+import {OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
+import {describeDown, listOfflinePeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
+import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
+import {createSample, type Sample} from '#core/jetstream/health/progress/sample.ts'
+import {serverClock} from '#core/output/human.ts'
+import {forwardTo} from '#core/output/reporter.ts'
+import {conform} from '#core/system-api/conform.ts'
+import {ABANDONED, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
 import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
 import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'

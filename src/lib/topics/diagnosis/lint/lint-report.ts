@@ -1,27 +1,23 @@
-import {CliError} from '../../../core/base/errors.ts'
-import {getServerInfo} from '../../../core/connection/settings/servers.ts'
-import {ApiError, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {ErrorCode} from '../../../core/jetstream/api/error-codes.ts'
-import {accountInfo, jetstreamVersion} from '../../../core/jetstream/api/requirements.ts'
-import {formatCommands} from '../../../core/jetstream/health/advice.ts'
-import {listDeadLetterStreams} from '../../../core/jetstream/health/dead-letter-streams.ts'
-import {
-  type LimitedConsumer,
-  listLimited,
-  unrecorded,
-} from '../../../core/jetstream/health/unrecorded.ts'
-import {inTime} from '../../../core/jetstream/hints/failure.ts'
-import {counted} from '../../../core/output/human.ts'
+import {CliError} from '#core/base/errors.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
+import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import {accountInfo, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
+import {formatCommands} from '#core/jetstream/health/advice.ts'
+import {listDeadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
+import {type LimitedConsumer, listLimited, unrecorded} from '#core/jetstream/health/unrecorded.ts'
+import {inTime} from '#core/jetstream/hints/failure.ts'
+import {counted} from '#core/output/human.ts'
 import {
   type Finding,
   type ObjectProblem,
   renderFindings,
   type Severity,
   worstFirst,
-} from '../../../core/output/layout/findings.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
-import {collectAnswers, describeFaults, type Servers} from '../../../core/system-api/servers.ts'
-import {accountWarnings} from '../../account/info.ts'
+} from '#core/output/layout/findings.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import {collectAnswers, describeFaults, type Servers} from '#core/system-api/servers.ts'
+import {accountWarnings} from '#topics/account/info.ts'
 import {describeOpenMonitoring, readVariables} from '../server-facts.ts'
 import {completeAdvice} from './advice/complete.ts'
 import {

@@ -1,5 +1,5 @@
-import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
-import {isOneFailureAway} from '../../../core/jetstream/cluster/cluster-info.ts'
+import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
+import {isOneFailureAway} from '#core/jetstream/cluster/cluster-info.ts'
 import {formatNames} from '../thresholds/status.ts'
 import type {LintFinding} from './catalog.ts'
 

@@ -1,14 +1,14 @@
-import {sortVersions} from '../../../core/base/server-versions.ts'
-import {joinWithAnd} from '../../../core/base/text.ts'
+import {sortVersions} from '#core/base/server-versions.ts'
+import {joinWithAnd} from '#core/base/text.ts'
 import {
   describeMove,
   isMoveProgressing,
   listPeers,
   MAX_LAG,
-} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {listLimited, unrecorded} from '../../../core/jetstream/health/unrecorded.ts'
-import {bytes, counted, duration, serverClock} from '../../../core/output/human.ts'
-import type {Finding, ObjectProblem} from '../../../core/output/layout/findings.ts'
+} from '#core/jetstream/cluster/cluster-info.ts'
+import {listLimited, unrecorded} from '#core/jetstream/health/unrecorded.ts'
+import {bytes, counted, duration, serverClock} from '#core/output/human.ts'
+import type {Finding, ObjectProblem} from '#core/output/layout/findings.ts'
 import {completeAdvice} from '../lint/advice/complete.ts'
 import {LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
 import {createLintSetup} from '../lint/setup.ts'

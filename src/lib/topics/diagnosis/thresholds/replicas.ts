@@ -1,7 +1,7 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import {poll} from '../../../core/base/retry.ts'
-import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
-import {type Listing, unreachable} from '../../../core/jetstream/api/pages.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {poll} from '#core/base/retry.ts'
+import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
+import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
 import {
   describeDown,
   describeMove,
@@ -10,8 +10,8 @@ import {
   listPeers,
   listTargets,
   stuckMoveWarning,
-} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {counted, serverClock} from '../../../core/output/human.ts'
+} from '#core/jetstream/cluster/cluster-info.ts'
+import {counted, serverClock} from '#core/output/human.ts'
 import {
   type CheckStatus,
   type CheckVerdict,

@@ -1,10 +1,10 @@
-import {followsGoClient} from '../../../core/base/compat.ts'
-import {UsageError} from '../../../core/base/errors.ts'
-import {type Integer, readInteger} from '../../../core/base/integers.ts'
-import {durationFlag, limit, valueFlag} from '../../../core/flags/flags.ts'
-import type {PeerInfo} from '../../../core/jetstream/api/cluster.ts'
-import type {SourceState} from '../../../core/jetstream/api/streams.ts'
-import {counted, duration, number, shortList} from '../../../core/output/human.ts'
+import {followsGoClient} from '#core/base/compat.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import {durationFlag, limit, valueFlag} from '#core/flags/flags.ts'
+import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
+import type {SourceState} from '#core/jetstream/api/streams.ts'
+import {counted, duration, number, shortList} from '#core/output/human.ts'
 
 export type Level = 'ok' | 'warning' | 'critical' | 'unknown'
 

@@ -1,7 +1,7 @@
 // A copy names the revision of its original, so that a second run knows where to continue.
 import {nuid} from '@nats-io/nats-core'
-import {type Integer, toInteger} from '../../../core/base/integers.ts'
-import type {HeaderList} from '../../../core/message/headers.ts'
+import {type Integer, toInteger} from '#core/base/integers.ts'
+import type {HeaderList} from '#core/message/headers.ts'
 import type {Entry} from '../entry.ts'
 
 const ID = 'Nats-Msg-Id'

@@ -1,9 +1,9 @@
 // The entries that a mirror has stored under the name of its origin.
-import type {Integer} from '../../../core/base/integers.ts'
-import type {Bucket} from '../../../core/jetstream/bucket/keys.ts'
-import type {ReadContext} from '../../../core/jetstream/read/slice.ts'
-import {parseTtl} from '../../../core/message/ttl.ts'
-import type {Receiver} from '../../../core/wire/receiver.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Bucket} from '#core/jetstream/bucket/keys.ts'
+import type {ReadContext} from '#core/jetstream/read/slice.ts'
+import {parseTtl} from '#core/message/ttl.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
 import {type Entry, frameEntry} from '../entry.ts'
 import {readRevisions} from '../scan.ts'
 

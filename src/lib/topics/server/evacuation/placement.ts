@@ -1,8 +1,8 @@
-import type {Integer} from '../../../core/base/integers.ts'
-import type {ClusterInfo} from '../../../core/jetstream/api/cluster.ts'
-import type {Answer} from '../../../core/system-api/answer.ts'
-import {conform, integers} from '../../../core/system-api/conform.ts'
-import {collectAnswers, type Servers} from '../../../core/system-api/servers.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
+import type {Answer} from '#core/system-api/answer.ts'
+import {conform, integers} from '#core/system-api/conform.ts'
+import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const CONFIG = {
   num_replicas: 0,

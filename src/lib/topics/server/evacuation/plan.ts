@@ -1,5 +1,5 @@
-import {listServers} from '../../../core/jetstream/cluster/move/peers.ts'
-import {bytes} from '../../../core/output/human.ts'
+import {listServers} from '#core/jetstream/cluster/move/peers.ts'
+import {bytes} from '#core/output/human.ts'
 import type {ClusterPlacement, JetStreamServer, PlacedStream} from './placement.ts'
 
 /** What becomes of a stream when a server is evacuated. */

@@ -1,15 +1,15 @@
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {poll} from '../../../core/base/retry.ts'
-import {listPeers} from '../../../core/jetstream/cluster/cluster-info.ts'
-import {listServers} from '../../../core/jetstream/cluster/move/peers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {poll} from '#core/base/retry.ts'
+import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listServers} from '#core/jetstream/cluster/move/peers.ts'
 import {
   describeUnfinished,
   explainInterrupt,
   START_MS,
   type WaitOptions,
-} from '../../../core/jetstream/cluster/move/wait.ts'
-import {counted} from '../../../core/output/human.ts'
-import {withStatusLine} from '../../../core/output/status-line.ts'
+} from '#core/jetstream/cluster/move/wait.ts'
+import {counted} from '#core/output/human.ts'
+import {withStatusLine} from '#core/output/status-line.ts'
 import type {ClusterPlacement, PlacedStream} from './placement.ts'
 import {
   findObstacle,

@@ -1,13 +1,13 @@
-import {CliError, describeError, Exit, ExitCode} from '../../../core/base/errors.ts'
-import {NatsCommand} from '../../../core/command.ts'
-import type {confirmation, FlagValues} from '../../../core/flags/flags.ts'
+import {CliError, describeError, Exit, ExitCode} from '#core/base/errors.ts'
+import {NatsCommand} from '#core/command.ts'
+import type {confirmation, FlagValues} from '#core/flags/flags.ts'
 import {
   type Announcement,
   type LossPlan,
   reportForecasts,
-} from '../../../core/jetstream/api/destructive/announcement.ts'
-import {shortList} from '../../../core/output/human.ts'
-import type {Text} from '../../../core/output/sanitize.ts'
+} from '#core/jetstream/api/destructive/announcement.ts'
+import {shortList} from '#core/output/human.ts'
+import type {Text} from '#core/output/sanitize.ts'
 
 /** The change of one stream or consumer. */
 export type BulkStep<R extends object> = {

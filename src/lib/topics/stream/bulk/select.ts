@@ -1,26 +1,17 @@
 import {existsSync} from 'node:fs'
-import {mapConcurrently} from '../../../core/base/concurrent.ts'
-import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
-import {nearestName} from '../../../core/base/flag-words.ts'
-import {CONCURRENCY} from '../../../core/base/limits.ts'
-import {quote} from '../../../core/base/text.ts'
-import {Args} from '../../../core/flags/flags.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {
-  type ConsumerInfo,
-  consumerInfo,
-  consumerNames,
-} from '../../../core/jetstream/api/consumers.ts'
-import {checkName, isName, isSystemStream} from '../../../core/jetstream/api/name.ts'
-import {offerAll, streamArg} from '../../../core/jetstream/api/pick.ts'
-import {
-  checkExists,
-  type StreamInfo,
-  streamInfo,
-  streamNames,
-} from '../../../core/jetstream/api/streams.ts'
-import {counted} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {mapConcurrently} from '#core/base/concurrent.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {nearestName} from '#core/base/flag-words.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import {quote} from '#core/base/text.ts'
+import {Args} from '#core/flags/flags.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {type ConsumerInfo, consumerInfo, consumerNames} from '#core/jetstream/api/consumers.ts'
+import {checkName, isName, isSystemStream} from '#core/jetstream/api/name.ts'
+import {offerAll, streamArg} from '#core/jetstream/api/pick.ts'
+import {checkExists, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isPattern, matches} from './pattern.ts'
 
 /** Help text of the commands that take several names. */

@@ -1,9 +1,9 @@
-import {ExitCode, NotFoundError, UsageError} from '../../../core/base/errors.ts'
-import {isObject} from '../../../core/base/json.ts'
-import {quote, quoteForShell} from '../../../core/base/text.ts'
-import {parseDuration} from '../../../core/base/units.ts'
-import {parseDocument} from '../../../core/documents/json-file.ts'
-import type {FlagFacts} from '../../../core/flags/facts.ts'
+import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {isObject} from '#core/base/json.ts'
+import {quote, quoteForShell} from '#core/base/text.ts'
+import {parseDuration} from '#core/base/units.ts'
+import {parseDocument} from '#core/documents/json-file.ts'
+import type {FlagFacts} from '#core/flags/facts.ts'
 import {
   aboutFlag,
   count,
@@ -22,24 +22,24 @@ import {
   textFlag,
   withFacts,
   withFallbacks,
-} from '../../../core/flags/flags.ts'
-import {simplify} from '../../../core/flags/printed-values.ts'
-import type {Contradictions} from '../../../core/flags/usage.ts'
-import type {StreamConfig, StreamSource} from '../../../core/jetstream/api/streams.ts'
+} from '#core/flags/flags.ts'
+import {simplify} from '#core/flags/printed-values.ts'
+import type {Contradictions} from '#core/flags/usage.ts'
+import type {StreamConfig, StreamSource} from '#core/jetstream/api/streams.ts'
 import {
   type Conversions,
   changesByFlags,
   type Field,
   normalise,
-} from '../../../core/jetstream/config/fields.ts'
-import {expandDomain} from '../../../core/jetstream/config/source-domain.ts'
+} from '#core/jetstream/config/fields.ts'
+import {expandDomain} from '#core/jetstream/config/source-domain.ts'
 import {
   changeStream,
   checkTransforms,
   defaultWindow,
   SOURCE_FIELDS,
   STREAM_FIELDS,
-} from '../../../core/jetstream/config/stream-fields.ts'
+} from '#core/jetstream/config/stream-fields.ts'
 
 const maximum = limit(-1)
 const size = sizeLimit(-1)

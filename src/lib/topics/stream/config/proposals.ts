@@ -1,11 +1,11 @@
 // What a new stream gets without a flag, where that depends on the server. Drafts have no `api`.
 
-import type {Integer} from '../../../core/base/integers.ts'
-import {DEFAULT_MAX_BYTES} from '../../../core/jetstream/api/account-limits.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {jetstreamHas} from '../../../core/jetstream/api/requirements.ts'
-import {AccountDefaults} from '../../../core/jetstream/change/complete.ts'
-import {defaultWindow} from '../../../core/jetstream/config/stream-fields.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {DEFAULT_MAX_BYTES} from '#core/jetstream/api/account-limits.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
+import {AccountDefaults} from '#core/jetstream/change/complete.ts'
+import {defaultWindow} from '#core/jetstream/config/stream-fields.ts'
 import type {StreamOptions} from './flags.ts'
 
 /** The answer for --max-bytes: no limit, unless the account requires one. */

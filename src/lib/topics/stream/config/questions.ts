@@ -1,19 +1,19 @@
-import type {UsageError} from '../../../core/base/errors.ts'
-import {CliError, ExitCode} from '../../../core/base/errors.ts'
-import {type Integer, parseInteger} from '../../../core/base/integers.ts'
-import {toJson} from '../../../core/base/json.ts'
-import {shellLine} from '../../../core/base/text.ts'
-import {toRfc3339} from '../../../core/base/units.ts'
-import {readDurationLimit, readLimit, readSizeLimit} from '../../../core/flags/flags.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {ifFound} from '../../../core/jetstream/api/api.ts'
-import {checkName} from '../../../core/jetstream/api/name.ts'
-import type {StreamSource, Transform} from '../../../core/jetstream/api/streams.ts'
-import {streamInfo} from '../../../core/jetstream/api/streams.ts'
-import {askQuestions} from '../../../core/jetstream/change/answers.ts'
-import {checkSubject} from '../../../core/message/subject.ts'
-import {subjectMapping} from '../../../core/message/subject-mapping.ts'
-import {goDuration} from '../../../core/output/human.ts'
+import type {UsageError} from '#core/base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {type Integer, parseInteger} from '#core/base/integers.ts'
+import {toJson} from '#core/base/json.ts'
+import {shellLine} from '#core/base/text.ts'
+import {toRfc3339} from '#core/base/units.ts'
+import {readDurationLimit, readLimit, readSizeLimit} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import type {StreamSource, Transform} from '#core/jetstream/api/streams.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {askQuestions} from '#core/jetstream/change/answers.ts'
+import {checkSubject} from '#core/message/subject.ts'
+import {subjectMapping} from '#core/message/subject-mapping.ts'
+import {goDuration} from '#core/output/human.ts'
 import {
   type AnswerCheck,
   askChoice,
@@ -21,9 +21,9 @@ import {
   askYes,
   checkWith,
   needAnswers,
-} from '../../../core/output/prompt/ask.ts'
-import {shouldAsk} from '../../../core/output/prompt/questions.ts'
-import {writeError} from '../../../core/output/stdout.ts'
+} from '#core/output/prompt/ask.ts'
+import {shouldAsk} from '#core/output/prompt/questions.ts'
+import {writeError} from '#core/output/stdout.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'
 

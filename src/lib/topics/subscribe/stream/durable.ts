@@ -1,19 +1,19 @@
-import {UsageError} from '../../../core/base/errors.ts'
-import {ifFound, type JetStreamApi} from '../../../core/jetstream/api/api.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
   consumerInfoIfPermitted,
   isPush,
-} from '../../../core/jetstream/api/consumers.ts'
-import {Announcement} from '../../../core/jetstream/api/destructive/announcement.ts'
-import {sendConsumer} from '../../../core/jetstream/api/destructive/requests.ts'
-import {warnIfDeliveryDeletes} from '../../../core/jetstream/consume/no-ack.ts'
-import {Pull} from '../../../core/jetstream/consume/pull.ts'
-import {Push} from '../../../core/jetstream/consume/push.ts'
-import {deliverPolicy} from '../../../core/jetstream/read/temporary.ts'
-import {counted} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+} from '#core/jetstream/api/consumers.ts'
+import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {sendConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
+import {Pull} from '#core/jetstream/consume/pull.ts'
+import {Push} from '#core/jetstream/consume/push.ts'
+import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
 import {describeStart, readStart} from './source.ts'

@@ -1,6 +1,6 @@
-import {matcher} from '../../../core/message/subject.ts'
-import type {Delivered, Receiver} from '../../../core/wire/receiver.ts'
-import type {Frame} from '../../../core/wire/scanner.ts'
+import {matcher} from '#core/message/subject.ts'
+import type {Delivered, Receiver} from '#core/wire/receiver.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 import {type LimitOptions, ReceptionLimits} from '../reception.ts'
 import type {Details, MessageOrigin, MessageSink} from '../writers.ts'
 

@@ -1,7 +1,7 @@
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {checkName} from '../../../core/jetstream/api/name.ts'
-import {streamInfo} from '../../../core/jetstream/api/streams.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception.ts'
 import type {MessageSink} from '../writers.ts'
@@ -52,10 +52,8 @@ export async function readStream(
     const names = subjects.length > 0 ? subjects : ['>']
     intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
 
-    const {readSlice} = await import('../../../core/jetstream/read/reader.ts')
-    const method = direct
-      ? (await import('../../../core/jetstream/read/direct.ts')).readDirect
-      : undefined
+    const {readSlice} = await import('#core/jetstream/read/reader.ts')
+    const method = direct ? (await import('#core/jetstream/read/direct.ts')).readDirect : undefined
     const needsOneStream = flags.backup !== undefined
     intake.begin()
     await readSlice(api, slice, intake, {

@@ -1,16 +1,16 @@
-import {NotFoundError, UsageError} from '../../../core/base/errors.ts'
-import {toRequirement} from '../../../core/base/server-versions.ts'
-import type {JetStreamApi} from '../../../core/jetstream/api/api.ts'
-import {checkName} from '../../../core/jetstream/api/name.ts'
-import {checkFeatures} from '../../../core/jetstream/api/requirements.ts'
-import {currentEnd, streamServerHas} from '../../../core/jetstream/api/stream-state.ts'
-import {streamNames} from '../../../core/jetstream/api/streams.ts'
-import {checkSequence} from '../../../core/jetstream/read/check-sequence.ts'
-import {stateIfPermitted} from '../../../core/jetstream/read/method.ts'
-import type {Start} from '../../../core/jetstream/read/position.ts'
-import type {Slice} from '../../../core/jetstream/read/slice.ts'
-import {duration, goDuration} from '../../../core/output/human.ts'
-import type {Reporter} from '../../../core/output/reporter.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {toRequirement} from '#core/base/server-versions.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {checkName} from '#core/jetstream/api/name.ts'
+import {checkFeatures} from '#core/jetstream/api/requirements.ts'
+import {currentEnd, streamServerHas} from '#core/jetstream/api/stream-state.ts'
+import {streamNames} from '#core/jetstream/api/streams.ts'
+import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
+import {stateIfPermitted} from '#core/jetstream/read/method.ts'
+import type {Start} from '#core/jetstream/read/position.ts'
+import type {Slice} from '#core/jetstream/read/slice.ts'
+import {duration, goDuration} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
 
 /**
@@ -31,7 +31,7 @@ export async function findSourceStream(
   const lists = await Promise.all(subjects.map((subject) => streamNames(api, subject)))
   const unstored = subjects.find((_, i) => lists[i]?.length === 0)
   if (unstored !== undefined) {
-    const {suggestStreamFlag} = await import('../../../core/jetstream/hints/subjects.ts')
+    const {suggestStreamFlag} = await import('#core/jetstream/hints/subjects.ts')
     const hint = await suggestStreamFlag(api, unstored)
     throw new NotFoundError(`no stream found with subject: ${unstored}`, hint)
   }

@@ -15,11 +15,8 @@ import {tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
 import {buildSync} from 'esbuild'
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest'
-import {quote} from '../../../../../src/lib/core/base/text.ts'
-import {
-  type Context,
-  emptyContext,
-} from '../../../../../src/lib/core/connection/context-store/context.ts'
+import {quote} from '#core/base/text.ts'
+import {type Context, emptyContext} from '#core/connection/context-store/context.ts'
 import {
   contextNames,
   contextPath,
@@ -29,14 +26,14 @@ import {
   readContext,
   readSelectedContext,
   selectedContext,
-} from '../../../../../src/lib/core/connection/context-store/store.ts'
+} from '#core/connection/context-store/store.ts'
 import {
   removeContext,
   selectContext,
   unselectContext,
   updateContext,
-} from '../../../../../src/lib/core/connection/context-store/write.ts'
-import {filePath} from '../../../../../src/lib/core/connection/login/location.ts'
+} from '#core/connection/context-store/write.ts'
+import {filePath} from '#core/connection/login/location.ts'
 
 let home: string
 const saved = (name: string) => join(home, '.config/nats/context', `${name}.json`)

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {chooseLogin} from '../../../../../src/lib/core/connection/login/auth.ts'
-import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
-import {connectionVariables} from '../../../../../src/lib/core/connection/variables.ts'
+import {chooseLogin} from '#core/connection/login/auth.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {connectionVariables} from '#core/connection/variables.ts'
 
 function choose(
   flags: Record<string, string>,

@@ -1,11 +1,11 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {chooseLogin} from '../../../../../src/lib/core/connection/login/auth.ts'
-import {signer} from '../../../../../src/lib/core/connection/login/credentials.ts'
-import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
-import {operatorAuth} from '../../../../support/fixtures/auth.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
+import {chooseLogin} from '#core/connection/login/auth.ts'
+import {signer} from '#core/connection/login/credentials.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {operatorAuth} from '#support/fixtures/auth.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 
 test.each(['jwt', 'creds'] as const)(
   'a renewed %s file is used for the next login',

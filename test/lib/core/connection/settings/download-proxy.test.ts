@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {findDownloadProxy} from '../../../../../src/lib/core/connection/settings/download-proxy.ts'
+import {findDownloadProxy} from '#core/connection/settings/download-proxy.ts'
 
 const find = (url: string, env: Record<string, string>) =>
   findDownloadProxy(new URL(url), undefined, env)?.href

@@ -1,9 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {
-  formatMaskedUrl,
-  parseServers,
-} from '../../../../../src/lib/core/connection/settings/servers.ts'
-import {formatAddress, formatUrl} from '../../../../../src/lib/core/wire/server.ts'
+import {formatMaskedUrl, parseServers} from '#core/connection/settings/servers.ts'
+import {formatAddress, formatUrl} from '#core/wire/server.ts'
 
 const one = (text: string) => parseServers(text, '--server')[0]!
 const problem = (text: string, where = '--server') => {

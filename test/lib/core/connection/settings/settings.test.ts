@@ -4,8 +4,8 @@ import {
   resolveSettings,
   type Settings,
   textSettings,
-} from '../../../../../src/lib/core/connection/settings/settings.ts'
-import {formatUrl} from '../../../../../src/lib/core/wire/server.ts'
+} from '#core/connection/settings/settings.ts'
+import {formatUrl} from '#core/wire/server.ts'
 
 const context = (values: object) => ({name: 'dev', context: values as Record<string, unknown>})
 const shown = (settings: Settings, flag: keyof typeof textSettings) => {

@@ -1,5 +1,5 @@
 import {expect, test, vi} from 'vitest'
-import {Authorities} from '../../../../../src/lib/core/connection/tls/authorities.ts'
+import {Authorities} from '#core/connection/tls/authorities.ts'
 
 const fail = (code: string) => Object.assign(new Error(code), {code})
 const UNKNOWN = fail('UNABLE_TO_VERIFY_LEAF_SIGNATURE')

@@ -1,9 +1,9 @@
 import {X509Certificate} from 'node:crypto'
 import {readFileSync} from 'node:fs'
 import {expect, test} from 'vitest'
-import {createCertificateCheck} from '../../../../../src/lib/core/connection/tls/verify.ts'
-import {forwardTo} from '../../../../../src/lib/core/output/reporter.ts'
-import {certificateAuthority} from '../../../../support/fixtures/certs.ts'
+import {createCertificateCheck} from '#core/connection/tls/verify.ts'
+import {forwardTo} from '#core/output/reporter.ts'
+import {certificateAuthority} from '#support/fixtures/certs.ts'
 
 // Node can refuse SHA-1 before this check, so a connection would not show that it is missing.
 test.each([

@@ -2,9 +2,9 @@ import {X509Certificate} from 'node:crypto'
 import {readFileSync} from 'node:fs'
 import {rootCertificates} from 'node:tls'
 import {expect, test} from 'vitest'
-import {readFields} from '../../../../../src/lib/core/connection/tls/x509.ts'
-import {certificateAuthority} from '../../../../support/fixtures/certs.ts'
-import {generator} from '../../../../support/random/random.ts'
+import {readFields} from '#core/connection/tls/x509.ts'
+import {certificateAuthority} from '#support/fixtures/certs.ts'
+import {generator} from '#support/random/random.ts'
 
 const authority = await certificateAuthority('Root')
 

@@ -1,10 +1,10 @@
 import {headers, type Msg} from '@nats-io/nats-core'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
-import {explainApiError} from '../../../../../src/lib/core/jetstream/hints/explain.ts'
-import {publishOne} from '../../../../../src/lib/core/jetstream/publish/one.ts'
-import {connectAsCommand} from '../../../../support/servers/connection.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {explainApiError} from '#core/jetstream/hints/explain.ts'
+import {publishOne} from '#core/jetstream/publish/one.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = `
   jetstream: {domain: hub}

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {ErrorCode} from '../../../../../src/lib/core/jetstream/api/error-codes.ts'
-import codes from '../../../../../src/lib/topics/errors/codes.json'
+import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
+import codes from '#topics/errors/codes.json'
 
 test('names and numbers are those of the server', () => {
   const entries = codes.map((one) => [one.constant.replace(/^JS|(Err)?F?$/g, ''), one.error_code])

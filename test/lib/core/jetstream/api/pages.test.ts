@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {collectPages, unreachable} from '../../../../../src/lib/core/jetstream/api/pages.ts'
+import {collectPages, unreachable} from '#core/jetstream/api/pages.ts'
 
 /** Simulates a server that lists these names, with at most `limit` on each page. */
 const serve = (names: () => string[], limit: number) => async (offset: number) => {

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {findReservable} from '../../../../../src/lib/core/jetstream/api/reservation.ts'
+import {findReservable} from '#core/jetstream/api/reservation.ts'
 
 const account = {limits: {max_storage: 90}}
 const replicated = {name: 'NEW', num_replicas: 3}

@@ -1,11 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {
-  type BalanceMember,
-  describePlan,
-  planBalance,
-} from '../../../../../src/lib/core/jetstream/cluster/balance.ts'
-import {peerNames} from '../../../../../src/lib/core/jetstream/cluster/cluster-info.ts'
-import {countLeaders, renderLeaders} from '../../../../../src/lib/core/jetstream/cluster/leaders.ts'
+import {type BalanceMember, describePlan, planBalance} from '#core/jetstream/cluster/balance.ts'
+import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
+import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 
 test.each([
   [

@@ -1,13 +1,8 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {
-  CONSUMER,
-  overlay,
-  readConfigFile,
-  STREAM,
-} from '../../../../../src/lib/core/jetstream/change/edit.ts'
-import {CONSUMER_FIELDS} from '../../../../../src/lib/core/jetstream/config/consumer-fields.ts'
+import {CONSUMER, overlay, readConfigFile, STREAM} from '#core/jetstream/change/edit.ts'
+import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   configFaults,
   configNeeds,
@@ -16,12 +11,12 @@ import {
   normalise,
   renderDifferences,
   unknownFields,
-} from '../../../../../src/lib/core/jetstream/config/fields.ts'
-import {withoutServerMetadata} from '../../../../../src/lib/core/jetstream/config/metadata.ts'
-import {STREAM_FIELDS} from '../../../../../src/lib/core/jetstream/config/stream-fields.ts'
-import {configFromYaml, configToYaml} from '../../../../../src/lib/core/jetstream/config/yaml.ts'
-import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
+} from '#core/jetstream/config/fields.ts'
+import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
+import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {configFromYaml, configToYaml} from '#core/jetstream/config/yaml.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
 
 /** The configuration of a stream from a server, with an unknown field. */
 const stream = {

@@ -1,11 +1,11 @@
 import type {Msg} from '@nats-io/nats-core'
 import {expect, onTestFinished, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
-import {Acknowledger} from '../../../../../src/lib/core/jetstream/consume/acknowledger.ts'
-import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {connectTo} from '../../../../support/servers/client.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('a batch that is confirmed twice does not end the wait for the next one', async () => {
   const server = await startServer()

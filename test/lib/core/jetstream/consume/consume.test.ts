@@ -1,12 +1,12 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describe, expect, onTestFinished, test, vi} from 'vitest'
-import {readConsumer} from '../../../../../src/lib/core/jetstream/api/consumers.ts'
-import {lateError} from '../../../../../src/lib/core/jetstream/consume/look-up.ts'
-import {WaitLimit} from '../../../../../src/lib/core/jetstream/consume/pull.ts'
-import {reportProgress} from '../../../../../src/lib/core/jetstream/consume/replies.ts'
-import {planRequest} from '../../../../../src/lib/core/jetstream/read/protocol/request.ts'
-import {readStatus} from '../../../../../src/lib/core/jetstream/read/protocol/status.ts'
-import {Frame} from '../../../../../src/lib/core/wire/scanner.ts'
+import {readConsumer} from '#core/jetstream/api/consumers.ts'
+import {lateError} from '#core/jetstream/consume/look-up.ts'
+import {WaitLimit} from '#core/jetstream/consume/pull.ts'
+import {reportProgress} from '#core/jetstream/consume/replies.ts'
+import {planRequest} from '#core/jetstream/read/protocol/request.ts'
+import {readStatus} from '#core/jetstream/read/protocol/status.ts'
+import {Frame} from '#core/wire/scanner.ts'
 
 /** A message with headers and an empty body. */
 function frameOf(headers: string): Frame {

@@ -1,11 +1,8 @@
 import {expect, test} from 'vitest'
-import {readConsumer} from '../../../../../src/lib/core/jetstream/api/consumers.ts'
-import {readStreamInfo} from '../../../../../src/lib/core/jetstream/api/streams.ts'
-import {consumerProblems} from '../../../../../src/lib/core/jetstream/health/consumer.ts'
-import {
-  findPossiblySkipped,
-  findSkipped,
-} from '../../../../../src/lib/core/jetstream/health/progress/missed.ts'
+import {readConsumer} from '#core/jetstream/api/consumers.ts'
+import {readStreamInfo} from '#core/jetstream/api/streams.ts'
+import {consumerProblems} from '#core/jetstream/health/consumer.ts'
+import {findPossiblySkipped, findSkipped} from '#core/jetstream/health/progress/missed.ts'
 
 const at = (second: number) => new Date(1e12 + 1000 * second).toISOString()
 

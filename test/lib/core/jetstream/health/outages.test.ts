@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import type {ConsumerInfo} from '../../../../../src/lib/core/jetstream/api/consumers.ts'
-import type {StreamInfo} from '../../../../../src/lib/core/jetstream/api/streams.ts'
-import {consumerProblems} from '../../../../../src/lib/core/jetstream/health/consumer.ts'
-import {nearLimits} from '../../../../../src/lib/core/jetstream/health/stream.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {StreamInfo} from '#core/jetstream/api/streams.ts'
+import {consumerProblems} from '#core/jetstream/health/consumer.ts'
+import {nearLimits} from '#core/jetstream/health/stream.ts'
 
 const NOW = '2026-12-18T16:00:00Z'
 const ago = (seconds: number) => new Date(Date.parse(NOW) - 1000 * seconds).toISOString()

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {findProgressProblems} from '../../../../../src/lib/core/jetstream/health/progress/problems.ts'
-import type {Sample} from '../../../../../src/lib/core/jetstream/health/progress/sample.ts'
+import {findProgressProblems} from '#core/jetstream/health/progress/problems.ts'
+import type {Sample} from '#core/jetstream/health/progress/sample.ts'
 
 const NOW = Date.parse('2026-12-18T16:00:00Z')
 const ago = (seconds: number) => new Date(NOW - 1000 * seconds).toISOString()

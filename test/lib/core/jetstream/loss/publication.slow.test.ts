@@ -1,17 +1,14 @@
 import {beforeAll, describe, expect, test} from 'vitest'
-import {closeConnection, openConnection} from '../../../../../src/lib/core/connection/connect.ts'
-import {resolveSettings} from '../../../../../src/lib/core/connection/settings/settings.ts'
-import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
-import {
-  estimatePublication,
-  type Publication,
-} from '../../../../../src/lib/core/jetstream/loss/publication.ts'
-import {readRoutes} from '../../../../../src/lib/core/jetstream/loss/routes.ts'
-import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {atEnd} from '../../../../support/lifetime.ts'
-import {generator} from '../../../../support/random/random.ts'
-import {type Client, connectTo, until} from '../../../../support/servers/client.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {closeConnection, openConnection} from '#core/connection/connect.ts'
+import {resolveSettings} from '#core/connection/settings/settings.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {estimatePublication, type Publication} from '#core/jetstream/loss/publication.ts'
+import {readRoutes} from '#core/jetstream/loss/routes.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {atEnd} from '#support/lifetime.ts'
+import {generator} from '#support/random/random.ts'
+import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
   let client: Client

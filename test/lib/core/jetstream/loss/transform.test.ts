@@ -1,10 +1,7 @@
 import {expect, test} from 'vitest'
-import {
-  applyTransform,
-  reverseTransform,
-} from '../../../../../src/lib/core/jetstream/loss/transform.ts'
-import {commonPattern, covers} from '../../../../../src/lib/core/message/subject.ts'
-import {generator} from '../../../../support/random/random.ts'
+import {applyTransform, reverseTransform} from '#core/jetstream/loss/transform.ts'
+import {commonPattern, covers} from '#core/message/subject.ts'
+import {generator} from '#support/random/random.ts'
 
 test.each([
   ['a.>', 'b.>', 'a.x.y', 'b.x.y'],

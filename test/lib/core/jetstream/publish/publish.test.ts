@@ -1,16 +1,13 @@
 import {describe, expect, test} from 'vitest'
-import {CliError, ExitCode} from '../../../../../src/lib/core/base/errors.ts'
-import {InFlight} from '../../../../../src/lib/core/jetstream/publish/in-flight.ts'
-import {
-  readOutcome,
-  UnknownOutcomeError,
-} from '../../../../../src/lib/core/jetstream/publish/outcome.ts'
-import {Frame} from '../../../../../src/lib/core/wire/scanner.ts'
-import {withSchedule} from '../../../../../src/lib/topics/publish/flags.ts'
-import {publishNeeds} from '../../../../../src/lib/topics/publish/needs.ts'
-import {Refusals} from '../../../../../src/lib/topics/publish/refusals.ts'
-import {connectAsCommand} from '../../../../support/servers/connection.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {InFlight} from '#core/jetstream/publish/in-flight.ts'
+import {readOutcome, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
+import {Frame} from '#core/wire/scanner.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startServer} from '#support/servers/server.ts'
+import {withSchedule} from '#topics/publish/flags.ts'
+import {publishNeeds} from '#topics/publish/needs.ts'
+import {Refusals} from '#topics/publish/refusals.ts'
 
 function frame(headers: string, body: string): Frame {
   const result = new Frame()

@@ -1,14 +1,10 @@
 import {expect, onTestFinished, test} from 'vitest'
-import {JetStreamApi} from '../../../../../src/lib/core/jetstream/api/api.ts'
-import {
-  InFlight,
-  type PendingMessage,
-  PublishCondition,
-} from '../../../../../src/lib/core/jetstream/publish/in-flight.ts'
-import {createRecovery} from '../../../../../src/lib/core/jetstream/publish/recovery.ts'
-import type {Outgoing} from '../../../../../src/lib/core/message/outgoing.ts'
-import {connectAsCommand} from '../../../../support/servers/connection.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {InFlight, type PendingMessage, PublishCondition} from '#core/jetstream/publish/in-flight.ts'
+import {createRecovery} from '#core/jetstream/publish/recovery.ts'
+import type {Outgoing} from '#core/message/outgoing.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startServer} from '#support/servers/server.ts'
 
 test('a message is not sent again if the connection is lost during the search for its stream', async () => {
   const {url} = await startServer()

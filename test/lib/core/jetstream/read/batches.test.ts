@@ -1,9 +1,9 @@
 import {expect, test} from 'vitest'
-import {getBatches} from '../../../../../src/lib/core/jetstream/read/batches.ts'
-import {createFrame} from '../../../../../src/lib/core/jetstream/read/direct-message.ts'
-import type {Fetched, Getter} from '../../../../../src/lib/core/jetstream/read/getter.ts'
-import {covers} from '../../../../../src/lib/core/message/subject.ts'
-import {generator} from '../../../../support/random/random.ts'
+import {getBatches} from '#core/jetstream/read/batches.ts'
+import {createFrame} from '#core/jetstream/read/direct-message.ts'
+import type {Fetched, Getter} from '#core/jetstream/read/getter.ts'
+import {covers} from '#core/message/subject.ts'
+import {generator} from '#support/random/random.ts'
 
 const NOTHING = Buffer.alloc(0)
 

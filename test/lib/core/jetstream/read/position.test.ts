@@ -1,12 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {toRfc3339} from '../../../../../src/lib/core/base/units.ts'
-import {readAsTime} from '../../../../../src/lib/core/jetstream/read/check-sequence.ts'
-import {findTime} from '../../../../../src/lib/core/jetstream/read/find-time.ts'
-import {
-  formatStartTime,
-  parsePosition,
-} from '../../../../../src/lib/core/jetstream/read/position.ts'
-import {generator} from '../../../../support/random/random.ts'
+import {toRfc3339} from '#core/base/units.ts'
+import {readAsTime} from '#core/jetstream/read/check-sequence.ts'
+import {findTime} from '#core/jetstream/read/find-time.ts'
+import {formatStartTime, parsePosition} from '#core/jetstream/read/position.ts'
+import {generator} from '#support/random/random.ts'
 
 describe('a number that may be a time', () => {
   const now = Date.UTC(2026, 11, 27)

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {renderCsv} from '../../../../../src/lib/core/output/layout/csv.ts'
+import {renderCsv} from '#core/output/layout/csv.ts'
 
 test('quotes cells if necessary', () => {
   const rows = [

@@ -1,9 +1,5 @@
 import {expect, test} from 'vitest'
-import {
-  type Finding,
-  renderFindings,
-  worstFirst,
-} from '../../../../../src/lib/core/output/layout/findings.ts'
+import {type Finding, renderFindings, worstFirst} from '#core/output/layout/findings.ts'
 
 const finding = (check: string, n: number, command?: string): Finding => ({
   check,

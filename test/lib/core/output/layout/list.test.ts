@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {renderList} from '../../../../../src/lib/core/output/layout/list.ts'
+import {renderList} from '#core/output/layout/list.ts'
 
 const same = (text: unknown) => text as string
 const styles = {red: same, yellow: same, green: same, cyan: same, bold: same, inverse: same}

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {renderRecord} from '../../../../../src/lib/core/output/layout/record.ts'
+import {renderRecord} from '#core/output/layout/record.ts'
 
 test('renders very many lines', () => {
   const lines = Array(300_000).fill('x').join('\n')

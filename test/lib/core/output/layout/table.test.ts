@@ -1,7 +1,7 @@
 import {afterEach, describe, expect, test, vi} from 'vitest'
-import {renderTable} from '../../../../../src/lib/core/output/layout/table.ts'
-import type {Span} from '../../../../../src/lib/core/output/sanitize.ts'
-import {useColorScheme} from '../../../../../src/lib/core/output/sanitize.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import type {Span} from '#core/output/sanitize.ts'
+import {useColorScheme} from '#core/output/sanitize.ts'
 
 afterEach(() => useColorScheme(() => ''))
 

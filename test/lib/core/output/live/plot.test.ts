@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {plot, plotCapacity} from '../../../../../src/lib/core/output/live/plot.ts'
+import {plot, plotCapacity} from '#core/output/live/plot.ts'
 
 const size = {width: 24, height: 6}
 

@@ -1,5 +1,5 @@
 import {describe, expect, test, vi} from 'vitest'
-import {Progress, rateLine, sparkline} from '../../../../../src/lib/core/output/live/progress.ts'
+import {Progress, rateLine, sparkline} from '#core/output/live/progress.ts'
 
 test('a progress bar shows the total and the time left', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0)

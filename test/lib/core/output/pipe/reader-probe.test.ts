@@ -1,5 +1,5 @@
 import {afterEach, expect, test, vi} from 'vitest'
-import {EXIT_MS, ReaderProbe} from '../../../../../src/lib/core/output/pipe/reader-probe.ts'
+import {EXIT_MS, ReaderProbe} from '#core/output/pipe/reader-probe.ts'
 
 afterEach(() => void vi.useRealTimers())
 

@@ -1,8 +1,8 @@
 import {connect} from '@nats-io/transport-node'
 import {beforeAll, describe, expect, test} from 'vitest'
-import {testOnLinux} from '../../../../support/linux.ts'
-import {nats} from '../../../../support/run/cli.ts'
-import {startServer} from '../../../../support/servers/server.ts'
+import {testOnLinux} from '#support/linux.ts'
+import {nats} from '#support/run/cli.ts'
+import {startServer} from '#support/servers/server.ts'
 
 let url: string
 beforeAll(async () => {

@@ -1,23 +1,23 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import type {Json} from '../../../../../src/lib/core/base/json.ts'
-import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {configure} from '../../../../../src/lib/topics/apply/config/configure.ts'
+import type {Json} from '#core/base/json.ts'
+import {SILENT} from '#core/output/reporter.ts'
+import {CONTROLLER_FIELDS} from '#support/fixtures/controller.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {randomManifest, seeded} from '#support/random/manifests.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import {recordIn} from '#support/run/reporter.ts'
+import {configure} from '#topics/apply/config/configure.ts'
 import {
   hasOnlyManifests,
   manifestNames,
   manifestsToYaml,
   toManifests,
-} from '../../../../../src/lib/topics/apply/export/kubernetes.ts'
-import {resourceNames} from '../../../../../src/lib/topics/apply/export/resource-names.ts'
-import type {StoredAsset} from '../../../../../src/lib/topics/apply/export/stored.ts'
-import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
-import {CONTROLLER_FIELDS} from '../../../../support/fixtures/controller.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
-import {randomManifest, seeded} from '../../../../support/random/manifests.ts'
-import {listSeeds} from '../../../../support/random/seeds.ts'
-import {recordIn} from '../../../../support/run/reporter.ts'
+} from '#topics/apply/export/kubernetes.ts'
+import {resourceNames} from '#topics/apply/export/resource-names.ts'
+import type {StoredAsset} from '#topics/apply/export/stored.ts'
+import {readManifests} from '#topics/apply/read/read.ts'
 
 /** Durations that Go accepts. They cannot have days. */
 const GO_DURATION = /^(0s|(\d+(h|m|s|ms|us|ns))+)$/

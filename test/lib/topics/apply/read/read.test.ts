@@ -1,11 +1,11 @@
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {UsageError} from '../../../../../src/lib/core/base/errors.ts'
-import {forwardTo, SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {readManifests} from '../../../../../src/lib/topics/apply/read/read.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
-import {ROOT} from '../../../../support/program/build.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {forwardTo, SILENT} from '#core/output/reporter.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {ROOT} from '#support/program/build.ts'
+import {readManifests} from '#topics/apply/read/read.ts'
 
 type Options = Partial<Parameters<typeof readManifests>[1]>
 

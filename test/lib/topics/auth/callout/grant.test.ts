@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {readGrant} from '../../../../../src/lib/topics/auth/callout/grant.ts'
+import {readGrant} from '#topics/auth/callout/grant.ts'
 
 test.each(['', '\n', 'true\r\n', '{}', '\uFEFF{}\n'])(
   'the output %j admits the client',

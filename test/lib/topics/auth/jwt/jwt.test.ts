@@ -1,9 +1,9 @@
 import {describe, expect, test} from 'vitest'
-import {CliError} from '../../../../../src/lib/core/base/errors.ts'
-import type {Claims} from '../../../../../src/lib/topics/auth/jwt/claims.ts'
-import {readJwt, signJwt} from '../../../../../src/lib/topics/auth/jwt/jwt.ts'
-import {newKey} from '../../../../../src/lib/topics/auth/jwt/nkeys.ts'
-import {signOld} from '../../../../support/fixtures/auth-store.ts'
+import {CliError} from '#core/base/errors.ts'
+import {signOld} from '#support/fixtures/auth-store.ts'
+import type {Claims} from '#topics/auth/jwt/claims.ts'
+import {readJwt, signJwt} from '#topics/auth/jwt/jwt.ts'
+import {newKey} from '#topics/auth/jwt/nkeys.ts'
 
 const operator = newKey('operator')
 const account = newKey('account')

@@ -1,7 +1,6 @@
 import {randomBytes} from 'node:crypto'
 import {createPair, fromSeed} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import nacl from '../../../../../scripts/build/slim/nacl.cjs'
 import {
   createKeyFromBytes,
   extractKey,
@@ -11,7 +10,8 @@ import {
   keyFromEntropy,
   kindOfKey,
   vanityKey,
-} from '../../../../../src/lib/topics/auth/jwt/nkeys.ts'
+} from '#topics/auth/jwt/nkeys.ts'
+import nacl from '../../../../../scripts/build/slim/nacl.cjs'
 
 const signal = new AbortController().signal
 

@@ -1,10 +1,10 @@
 import {expect, test} from 'vitest'
-import {flagTable} from '../../../../../src/lib/core/base/flag-words.ts'
-import {globalFlags} from '../../../../../src/lib/core/flags/flags.ts'
-import {readTokens} from '../../../../../src/lib/core/flags/tokens.ts'
-import {commandLine} from '../../../../../src/lib/topics/bench/commands/command.ts'
-import {KINDS, kinds} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import {commands} from '../../../../support/program/build.ts'
+import {flagTable} from '#core/base/flag-words.ts'
+import {globalFlags} from '#core/flags/flags.ts'
+import {readTokens} from '#core/flags/tokens.ts'
+import {commands} from '#support/program/build.ts'
+import {commandLine} from '#topics/bench/commands/command.ts'
+import {KINDS, kinds} from '#topics/bench/kinds/index.ts'
 
 const commandOf = (kind: string) =>
   commands.find(({id}) => id === `bench:${kind.replaceAll(' ', ':')}`)

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
-import {translateOldForm} from '../../../../../src/lib/topics/bench/commands/old-form.ts'
-import {commands} from '../../../../support/program/build.ts'
-import {splitWords} from '../../../../support/run/shell-words.ts'
+import {commands} from '#support/program/build.ts'
+import {splitWords} from '#support/run/shell-words.ts'
+import {translateOldForm} from '#topics/bench/commands/old-form.ts'
 
 const globals = {
   server: {type: 'option' as const, char: 's'},

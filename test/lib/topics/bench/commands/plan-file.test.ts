@@ -1,8 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {readPlan} from '../../../../../src/lib/topics/bench/commands/plan-file/read.ts'
-import {Rendezvous} from '../../../../../src/lib/topics/bench/commands/plan-file/run.ts'
-import {readWords} from '../../../../../src/lib/topics/bench/run/agent-arguments.ts'
-import {createPlan} from '../../../../../src/lib/topics/bench/run/create-plan.ts'
+import {readPlan} from '#topics/bench/commands/plan-file/read.ts'
+import {Rendezvous} from '#topics/bench/commands/plan-file/run.ts'
+import {readWords} from '#topics/bench/run/agent-arguments.ts'
+import {createPlan} from '#topics/bench/run/create-plan.ts'
 
 const read = (text: string) => readPlan(text, 'plan.yaml')
 const stagesOf = async (text: string) => (await read(text)).stages

@@ -1,18 +1,8 @@
 import {afterEach, describe, expect, test, vi} from 'vitest'
-import {assignRoles, assignShares} from '../../../../../src/lib/topics/bench/kinds/client-shares.ts'
-import {
-  type BenchKindName,
-  type BenchmarkPlan,
-  KINDS,
-} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import {
-  clock,
-  Pace,
-  sleep,
-  until,
-  whenAborted,
-} from '../../../../../src/lib/topics/bench/measure/clock.ts'
-import {MAX_SUBJECTS, subjectOrder} from '../../../../../src/lib/topics/bench/plan/subjects.ts'
+import {assignRoles, assignShares} from '#topics/bench/kinds/client-shares.ts'
+import {type BenchKindName, type BenchmarkPlan, KINDS} from '#topics/bench/kinds/index.ts'
+import {clock, Pace, sleep, until, whenAborted} from '#topics/bench/measure/clock.ts'
+import {MAX_SUBJECTS, subjectOrder} from '#topics/bench/plan/subjects.ts'
 
 const planOf = (kind: BenchKindName, more: Partial<BenchmarkPlan> = {}): BenchmarkPlan => ({
   kind,

@@ -1,20 +1,11 @@
 import {expect, test} from 'vitest'
-import {checkDelivery} from '../../../../../src/lib/topics/bench/measure/delivery/check.ts'
-import {
-  mergePauses,
-  PauseRecorder,
-} from '../../../../../src/lib/topics/bench/measure/delivery/pauses.ts'
-import {
-  type NumberRange,
-  RangeSet,
-} from '../../../../../src/lib/topics/bench/measure/delivery/ranges.ts'
-import {
-  PublisherRecorder,
-  SubscriberRecorder,
-} from '../../../../../src/lib/topics/bench/measure/delivery/records.ts'
-import type {ClientReport} from '../../../../../src/lib/topics/bench/measure/tally.ts'
-import {generator} from '../../../../support/random/random.ts'
-import {listSeeds} from '../../../../support/random/seeds.ts'
+import {generator} from '#support/random/random.ts'
+import {listSeeds} from '#support/random/seeds.ts'
+import {checkDelivery} from '#topics/bench/measure/delivery/check.ts'
+import {mergePauses, PauseRecorder} from '#topics/bench/measure/delivery/pauses.ts'
+import {type NumberRange, RangeSet} from '#topics/bench/measure/delivery/ranges.ts'
+import {PublisherRecorder, SubscriberRecorder} from '#topics/bench/measure/delivery/records.ts'
+import type {ClientReport} from '#topics/bench/measure/tally.ts'
 
 const expand = (ranges: NumberRange[]): number[] =>
   ranges.flatMap(([first, last]) => Array.from({length: last - first + 1}, (_, i) => first + i))

@@ -1,8 +1,5 @@
 import {expect, test} from 'vitest'
-import {
-  LatencyRecorder,
-  toTimeline,
-} from '../../../../../src/lib/topics/bench/measure/latency-timeline.ts'
+import {LatencyRecorder, toTimeline} from '#topics/bench/measure/latency-timeline.ts'
 
 /** Each sample has its time, and latencies in milliseconds with their counts. */
 function record(samples: [elapsed: number, ...latencies: [number, number][]][]) {

@@ -1,25 +1,21 @@
 import {describe, expect, test} from 'vitest'
-import {KINDS} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import {
-  computeDifference,
-  groupResults,
-  listComparisonWarnings,
-} from '../../../../../src/lib/topics/bench/report/compare/compare.ts'
-import {findProblem} from '../../../../../src/lib/topics/bench/report/compare/read.ts'
-import {
-  check,
-  describeAssertion,
-  parseAssertion,
-} from '../../../../../src/lib/topics/bench/result/assertions.ts'
-import {medianRun, summarizeFigure} from '../../../../../src/lib/topics/bench/result/figures.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
 import {
   createLatency,
   createResult,
   createRun,
   tail,
   totals,
-} from '../../../../support/fixtures/bench-results.ts'
+} from '#support/fixtures/bench-results.ts'
+import {KINDS} from '#topics/bench/kinds/index.ts'
+import {
+  computeDifference,
+  groupResults,
+  listComparisonWarnings,
+} from '#topics/bench/report/compare/compare.ts'
+import {findProblem} from '#topics/bench/report/compare/read.ts'
+import {check, describeAssertion, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {medianRun, summarizeFigure} from '#topics/bench/result/figures.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 /** A result whose runs have these rates. */
 const rated = (...rates: number[]) =>

@@ -1,17 +1,17 @@
 import {mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {SILENT} from '../../../../../src/lib/core/output/reporter.ts'
-import {openReports, toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report/files.ts'
-import {labelled} from '../../../../../src/lib/topics/bench/result/figures.ts'
+import {SILENT} from '#core/output/reporter.ts'
 import {
   createLatency,
   createResult,
   createRun,
   tail,
   totals,
-} from '../../../../support/fixtures/bench-results.ts'
-import {temporaryFolder} from '../../../../support/lifetime.ts'
+} from '#support/fixtures/bench-results.ts'
+import {temporaryFolder} from '#support/lifetime.ts'
+import {openReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
+import {labelled} from '#topics/bench/result/figures.ts'
 
 const cellsOf = (csv: string) =>
   csv

@@ -1,23 +1,18 @@
 import {describe, expect, test} from 'vitest'
+import {EVIL, evil, measured, searched} from '#support/fixtures/bench-pages.ts'
+import {createLatency, createResult, createRun, totals} from '#support/fixtures/bench-results.ts'
 import {
   linearAxis,
   logAxis,
   percentileAxis,
   short,
   timeAxis,
-} from '../../../../../src/lib/topics/bench/report/html/chart.ts'
-import {listRates, splitAtGaps} from '../../../../../src/lib/topics/bench/report/html/charts.ts'
-import {html} from '../../../../../src/lib/topics/bench/report/html/markup.ts'
-import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
-import {labelled} from '../../../../../src/lib/topics/bench/result/figures.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
-import {EVIL, evil, measured, searched} from '../../../../support/fixtures/bench-pages.ts'
-import {
-  createLatency,
-  createResult,
-  createRun,
-  totals,
-} from '../../../../support/fixtures/bench-results.ts'
+} from '#topics/bench/report/html/chart.ts'
+import {listRates, splitAtGaps} from '#topics/bench/report/html/charts.ts'
+import {html} from '#topics/bench/report/html/markup.ts'
+import {toHtml} from '#topics/bench/report/html/page.ts'
+import {labelled} from '#topics/bench/result/figures.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 describe('markup', () => {
   test('shows the command line, sizes with units, and the warnings of a comparison instead of those of results', () => {

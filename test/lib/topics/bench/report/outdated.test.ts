@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import {listOutdated} from '../../../../../src/lib/topics/bench/report/compare/outdated.ts'
-import type {AgentFacts} from '../../../../../src/lib/topics/bench/result/result.ts'
-import {createResult} from '../../../../support/fixtures/bench-results.ts'
+import {createResult} from '#support/fixtures/bench-results.ts'
+import {listOutdated} from '#topics/bench/report/compare/outdated.ts'
+import type {AgentFacts} from '#topics/bench/result/result.ts'
 
 function resultOf(version: string, agents: string[]) {
   const result = createResult('pub')

@@ -1,19 +1,15 @@
 import {describe, expect, test} from 'vitest'
-import type {Text} from '../../../../../src/lib/core/output/sanitize.ts'
-import {Span} from '../../../../../src/lib/core/output/sanitize.ts'
-import {
-  renderDistribution,
-  renderLines,
-  renderResult,
-} from '../../../../../src/lib/topics/bench/report/text.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
+import type {Text} from '#core/output/sanitize.ts'
+import {Span} from '#core/output/sanitize.ts'
 import {
   createLatency,
   createResult,
   createRun,
   tail,
   totals,
-} from '../../../../support/fixtures/bench-results.ts'
+} from '#support/fixtures/bench-results.ts'
+import {renderDistribution, renderLines, renderResult} from '#topics/bench/report/text.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const linesOf = ({plan, runs}: BenchmarkResult) => String(renderLines(plan, runs[0]!))
 const on = (columns: number, text: Text) =>

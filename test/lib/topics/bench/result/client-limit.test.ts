@@ -1,8 +1,8 @@
 import {expect, test} from 'vitest'
-import type {BenchmarkPlan} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import {findClientLimit} from '../../../../../src/lib/topics/bench/result/client-limit.ts'
-import type {ClientResult} from '../../../../../src/lib/topics/bench/result/result.ts'
-import {createLatency, createResult, createRun} from '../../../../support/fixtures/bench-results.ts'
+import {createLatency, createResult, createRun} from '#support/fixtures/bench-results.ts'
+import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
+import {findClientLimit} from '#topics/bench/result/client-limit.ts'
+import type {ClientResult} from '#topics/bench/result/result.ts'
 
 /** `shortest` is the shortest latency in milliseconds. Each client runs for 10 seconds. */
 type Measured = Partial<ClientResult> & {rate: number; shortest: number; busy?: number}

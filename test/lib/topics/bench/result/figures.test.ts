@@ -1,25 +1,16 @@
 // Follows known samples into each report. The figures differ, so that none can pass for another.
 
 import {describe, expect, test} from 'vitest'
-import {
-  type ClientReport,
-  includeUnsent,
-  mergeLatencies,
-} from '../../../../../src/lib/topics/bench/measure/tally.ts'
-import {computeDifference} from '../../../../../src/lib/topics/bench/report/compare/compare.ts'
-import {toCsv, toHgrm} from '../../../../../src/lib/topics/bench/report/files.ts'
-import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
-import {renderResult} from '../../../../../src/lib/topics/bench/report/text.ts'
-import {check, parseAssertion} from '../../../../../src/lib/topics/bench/result/assertions.ts'
-import {
-  FIGURES,
-  type FigureName,
-  labelled,
-  summarizeFigure,
-} from '../../../../../src/lib/topics/bench/result/figures.ts'
-import type {Run} from '../../../../../src/lib/topics/bench/result/result.ts'
-import {spread, sumReports} from '../../../../../src/lib/topics/bench/result/totals.ts'
-import {createLatency, createResult, createRun} from '../../../../support/fixtures/bench-results.ts'
+import {createLatency, createResult, createRun} from '#support/fixtures/bench-results.ts'
+import {type ClientReport, includeUnsent, mergeLatencies} from '#topics/bench/measure/tally.ts'
+import {computeDifference} from '#topics/bench/report/compare/compare.ts'
+import {toCsv, toHgrm} from '#topics/bench/report/files.ts'
+import {toHtml} from '#topics/bench/report/html/page.ts'
+import {renderResult} from '#topics/bench/report/text.ts'
+import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {FIGURES, type FigureName, labelled, summarizeFigure} from '#topics/bench/result/figures.ts'
+import type {Run} from '#topics/bench/result/result.ts'
+import {spread, sumReports} from '#topics/bench/result/totals.ts'
 
 /** The number of samples of 1 ms, 2 ms and so on. Only 3 have the value of a percentile. */
 const COUNTS = [49_998, 3, 39_997, 3, 8997, 3, 897, 3, 87, 3, 8, 1]

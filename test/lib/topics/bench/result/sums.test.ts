@@ -1,17 +1,14 @@
 import {describe, expect, test} from 'vitest'
-import {
-  groupResults,
-  renderGroup,
-} from '../../../../../src/lib/topics/bench/report/compare/compare.ts'
-import {findProblem} from '../../../../../src/lib/topics/bench/report/compare/read.ts'
-import {toCsv} from '../../../../../src/lib/topics/bench/report/files.ts'
-import {toHtml} from '../../../../../src/lib/topics/bench/report/html/page.ts'
-import {renderResult} from '../../../../../src/lib/topics/bench/report/text.ts'
-import {check, parseAssertion} from '../../../../../src/lib/topics/bench/result/assertions.ts'
-import {labelled} from '../../../../../src/lib/topics/bench/result/figures.ts'
-import type {BenchmarkResult} from '../../../../../src/lib/topics/bench/result/result.ts'
-import {findFailure} from '../../../../../src/lib/topics/bench/result/totals.ts'
-import {createResult, createRun, totals} from '../../../../support/fixtures/bench-results.ts'
+import {createResult, createRun, totals} from '#support/fixtures/bench-results.ts'
+import {groupResults, renderGroup} from '#topics/bench/report/compare/compare.ts'
+import {findProblem} from '#topics/bench/report/compare/read.ts'
+import {toCsv} from '#topics/bench/report/files.ts'
+import {toHtml} from '#topics/bench/report/html/page.ts'
+import {renderResult} from '#topics/bench/report/text.ts'
+import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {labelled} from '#topics/bench/result/figures.ts'
+import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {findFailure} from '#topics/bench/result/totals.ts'
 
 function createPub(notSent: number, unanswered: number): BenchmarkResult {
   const parts = {sent: 1000 + unanswered, not_sent: notSent, unanswered}

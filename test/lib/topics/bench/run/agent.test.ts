@@ -5,24 +5,15 @@ import {
   createRunOrder,
   getRunDuration,
   limitMessages,
-} from '../../../../../src/lib/topics/bench/kinds/client-shares.ts'
-import {
-  type BenchKindName,
-  type BenchmarkPlan,
-  KINDS,
-  kinds,
-} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import type {BenchOptions} from '../../../../../src/lib/topics/bench/plan/flags.ts'
-import {estimate} from '../../../../../src/lib/topics/bench/run/agent/agent-group.ts'
-import {parseAgents} from '../../../../../src/lib/topics/bench/run/agent/agents.ts'
-import {estimateLoad, refusal} from '../../../../../src/lib/topics/bench/run/agent/limits.ts'
-import {
-  checkFacts,
-  type Offer,
-  readOffer,
-} from '../../../../../src/lib/topics/bench/run/agent/offer.ts'
-import {readWords} from '../../../../../src/lib/topics/bench/run/agent-arguments.ts'
-import {createPlan} from '../../../../../src/lib/topics/bench/run/create-plan.ts'
+} from '#topics/bench/kinds/client-shares.ts'
+import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '#topics/bench/kinds/index.ts'
+import type {BenchOptions} from '#topics/bench/plan/flags.ts'
+import {estimate} from '#topics/bench/run/agent/agent-group.ts'
+import {parseAgents} from '#topics/bench/run/agent/agents.ts'
+import {estimateLoad, refusal} from '#topics/bench/run/agent/limits.ts'
+import {checkFacts, type Offer, readOffer} from '#topics/bench/run/agent/offer.ts'
+import {readWords} from '#topics/bench/run/agent-arguments.ts'
+import {createPlan} from '#topics/bench/run/create-plan.ts'
 
 /** The subject as an argument, if the kind has one. */
 const subjectOf = (kind: BenchKindName) => ('subject' in kinds[kind].args ? 's' : undefined)

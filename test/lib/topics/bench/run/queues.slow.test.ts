@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {drawSystem, getCapacity, searchSystem} from '../../../../support/random/queues.ts'
-import {listSeeds} from '../../../../support/random/seeds.ts'
+import {drawSystem, getCapacity, searchSystem} from '#support/random/queues.ts'
+import {listSeeds} from '#support/random/seeds.ts'
 
 const SEEDS = listSeeds(200)
 

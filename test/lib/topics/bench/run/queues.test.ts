@@ -1,9 +1,9 @@
 // The search against simulated queues. queues.slow.test.ts tries 200 random ones.
 
 import {expect, test} from 'vitest'
-import {limitToReached} from '../../../../../src/lib/topics/bench/run/search/judge.ts'
-import {createRun} from '../../../../support/fixtures/bench-results.ts'
-import {getCapacity, type System, searchSystem} from '../../../../support/random/queues.ts'
+import {createRun} from '#support/fixtures/bench-results.ts'
+import {getCapacity, type System, searchSystem} from '#support/random/queues.ts'
+import {limitToReached} from '#topics/bench/run/search/judge.ts'
 
 const QUICK: System = {workers: 40, time: 5}
 const LATENCY = ['p99 < 50ms']

@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {searchRate} from '../../../../../src/lib/topics/bench/run/search/search.ts'
+import {searchRate} from '#topics/bench/run/search/search.ts'
 
 type System = (rate: number, length: number, step: number) => boolean
 

@@ -1,10 +1,10 @@
 // The measured time of a run, with a given clock.
 
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest'
-import {clock} from '../../../../../src/lib/topics/bench/measure/clock.ts'
-import {Tally} from '../../../../../src/lib/topics/bench/measure/tally.ts'
-import {sumReports} from '../../../../../src/lib/topics/bench/result/totals.ts'
-import {ClientRun} from '../../../../../src/lib/topics/bench/workload/client.ts'
+import {clock} from '#topics/bench/measure/clock.ts'
+import {Tally} from '#topics/bench/measure/tally.ts'
+import {sumReports} from '#topics/bench/result/totals.ts'
+import {ClientRun} from '#topics/bench/workload/client.ts'
 
 beforeEach(() => void vi.useFakeTimers({toFake: ['setTimeout', 'clearTimeout', 'performance']}))
 afterEach(() => void vi.useRealTimers())

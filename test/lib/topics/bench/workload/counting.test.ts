@@ -1,13 +1,8 @@
 import {describe, expect, test} from 'vitest'
-import {CliError} from '../../../../../src/lib/core/base/errors.ts'
-import type {BenchmarkPlan} from '../../../../../src/lib/topics/bench/kinds/index.ts'
-import {
-  Latencies,
-  mergeLatencies,
-  sharedCounters,
-  Tally,
-} from '../../../../../src/lib/topics/bench/measure/tally.ts'
-import type {Run} from '../../../../../src/lib/topics/bench/result/result.ts'
+import {CliError} from '#core/base/errors.ts'
+import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
+import {Latencies, mergeLatencies, sharedCounters, Tally} from '#topics/bench/measure/tally.ts'
+import type {Run} from '#topics/bench/result/result.ts'
 import {
   combineRun,
   findFailure,
@@ -15,7 +10,7 @@ import {
   spread,
   sumReports,
   TimelineRecorder,
-} from '../../../../../src/lib/topics/bench/result/totals.ts'
+} from '#topics/bench/result/totals.ts'
 import {
   isStamp,
   ReceivedNumbers,
@@ -25,8 +20,8 @@ import {
   runNumber,
   SendTimes,
   writeStamp,
-} from '../../../../../src/lib/topics/bench/workload/messages.ts'
-import {MessagePool} from '../../../../../src/lib/topics/bench/workload/workload.ts'
+} from '#topics/bench/workload/messages.ts'
+import {MessagePool} from '#topics/bench/workload/workload.ts'
 
 const counters = (clients: number) => new Float64Array(sharedCounters(clients))
 const PUBLISHER = {client: 0, role: 'publisher'} as const

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
-import {matches} from '../../../../../src/lib/topics/stream/bulk/pattern.ts'
-import {seeded} from '../../../../support/random/manifests.ts'
+import {seeded} from '#support/random/manifests.ts'
+import {matches} from '#topics/stream/bulk/pattern.ts'
 
 test.each([
   ['TEST_*', ['TEST_', 'TEST_1'], ['TEST', 'MY_TEST_1', 'test_1']],

@@ -1,4 +1,4 @@
-import {quote} from '../../../base/text.ts'
+import {quote} from '#core/base/text.ts'
 import type {PlainMap} from '../../plain.ts'
 import {
   type Definition,

@@ -1,5 +1,5 @@
-import type {Integer} from '../../../base/integers.ts'
-import {setKey} from '../../../base/objects.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {setKey} from '#core/base/objects.ts'
 import {type PlainMap, toPlainInteger, toPlainNumber} from '../../plain.ts'
 import {BodyReader} from '../body-reader.ts'
 import {toPrintedFloat} from './scalars.ts'

@@ -1,4 +1,4 @@
-import {shortList} from '../../../output/human.ts'
+import {shortList} from '#core/output/human.ts'
 import {Decimal} from '../decimal.ts'
 import {shortenFloat} from '../float.ts'
 import {type AvroEnum, type FixedType, Mismatch, type PrimitiveType} from './types.ts'

@@ -1,4 +1,4 @@
-import {parseNanoTime} from '../../../base/units.ts'
+import {parseNanoTime} from '#core/base/units.ts'
 import {canFormatTime, toTime} from '../../plain.ts'
 import type {LogicalType} from './types.ts'
 

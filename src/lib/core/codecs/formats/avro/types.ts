@@ -1,4 +1,4 @@
-import type {Integer} from '../../../base/integers.ts'
+import type {Integer} from '#core/base/integers.ts'
 
 // The types of a schema (https://avro.apache.org/docs/1.12.0/specification/), with all names
 // resolved.

@@ -1,4 +1,4 @@
-import {quote} from '../../../base/text.ts'
+import {quote} from '#core/base/text.ts'
 import {Decimal} from '../decimal.ts'
 import {isMap} from './definitions.ts'
 import {convertScalar, isFloatName, type ScalarType} from './scalars.ts'

@@ -1,4 +1,4 @@
-import type {ValueType} from '../../../expression/types.ts'
+import type {ValueType} from '#core/expression/types.ts'
 import {type AvroType, nameBranch, type UnionType} from './types.ts'
 
 /**

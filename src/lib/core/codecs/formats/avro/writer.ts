@@ -1,5 +1,5 @@
-import {truncate} from '../../../base/text.ts'
-import {shortList} from '../../../output/human.ts'
+import {truncate} from '#core/base/text.ts'
+import {shortList} from '#core/output/human.ts'
 import {MAX_DEPTH, tooDeep} from '../../limits.ts'
 import {isMap} from './definitions.ts'
 import {type AvroScalar, convertDefault, convertScalar, type ScalarType} from './scalars.ts'

@@ -1,7 +1,7 @@
-import {toInteger} from '../../../base/integers.ts'
-import type {Json} from '../../../base/json.ts'
-import {setKey} from '../../../base/objects.ts'
-import {quote} from '../../../base/text.ts'
+import {toInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
+import {setKey} from '#core/base/objects.ts'
+import {quote} from '#core/base/text.ts'
 import {shortenFloat, shortenFloats} from '../float.ts'
 import {
   type FieldType,

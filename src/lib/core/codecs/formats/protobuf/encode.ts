@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs'
-import type {Json} from '../../../base/json.ts'
-import {quote} from '../../../base/text.ts'
+import type {Json} from '#core/base/json.ts'
+import {quote} from '#core/base/text.ts'
 import {
   type FieldType,
   type FindType,

@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs'
-import {CliError} from '../../../base/errors.ts'
+import {CliError} from '#core/base/errors.ts'
 import {
   type Declaration,
   type EnumJson,

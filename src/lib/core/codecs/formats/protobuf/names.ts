@@ -1,4 +1,4 @@
-import {UsageError} from '../../../base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {BUILT_IN_FILES} from './built-in.ts'
 import {
   type Declaration,

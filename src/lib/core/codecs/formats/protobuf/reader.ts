@@ -1,4 +1,4 @@
-import {counted} from '../../../output/human.ts'
+import {counted} from '#core/output/human.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../../limits.ts'
 
 /** https://protobuf.dev/programming-guides/encoding/ */

@@ -1,5 +1,5 @@
-import {CliError, UsageError} from '../../../base/errors.ts'
-import {quote} from '../../../base/text.ts'
+import {CliError, UsageError} from '#core/base/errors.ts'
+import {quote} from '#core/base/text.ts'
 import {type Declaration, isMessage, type ProtoFile} from './declarations.ts'
 import {Linker} from './linker.ts'
 import {listFirst} from './list.ts'

@@ -1,4 +1,4 @@
-import {parseNanoTime} from '../../../base/units.ts'
+import {parseNanoTime} from '#core/base/units.ts'
 
 // The well-known types that are text in JSON. Each `parse` returns undefined for text that is
 // invalid or out of range.

@@ -1,4 +1,4 @@
-import type {ValueType} from '../../../expression/types.ts'
+import type {ValueType} from '#core/expression/types.ts'
 import {type FieldType, getField, type MessageType, NULL_VALUE, type ProtoField} from './model.ts'
 import {NOT_FINITE} from './numbers.ts'
 

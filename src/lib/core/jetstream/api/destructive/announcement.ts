@@ -1,7 +1,7 @@
-import {Exit, ExitCode} from '../../../base/errors.ts'
-import type {Integer} from '../../../base/integers.ts'
-import type {QuestionKind} from '../../../output/prompt/questions.ts'
-import type {Reporter} from '../../../output/reporter.ts'
+import {Exit, ExitCode} from '#core/base/errors.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {QuestionKind} from '#core/output/prompt/questions.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {addLosses, isLoss, type Loss} from './loss.ts'
 import {describeLoss} from './operation.ts'
 

@@ -1,4 +1,4 @@
-import {type Integer, least, plus} from '../../../base/integers.ts'
+import {type Integer, least, plus} from '#core/base/integers.ts'
 import type {StreamInfo} from '../streams.ts'
 
 /** The data that a server removes because of a request. */

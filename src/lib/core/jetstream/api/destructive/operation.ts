@@ -1,5 +1,5 @@
-import type {Integer} from '../../../base/integers.ts'
-import {counted, number} from '../../../output/human.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {counted, number} from '#core/output/human.ts'
 import type {ConsumerConfig} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'
 import type {Loss} from './loss.ts'

@@ -1,5 +1,5 @@
-import {type Integer, readInteger} from '../../../base/integers.ts'
-import type {Json} from '../../../base/json.ts'
+import {type Integer, readInteger} from '#core/base/integers.ts'
+import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'

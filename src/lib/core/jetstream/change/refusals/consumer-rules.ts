@@ -1,4 +1,4 @@
-import {covers, hasWildcard, overlap} from '../../../message/subject.ts'
+import {covers, hasWildcard, overlap} from '#core/message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {listStoredSubjects, type StreamConfig} from '../../api/streams.ts'

@@ -1,9 +1,9 @@
-import {CliError, ExitCode, isDenied} from '../../../base/errors.ts'
-import type {Json} from '../../../base/json.ts'
-import {serverHas} from '../../../base/server-versions.ts'
-import {overlap} from '../../../message/subject.ts'
-import {counted} from '../../../output/human.ts'
-import type {Reporter} from '../../../output/reporter.ts'
+import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
+import {serverHas} from '#core/base/server-versions.ts'
+import {overlap} from '#core/message/subject.ts'
+import {counted} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {
   ApiError,
   type FailedRequest,

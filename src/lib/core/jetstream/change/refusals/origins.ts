@@ -1,4 +1,4 @@
-import {overlap} from '../../../message/subject.ts'
+import {overlap} from '#core/message/subject.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import type {StreamConfig} from '../../api/streams.ts'
 import {listOrigins} from '../../loss/origins.ts'

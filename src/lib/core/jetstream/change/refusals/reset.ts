@@ -1,5 +1,5 @@
-import type {Integer} from '../../../base/integers.ts'
-import type {Reporter} from '../../../output/reporter.ts'
+import type {Integer} from '#core/base/integers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../../api/api.ts'
 import {consumerInfo} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'

@@ -1,4 +1,4 @@
-import {bytes, counted} from '../../../output/human.ts'
+import {bytes, counted} from '#core/output/human.ts'
 import {
   findStorageKind,
   findStorageLimit,

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '../../../base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ApiError} from '../../api/api.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import type {RaftGroup} from '../step-down.ts'

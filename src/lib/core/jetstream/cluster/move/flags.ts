@@ -1,4 +1,4 @@
-import {Args, confirmation, durationFlag} from '../../../flags/flags.ts'
+import {Args, confirmation, durationFlag} from '#core/flags/flags.ts'
 
 export const peerArg = Args.string({
   description: 'Name or peer id of the server to leave; prompts in a terminal if omitted',

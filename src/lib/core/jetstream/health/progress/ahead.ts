@@ -1,4 +1,4 @@
-import {isTime, number} from '../../../output/human.ts'
+import {isTime, number} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem} from '../health.ts'

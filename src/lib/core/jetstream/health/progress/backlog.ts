@@ -1,5 +1,5 @@
-import {covers} from '../../../message/subject.ts'
-import {serverClock} from '../../../output/human.ts'
+import {covers} from '#core/message/subject.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects, type StreamInfo} from '../../api/streams.ts'
 import {countBacklog, getFilters, measureAge, type Observation, subtract} from './sample.ts'

@@ -1,4 +1,4 @@
-import {counted, duration, isTime, number} from '../../../output/human.ts'
+import {counted, duration, isTime, number} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import type {HealthProblem} from '../health.ts'

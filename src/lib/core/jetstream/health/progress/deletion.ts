@@ -1,4 +1,4 @@
-import {bytes, counted, span} from '../../../output/human.ts'
+import {bytes, counted, span} from '#core/output/human.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {isNearLimit} from '../stream.ts'
 import type {Backlog} from './backlog.ts'

@@ -1,4 +1,4 @@
-import {bytes, counted, isTime, serverClock, span} from '../../../output/human.ts'
+import {bytes, counted, isTime, serverClock, span} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {hasOlderMessages, type StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem, isLeftToExpire} from '../health.ts'

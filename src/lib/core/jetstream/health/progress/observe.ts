@@ -3,14 +3,14 @@ import {
   forEachConcurrently,
   type Limiter,
   mapConcurrently,
-} from '../../../base/concurrent.ts'
-import {CliError} from '../../../base/errors.ts'
-import {compareValues, type Integer, plus} from '../../../base/integers.ts'
-import {CONCURRENCY, MAX_REQUESTED_BYTES} from '../../../base/limits.ts'
-import {delay} from '../../../base/timer.ts'
-import {findTtl} from '../../../message/ttl.ts'
-import {serverClock} from '../../../output/human.ts'
-import type {Reporter} from '../../../output/reporter.ts'
+} from '#core/base/concurrent.ts'
+import {CliError} from '#core/base/errors.ts'
+import {compareValues, type Integer, plus} from '#core/base/integers.ts'
+import {CONCURRENCY, MAX_REQUESTED_BYTES} from '#core/base/limits.ts'
+import {delay} from '#core/base/timer.ts'
+import {findTtl} from '#core/message/ttl.ts'
+import {serverClock} from '#core/output/human.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isNotFound, type JetStreamApi} from '../../api/api.ts'
 import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
 import {type StreamInfo, streamInfo} from '../../api/streams.ts'

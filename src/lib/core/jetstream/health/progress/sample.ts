@@ -1,5 +1,5 @@
-import {type Integer, minus, plus} from '../../../base/integers.ts'
-import {isTime, serverClock} from '../../../output/human.ts'
+import {type Integer, minus, plus} from '#core/base/integers.ts'
+import {isTime, serverClock} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import type {Subject} from '../../api/subject-list.ts'

@@ -1,5 +1,5 @@
-import {covers} from '../../../message/subject.ts'
-import {counted, isTime, shortList} from '../../../output/human.ts'
+import {covers} from '#core/message/subject.ts'
+import {counted, isTime, shortList} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects} from '../../api/streams.ts'
 import {countExhausted, SILENCE_MS} from '../consumer.ts'

@@ -1,6 +1,6 @@
-import {type Integer, parseInteger} from '../../../base/integers.ts'
-import type {Delivered} from '../../../wire/receiver.ts'
-import {type Frame, hasBytes} from '../../../wire/scanner.ts'
+import {type Integer, parseInteger} from '#core/base/integers.ts'
+import type {Delivered} from '#core/wire/receiver.ts'
+import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 
 const DOT = 46
 /** `$JS.ACK.` */

@@ -1,4 +1,4 @@
-import type {Frame} from '../../../wire/scanner.ts'
+import type {Frame} from '#core/wire/scanner.ts'
 
 /**
  * The meaning of a status message of a consumer (ADR-9, ADR-37):

@@ -1,4 +1,4 @@
-import {UsageError} from '../../../../core/base/errors.ts'
+import {UsageError} from '#core/base/errors.ts'
 import {findFixedSetting} from '../../setup/own-stream.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 

@@ -1,11 +1,11 @@
-import {joinWithAnd} from '../../../../core/base/text.ts'
+import {joinWithAnd} from '#core/base/text.ts'
 import {
   flagValue,
   validFields,
   type YamlDocument,
   type YamlEntry,
   type YamlFlag,
-} from '../../../../core/documents/yaml.ts'
+} from '#core/documents/yaml.ts'
 import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '../../kinds/index.ts'
 import {jobFlags, readPayload} from '../../plan/flags.ts'
 import {type GivenFlag, toAgentWords} from '../../run/agent-arguments.ts'

@@ -1,4 +1,4 @@
-import {largest} from '../../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import {mergePauses, type Pause} from './pauses.ts'
 import {countNumbers, type NumberRange, RangeSet} from './ranges.ts'
 import type {ClientRecord, PublisherRecord, StoredMessages, SubscriberRecord} from './records.ts'

@@ -1,4 +1,4 @@
-import {counted} from '../../../../core/output/human.ts'
+import {counted} from '#core/output/human.ts'
 import type {DeliveryCheck} from './check.ts'
 import {countNumbers} from './ranges.ts'
 

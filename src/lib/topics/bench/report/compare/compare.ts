@@ -1,7 +1,7 @@
-import {largest, smallest} from '../../../../core/base/integers.ts'
-import {bytes, number} from '../../../../core/output/human.ts'
-import {renderTable} from '../../../../core/output/layout/table.ts'
-import {join, styled, type Text} from '../../../../core/output/sanitize.ts'
+import {largest, smallest} from '#core/base/integers.ts'
+import {bytes, number} from '#core/output/human.ts'
+import {renderTable} from '#core/output/layout/table.ts'
+import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {planFacts} from '../../plan/plan.ts'
 import {
   FIGURES,

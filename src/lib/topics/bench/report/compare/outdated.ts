@@ -1,4 +1,4 @@
-import {compareVersions} from '../../../../core/base/versions.ts'
+import {compareVersions} from '#core/base/versions.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 
 /** The first version that measures as this one does. */

@@ -1,4 +1,4 @@
-import {number} from '../../../../core/output/human.ts'
+import {number} from '#core/output/human.ts'
 import {html, type Markup, px} from './markup.ts'
 
 export type Point = [x: number, y: number]

@@ -1,4 +1,4 @@
-import {largest, smallest} from '../../../../core/base/integers.ts'
+import {largest, smallest} from '#core/base/integers.ts'
 import type {LatencyStats} from '../../measure/tally.ts'
 import {
   createPercentileReader,

@@ -1,4 +1,4 @@
-import {largest} from '../../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import type {DeliveryCheck} from '../../measure/delivery/check.ts'
 import {findLongestPause, type Pause} from '../../measure/delivery/pauses.ts'
 import type {Run} from '../../result/result.ts'

@@ -1,4 +1,4 @@
-import {counted, number} from '../../../../core/output/human.ts'
+import {counted, number} from '#core/output/human.ts'
 import {checkResult, parseAssertion} from '../../result/assertions.ts'
 import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'

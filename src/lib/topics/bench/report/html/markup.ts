@@ -1,4 +1,4 @@
-import {sanitize} from '../../../../core/output/sanitize.ts'
+import {sanitize} from '#core/output/sanitize.ts'
 
 /** HTML or SVG that needs no escaping. Only `html` creates it. */
 export class Markup {

@@ -1,5 +1,5 @@
-import {toJson} from '../../../../core/base/json.ts'
-import {dateTime} from '../../../../core/output/human.ts'
+import {toJson} from '#core/base/json.ts'
+import {dateTime} from '#core/output/human.ts'
 import {kinds} from '../../kinds/index.ts'
 import {type LabelledResult, medianRun} from '../../result/figures.ts'
 import type {BenchmarkResult, ComparisonFindings} from '../../result/result.ts'

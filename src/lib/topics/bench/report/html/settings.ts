@@ -1,4 +1,4 @@
-import {bytes, number} from '../../../../core/output/human.ts'
+import {bytes, number} from '#core/output/human.ts'
 import {planFacts} from '../../plan/plan.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {html, type Markup} from './markup.ts'

@@ -1,4 +1,4 @@
-import {largest} from '../../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import {formatCell, summarizeFigure} from '../../result/figures.ts'
 import {compareRates} from '../compare/compare.ts'
 import {

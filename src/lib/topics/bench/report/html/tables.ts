@@ -1,5 +1,5 @@
-import {toJson} from '../../../../core/base/json.ts'
-import {bytes, counted, number} from '../../../../core/output/human.ts'
+import {toJson} from '#core/base/json.ts'
+import {bytes, counted, number} from '#core/output/human.ts'
 import type {Totals} from '../../measure/tally.ts'
 import {
   createPercentileReader,

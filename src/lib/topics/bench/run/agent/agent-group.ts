@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode} from '../../../../core/base/errors.ts'
-import {largest} from '../../../../core/base/integers.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {largest} from '#core/base/integers.ts'
 import type {RunOrder} from '../../kinds/client-shares.ts'
 import {machineClock} from '../../measure/clock.ts'
 import type {RunTime} from '../../plan/plan.ts'

@@ -1,16 +1,16 @@
-import {ifFound, type JetStreamApi} from '../../../../core/jetstream/api/api.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type Forecast,
   type LossPlan,
   toForecast,
-} from '../../../../core/jetstream/api/destructive/announcement.ts'
-import {exactly, isLoss, NO_LOSS} from '../../../../core/jetstream/api/destructive/loss.ts'
-import {describeRefusal} from '../../../../core/jetstream/api/permissions.ts'
-import {type StreamInfo, streamInfo, streamNames} from '../../../../core/jetstream/api/streams.ts'
-import {KV, OBJECT, toStreamName} from '../../../../core/jetstream/bucket/kind.ts'
-import type {Routes} from '../../../../core/jetstream/loss/routes.ts'
-import {counted} from '../../../../core/output/human.ts'
-import {toWarning} from '../../../../core/output/reporter.ts'
+} from '#core/jetstream/api/destructive/announcement.ts'
+import {exactly, isLoss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {describeRefusal} from '#core/jetstream/api/permissions.ts'
+import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import type {Routes} from '#core/jetstream/loss/routes.ts'
+import {counted} from '#core/output/human.ts'
+import {toWarning} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
 
@@ -94,7 +94,7 @@ async function findStoring(api: JetStreamApi, plan: BenchmarkPlan): Promise<Stor
   const names = await brief.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
   if (!names?.length) return {names}
 
-  const {readRoutes} = await import('../../../../core/jetstream/loss/routes.ts')
+  const {readRoutes} = await import('#core/jetstream/loss/routes.ts')
   return {names, routes: await api.safetyCheck((api) => readRoutes(api, names))}
 }
 

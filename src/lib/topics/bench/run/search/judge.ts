@@ -1,6 +1,6 @@
 // Decides whether a step of a search has passed, and what has limited it.
 
-import type {CliError} from '../../../../core/base/errors.ts'
+import type {CliError} from '#core/base/errors.ts'
 import {
   acceptsFailure,
   checkResult,

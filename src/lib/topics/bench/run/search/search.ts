@@ -1,5 +1,5 @@
 // The search for the highest rate. It knows nothing about benchmarks, so a simulation can test it.
-import {largest} from '../../../../core/base/integers.ts'
+import {largest} from '#core/base/integers.ts'
 import type {RateLimit, RateRange, RateStep} from '../../result/result.ts'
 
 const FIRST_RATE = 100

@@ -1,11 +1,11 @@
 // Runs the steps of a search as ordinary benchmarks.
 
-import {CliError, describeError, ExitCode} from '../../../../core/base/errors.ts'
-import {smallest} from '../../../../core/base/integers.ts'
-import {ifFound} from '../../../../core/jetstream/api/api.ts'
-import {purgeStream} from '../../../../core/jetstream/api/destructive/requests.ts'
-import {streamInfo} from '../../../../core/jetstream/api/streams.ts'
-import {bytes, duration} from '../../../../core/output/human.ts'
+import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {smallest} from '#core/base/integers.ts'
+import {ifFound} from '#core/jetstream/api/api.ts'
+import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
+import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {bytes, duration} from '#core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {clock, sleep} from '../../measure/clock.ts'
 import {describeUnsteady} from '../../report/search.ts'

@@ -1,10 +1,10 @@
-import {formatBytes, parseBytes} from '../../../../core/base/units.ts'
+import {formatBytes, parseBytes} from '#core/base/units.ts'
 import {
   findStorageKind,
   findStorageLimit,
   findTier,
   lacksTier,
-} from '../../../../core/jetstream/api/account-limits.ts'
+} from '#core/jetstream/api/account-limits.ts'
 import type {Situation} from '../checks/check.ts'
 
 /** A higher limit takes at most half of what is free, so that other streams still find room. */

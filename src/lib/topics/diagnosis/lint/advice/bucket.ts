@@ -1,5 +1,5 @@
-import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
-import {command} from '../../../../core/jetstream/health/advice.ts'
+import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
+import {command} from '#core/jetstream/health/advice.ts'
 
 /** Flags of `stream edit`, and their names in `kv edit` and `object edit`. */
 const FLAGS = new Map([

@@ -1,9 +1,9 @@
-import type {Behaviour} from '../../../../core/base/server-versions.ts'
-import type {AccountInfo} from '../../../../core/jetstream/api/requirements.ts'
-import {findBucketKind} from '../../../../core/jetstream/bucket/kind.ts'
-import {type Advice, advise, command} from '../../../../core/jetstream/health/advice.ts'
-import type {HealthProblem, ProblemCause} from '../../../../core/jetstream/health/health.ts'
-import type {ObjectProblem, Severity} from '../../../../core/output/layout/findings.ts'
+import type {Behaviour} from '#core/base/server-versions.ts'
+import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
+import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
+import {type Advice, advise, command} from '#core/jetstream/health/advice.ts'
+import type {HealthProblem, ProblemCause} from '#core/jetstream/health/health.ts'
+import type {ObjectProblem, Severity} from '#core/output/layout/findings.ts'
 import type {Consumer, LintedStream, LintSetup} from '../setup.ts'
 
 export type LintCheck = {

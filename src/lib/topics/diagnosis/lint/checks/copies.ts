@@ -1,10 +1,10 @@
 // Checks of mirrors and sources.
 
-import {plus} from '../../../../core/base/integers.ts'
-import {formatOrigin} from '../../../../core/jetstream/api/domains.ts'
-import {advise} from '../../../../core/jetstream/health/advice.ts'
-import {covers, overlap} from '../../../../core/message/subject.ts'
-import {conform} from '../../../../core/system-api/conform.ts'
+import {plus} from '#core/base/integers.ts'
+import {formatOrigin} from '#core/jetstream/api/domains.ts'
+import {advise} from '#core/jetstream/health/advice.ts'
+import {covers, overlap} from '#core/message/subject.ts'
+import {conform} from '#core/system-api/conform.ts'
 import {type LintedStream, type LintSetup, ORIGIN} from '../setup.ts'
 import {adviseWithGuide, inState, type LintCheck, type LintProblem} from './check.ts'
 

@@ -1,6 +1,6 @@
 // Checks of how consumers deliver messages, and clients acknowledge them.
 
-import {greatest, largest, minus} from '../../../../core/base/integers.ts'
+import {greatest, largest, minus} from '#core/base/integers.ts'
 import {
   advise,
   adviseOnLimit,
@@ -8,16 +8,9 @@ import {
   describeHigherLimit,
   LIMIT_BUFFERS,
   mayBufferTooMuch,
-} from '../../../../core/jetstream/health/advice.ts'
-import {countRedeliveries, isAcknowledging} from '../../../../core/jetstream/health/consumer.ts'
-import {
-  counted,
-  duration,
-  isTime,
-  number,
-  serverClock,
-  span,
-} from '../../../../core/output/human.ts'
+} from '#core/jetstream/health/advice.ts'
+import {countRedeliveries, isAcknowledging} from '#core/jetstream/health/consumer.ts'
+import {counted, duration, isTime, number, serverClock, span} from '#core/output/human.ts'
 import type {Consumer, LintSetup} from '../setup.ts'
 import {
   adviseWithGuide,

@@ -1,9 +1,9 @@
 // Checks of where a consumer is in its stream.
 
-import {largest} from '../../../../core/base/integers.ts'
-import {formatNanoseconds} from '../../../../core/base/units.ts'
-import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
-import {advise, command} from '../../../../core/jetstream/health/advice.ts'
+import {largest} from '#core/base/integers.ts'
+import {formatNanoseconds} from '#core/base/units.ts'
+import {findBucketKind, KV} from '#core/jetstream/bucket/kind.ts'
+import {advise, command} from '#core/jetstream/health/advice.ts'
 import {type Consumer, listOwnFilters} from '../setup.ts'
 import {
   type AdviceList,

@@ -1,10 +1,10 @@
 // Checks of work queues, interest streams and dead letters.
 
-import type {Integer} from '../../../../core/base/integers.ts'
-import {advise, command} from '../../../../core/jetstream/health/advice.ts'
-import {hasOnlyDeadLetters} from '../../../../core/jetstream/health/dead-letters.ts'
-import {covers, overlap} from '../../../../core/message/subject.ts'
-import {counted, duration, serverClock} from '../../../../core/output/human.ts'
+import type {Integer} from '#core/base/integers.ts'
+import {advise, command} from '#core/jetstream/health/advice.ts'
+import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
+import {covers, overlap} from '#core/message/subject.ts'
+import {counted, duration, serverClock} from '#core/output/human.ts'
 import {type Consumer, listOwnFilters} from '../setup.ts'
 import {
   type AdviceList,

@@ -1,4 +1,4 @@
-import {advise, command} from '../../../../core/jetstream/health/advice.ts'
+import {advise, command} from '#core/jetstream/health/advice.ts'
 import type {LintedStream} from '../setup.ts'
 import {inState, inStream, type LintCheck} from './check.ts'
 

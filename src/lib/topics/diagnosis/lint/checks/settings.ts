@@ -5,8 +5,8 @@ import {
   findUnlikelyInConsumer,
   findUnlikelyInStream,
   isOutside,
-} from '../../../../core/jetstream/change/plausibility.ts'
-import {advise, command} from '../../../../core/jetstream/health/advice.ts'
+} from '#core/jetstream/change/plausibility.ts'
+import {advise, command} from '#core/jetstream/health/advice.ts'
 import {formatNames} from '../../thresholds/status.ts'
 import {type Consumer, type LintedStream, type LintSetup, listOwnFilters} from '../setup.ts'
 import {

@@ -1,13 +1,13 @@
 // Checks of the limits of streams, and of what takes their storage.
 
-import {greatest, type Integer, times} from '../../../../core/base/integers.ts'
-import {formatBytes, formatNanoseconds} from '../../../../core/base/units.ts'
-import {findBucketKind, KV} from '../../../../core/jetstream/bucket/kind.ts'
-import {DUPLICATE_WINDOW} from '../../../../core/jetstream/config/stream-fields.ts'
-import {advise, command} from '../../../../core/jetstream/health/advice.ts'
-import {hasOnlyDeadLetters} from '../../../../core/jetstream/health/dead-letters.ts'
-import {isNearLimit, isNearMaxBytes} from '../../../../core/jetstream/health/stream.ts'
-import {bytes, counted, isTime, number, serverClock, span} from '../../../../core/output/human.ts'
+import {greatest, type Integer, times} from '#core/base/integers.ts'
+import {formatBytes, formatNanoseconds} from '#core/base/units.ts'
+import {findBucketKind, KV} from '#core/jetstream/bucket/kind.ts'
+import {DUPLICATE_WINDOW} from '#core/jetstream/config/stream-fields.ts'
+import {advise, command} from '#core/jetstream/health/advice.ts'
+import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
+import {isNearLimit, isNearMaxBytes} from '#core/jetstream/health/stream.ts'
+import {bytes, counted, isTime, number, serverClock, span} from '#core/output/human.ts'
 import type {LintedStream} from '../setup.ts'
 import {
   type AdviceList,

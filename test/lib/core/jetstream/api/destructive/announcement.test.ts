@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
-import type {JetStreamApi} from '../../../../../../src/lib/core/jetstream/api/api.ts'
-import {Announcement} from '../../../../../../src/lib/core/jetstream/api/destructive/announcement.ts'
-import * as requests from '../../../../../../src/lib/core/jetstream/api/destructive/requests.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import * as requests from '#core/jetstream/api/destructive/requests.ts'
 
 const other = Announcement.forOwnData('OTHER')
 const consumer = {stream: 'S', consumer: 'C'}

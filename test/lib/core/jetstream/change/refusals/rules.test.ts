@@ -1,20 +1,14 @@
 import {afterEach, beforeAll, describe, expect, test} from 'vitest'
-import {type ApiError, JetStreamApi} from '../../../../../../src/lib/core/jetstream/api/api.ts'
-import type {ConsumerConfig} from '../../../../../../src/lib/core/jetstream/api/consumers.ts'
-import {
-  type StreamConfig,
-  streamNames,
-} from '../../../../../../src/lib/core/jetstream/api/streams.ts'
-import type {RefusalRule} from '../../../../../../src/lib/core/jetstream/change/refusal.ts'
-import {
-  CONSUMER_RULES,
-  OLD_CONSUMER_RULES,
-} from '../../../../../../src/lib/core/jetstream/change/refusals/consumer-rules.ts'
-import {DryRun} from '../../../../../../src/lib/core/jetstream/change/refusals/dry-run.ts'
-import {STREAM_RULES} from '../../../../../../src/lib/core/jetstream/change/refusals/stream-rules.ts'
-import {type Client, connectTo} from '../../../../../support/servers/client.ts'
-import {connectAsCommand} from '../../../../../support/servers/connection.ts'
-import {startCluster, startServer} from '../../../../../support/servers/server.ts'
+import {type ApiError, JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
+import {type StreamConfig, streamNames} from '#core/jetstream/api/streams.ts'
+import type {RefusalRule} from '#core/jetstream/change/refusal.ts'
+import {CONSUMER_RULES, OLD_CONSUMER_RULES} from '#core/jetstream/change/refusals/consumer-rules.ts'
+import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
+import {STREAM_RULES} from '#core/jetstream/change/refusals/stream-rules.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
+import {connectAsCommand} from '#support/servers/connection.ts'
+import {startCluster, startServer} from '#support/servers/server.ts'
 import {CONSUMER_EXAMPLES, type Example, STREAM_EXAMPLES} from './examples.ts'
 
 const toStream = (settings = {}) =>
