@@ -2,7 +2,7 @@ import {readFileSync} from 'node:fs'
 import {availableParallelism} from 'node:os'
 import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
-import {setEnvironment} from './test/support/environment.ts'
+import {setEnvironment} from '#support/environment.ts'
 
 setEnvironment()
 

@@ -6,8 +6,9 @@ const {isMainThread} = require('node:worker_threads')
 
 async function run() {
   await import('../scripts/dev/register.mjs')
-  if (isMainThread) await (await import('../src/main.ts')).start()
-  else await import('../src/lib/topics/bench/run/thread.ts')
+  if (isMainThread) return (await import('../src/main.ts')).start()
+  // biome-ignore lint/style/noRestrictedImports: bin/ has its own package.json
+  await import('../src/lib/topics/bench/run/thread.ts')
 }
 
 run()

@@ -13,7 +13,7 @@ cpSync(join(ROOT, 'oclif.manifest.json'), join(root, 'oclif.manifest.json'))
 symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
 writeFileSync(
   join(root, 'src', 'commands', 'crash.ts'),
-  `import {NatsCommand} from '../lib/core/command.ts'
+  `import {NatsCommand} from '#core/command.ts'
   export default class Crash extends NatsCommand {
     readonly impact: 'reads' = 'reads'
     static override summary = 'Fail with a bug'
