@@ -12,4 +12,4 @@ export const load = async (name: string): Promise<unknown> =>
 
 /** Reads a file of the build, such as `index.json`. */
 export const readBuildFile = (name: string): string =>
-  readFileSync(join(import.meta.dirname, BUILD_ID, name), 'utf8')
+  readFileSync(join(import.meta.dirname, '..', BUILD_ID, name), 'utf8')
