@@ -3,8 +3,11 @@
 // commands print.
 import {mkdir, realpath, rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
+import {tsImport} from 'tsx/esm/api'
 import {jsonTables} from './json-tables.mjs'
 import {describeBuild, describeImpact, markUp, showsDefault, splitByGroup} from './program.mjs'
+
+const {findGuide, guides} = await tsImport('../../src/help/guides.ts', import.meta.url)
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = join(root, 'docs', 'commands')
@@ -60,6 +63,7 @@ const jsonPage = () =>
 const page = ({name, topics, commands}) =>
   lines(
     `# nats ${name}`,
+    guideLine(name),
     ...(topics.length > 0
       ? [
           sentence(topics[0].summary),
@@ -71,9 +75,16 @@ const page = ({name, topics, commands}) =>
     `Every command also accepts the ${CONNECTION}. [All commands](README.md)`,
   )
 
+function guideLine(topic) {
+  const guide = guides[findGuide(topic)]
+  return guide && `Guide: [${guide.summary}](../${guide.page})`
+}
+
 const commandParts = (command) => [
   sentence(command.summary),
   shell([command.usage]),
+  'Examples:',
+  shell(command.examples),
   command.description && prose(command.description),
   prose(describeImpact(command)),
   table(
@@ -89,8 +100,6 @@ const commandParts = (command) => [
   ]),
   ...json.outputOf(command.name.replaceAll(' ', ':')),
   aliasLine(command),
-  'Examples:',
-  shell(command.examples),
 ]
 
 const flagTable = (flags) =>

@@ -5,7 +5,7 @@ import {columns} from '#core/output/terminal.ts'
 import {type Command, type Flag, withoutHidden} from './declarations.ts'
 import {chooseExamples} from './examples.ts'
 import {groupFlags} from './flag-groups.ts'
-import {guides} from './guides.ts'
+import {findGuide} from './guides.ts'
 import {listing, measureNames, type Parts, paragraph, type Row, section} from './layout.ts'
 
 export function commandHelp(command: Command): Parts {
@@ -50,7 +50,7 @@ export const argumentListing = ({args}: Command) =>
   )
 
 export function guideLine(id: string): string | undefined {
-  const [name] = Object.entries(guides).find(([, {about}]) => about === id) ?? []
+  const name = findGuide(id)
   return name && `Guide: nats help ${name}`
 }
 

@@ -2,72 +2,158 @@ type Guide = {
   /** The path from docs/. */
   page: string
   summary: string
-  /** The command or topic whose help points to the guide. */
-  about?: string
+  /** The commands and topics whose help points to the guide. */
+  about?: string[]
 }
 
-/** Pages of docs/ that `nats help NAME` shows, too. No name is that of a command. */
-export const guides: {[name: string]: Guide} = {
-  'quick-start': {
-    page: 'guides/quick-start.md',
-    summary: 'Try the main commands on a temporary server',
+type Guides = {[name: string]: Guide}
+
+/** The pages of `nats help NAME`, grouped as in docs/README.md. No name is that of a command. */
+export const guideGroups: {[title: string]: Guides} = {
+  Start: {
+    installing: {page: 'guides/install.md', summary: 'Install, update and remove this program'},
+    'quick-start': {
+      page: 'guides/quick-start.md',
+      summary: 'Try the main commands on a temporary server',
+    },
+    connecting: {
+      page: 'guides/connecting.md',
+      summary: 'Save servers and logins, and use TLS and proxies',
+      about: ['context'],
+    },
+    migrating: {page: 'guides/migrating.md', summary: 'Move from the Go client'},
   },
-  connecting: {
-    page: 'guides/connecting.md',
-    summary: 'Contexts, logins, secrets, proxies and reconnects',
-    about: 'context',
+  Everyday: {
+    messaging: {
+      page: 'guides/messaging.md',
+      summary: 'Publish, subscribe, and send requests',
+      about: ['publish', 'subscribe', 'request', 'reply', 'service'],
+    },
+    streams: {
+      page: 'guides/streams.md',
+      summary: 'Store, read, search and delete messages',
+      about: ['stream'],
+    },
+    consumers: {
+      page: 'guides/consumers.md',
+      summary: 'Deliver stored messages, and read the backlog',
+      about: ['consumer'],
+    },
+    'key-value': {
+      page: 'guides/key-value.md',
+      summary: 'Store, watch and lock keys',
+      about: ['kv'],
+    },
+    objects: {
+      page: 'guides/objects.md',
+      summary: 'Upload, download and synchronize files',
+      about: ['object'],
+    },
+    'work-queues': {
+      page: 'guides/work-queues.md',
+      summary: 'Process jobs, and find the cause of redeliveries',
+    },
+    'poison-messages': {
+      page: 'guides/dead-letters.md',
+      summary: 'Keep and replay dead letters',
+      about: ['dead-letters'],
+    },
+    bodies: {page: 'guides/bodies.md', summary: 'Decode and encode binary bodies'},
+    browsing: {
+      page: 'guides/browse.md',
+      summary: 'Explore streams and buckets in a terminal UI',
+      about: ['browse'],
+    },
+    'shell-guide': {
+      page: 'guides/shell.md',
+      summary: 'Run many commands over one connection',
+      about: ['shell'],
+    },
+    cookbook: {page: 'guides/cookbook.md', summary: 'Copy, replay, rename and other recipes'},
   },
-  cookbook: {page: 'guides/cookbook.md', summary: 'Recipes for common tasks'},
-  scripts: {page: 'guides/scripts.md', summary: 'Expect messages, and run a program for each'},
-  troubleshooting: {page: 'guides/troubleshooting.md', summary: 'Find the cause of a problem'},
-  bodies: {page: 'guides/bodies.md', summary: 'Decode and encode bodies, with and without schemas'},
-  protobuf: {page: 'reference/protobuf.md', summary: 'Protobuf schemas and their JSON'},
-  avro: {page: 'reference/avro.md', summary: 'Avro schemas and their JSON'},
-  safety: {
-    page: 'guides/safety.md',
-    summary: 'Read-only contexts, and changes that delete messages',
+  Automate: {
+    scripts: {
+      page: 'guides/scripts.md',
+      summary: 'Use exit codes, JSON and temporary servers in CI',
+    },
+    'apply-files': {
+      page: 'guides/apply.md',
+      summary: 'Keep streams, consumers and buckets in Git',
+      about: ['apply', 'diff', 'export'],
+    },
+    safety: {page: 'guides/safety.md', summary: 'Use read-only contexts and dry runs'},
   },
-  output: {page: 'reference/output.md', summary: 'JSON, exit codes, and what stays the same'},
-  expressions: {
-    page: 'reference/expressions.md',
-    summary: 'Filters of --expression, and templates',
+  Benchmark: {
+    benchmarking: {
+      page: 'guides/bench.md',
+      summary: 'Run, read and compare benchmarks',
+      about: ['bench'],
+    },
+    'bench-plans': {
+      page: 'reference/bench-plans.md',
+      summary: 'Describe several benchmarks in a file',
+    },
+    'bench-method': {
+      page: 'reference/bench-method.md',
+      summary: 'See what each benchmark counts and times',
+    },
   },
-  checks: {page: 'guides/checks.md', summary: 'Monitoring checks and their thresholds'},
-  'apply-files': {page: 'guides/apply.md', summary: 'Files for apply, diff and export'},
-  'work-queues': {
-    page: 'guides/work-queues.md',
-    summary: 'Process jobs, and find out why they are redelivered',
+  Operate: {
+    troubleshooting: {page: 'guides/troubleshooting.md', summary: 'Find the cause of a problem'},
+    servers: {
+      page: 'guides/servers.md',
+      summary: 'Inspect, change and replace servers',
+      about: ['server'],
+    },
+    checks: {page: 'guides/checks.md', summary: 'Monitor with Nagios or Prometheus'},
+    backups: {
+      page: 'guides/backups.md',
+      summary: 'Back up, inspect, edit and restore streams',
+      about: ['backup'],
+    },
+    accounts: {
+      page: 'guides/auth.md',
+      summary: 'Manage accounts, users and auth callout',
+      about: ['auth'],
+    },
+    permissions: {
+      page: 'guides/permissions.md',
+      summary: 'Grant the subjects that common roles need',
+    },
   },
-  'poison-messages': {
-    page: 'guides/dead-letters.md',
-    summary: 'Keep and replay dead letters',
-    about: 'dead-letters',
+  Reference: {
+    output: {page: 'reference/output.md', summary: 'JSON, exit codes, and what stays the same'},
+    environment: {page: 'reference/environment.md', summary: 'All environment variables and files'},
+    compatibility: {
+      page: 'reference/compatibility.md',
+      summary: 'Differences from the Go client, by command',
+    },
+    limits: {page: 'reference/limits.md', summary: 'Maximum sizes and known limits'},
+    connections: {
+      page: 'reference/connections.md',
+      summary: 'Rules for certificates and reconnects',
+    },
+    restores: {
+      page: 'reference/restores.md',
+      summary: 'Rules for restores on clusters and with sources',
+    },
+    expressions: {
+      page: 'reference/expressions.md',
+      summary: 'Filters of --expression, and templates',
+    },
+    protobuf: {page: 'reference/protobuf.md', summary: 'Protobuf schemas and their JSON'},
+    avro: {page: 'reference/avro.md', summary: 'Avro schemas and their JSON'},
+    performance: {
+      page: 'reference/benchmarks.md',
+      summary: 'Speed and memory compared with the Go client',
+    },
+    measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
+    changelog: {page: '../CHANGELOG.md', summary: 'What each version has changed'},
   },
-  backups: {
-    page: 'guides/backups.md',
-    summary: 'Back up, inspect, edit and restore',
-    about: 'backup',
-  },
-  browsing: {page: 'guides/browse.md', summary: 'The keys and views of browse', about: 'browse'},
-  'shell-guide': {
-    page: 'guides/shell.md',
-    summary: 'Type or script commands in shell',
-    about: 'shell',
-  },
-  benchmarking: {page: 'guides/bench.md', summary: 'Run and compare benchmarks', about: 'bench'},
-  'bench-method': {page: 'reference/bench-method.md', summary: 'How benchmarks measure'},
-  'bench-plans': {page: 'reference/bench-plans.md', summary: 'Files for several benchmarks'},
-  servers: {page: 'guides/servers.md', summary: 'Operate servers and clusters', about: 'server'},
-  accounts: {page: 'guides/auth.md', summary: 'Accounts, users and auth callout', about: 'auth'},
-  permissions: {page: 'guides/permissions.md', summary: 'The subjects to grant for common roles'},
-  migrating: {page: 'guides/migrating.md', summary: 'Move from the Go client'},
-  compatibility: {
-    page: 'reference/compatibility.md',
-    summary: 'Differences from the Go client, by command',
-  },
-  limits: {page: 'reference/limits.md', summary: 'Maximum sizes and known limits'},
-  performance: {page: 'reference/benchmarks.md', summary: 'The speed of this program'},
-  measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
-  installing: {page: 'guides/install.md', summary: 'Install, update and remove this program'},
-  changelog: {page: '../CHANGELOG.md', summary: 'What each version has changed'},
 }
+
+export const guides: Guides = Object.assign({}, ...Object.values(guideGroups))
+
+/** The name of the guide to a command or topic. */
+export const findGuide = (id: string): string | undefined =>
+  Object.keys(guides).find((name) => guides[name]!.about?.includes(id))

@@ -13,7 +13,7 @@ import {
   shortCommandHelp,
 } from './command-help.ts'
 import type {Command, Flag} from './declarations.ts'
-import {guides} from './guides.ts'
+import {guideGroups} from './guides.ts'
 import {
   fitsScreen,
   listing,
@@ -165,12 +165,13 @@ function rootHelp(root: Node, plugins: Plugin[]): Parts {
   ]
 }
 
-const guidesHelp = (): Parts => [
-  listing(
-    'Guides',
-    Object.entries(guides).map(([name, {summary}]): Row => [`nats help ${name}`, summary]),
-  ),
-]
+const guidesHelp = (): Parts =>
+  Object.entries(guideGroups).map(([title, guides]) =>
+    listing(
+      title,
+      Object.entries(guides).map(([name, {summary}]): Row => [`nats help ${name}`, summary]),
+    ),
+  )
 
 const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
   'All commands accept these flags, before or after the name of the command.',

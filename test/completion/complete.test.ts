@@ -29,7 +29,7 @@ describe('without names', () => {
     ['ctx prev', ['previous']],
     ['ob', ['object']],
     ['obs', ['obs']],
-    ['help str', ['stream']],
+    ['help str', ['stream', 'streams']],
     ['help qu', ['quick-start']],
     ['help gu', ['guides']],
     ['help fl', ['flags']],

@@ -43,6 +43,9 @@ const files = [
   ...list('test'),
   ...list('src/commands'),
   'docs/guides/cookbook.md',
+  ...['messaging', 'streams', 'consumers', 'key-value', 'objects'].map(
+    (name) => `docs/guides/${name}.md`,
+  ),
   'docs/guides/quick-start.md',
   'install.sh',
   '.ci/run',

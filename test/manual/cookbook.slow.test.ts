@@ -37,14 +37,7 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
     line.includes('stream copy ORDERS SALES') ? [line, copied] : [line],
   )
 
-  const output = await typeInto(lines, {
-    home,
-    cwd: home,
-    env: {
-      NATS_SERVER_BIN: installedServer('newest'),
-      PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
-    },
-  })
+  const output = await typeInto(lines, {home, cwd: home})
 
   const messages = async (server: typeof prod, stream: string) =>
     (await server.nats.json(`stream info ${stream}`)).state.messages
@@ -61,7 +54,6 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(3))
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect(output).not.toMatch(/taken literally|matches no subject|read as nanoseconds/)
-  expect(output).toContain('tests use nats://')
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')
 
   const shown = readExamples(page).flatMap((example) => example.shown)
@@ -93,4 +85,18 @@ test('the commands of docs/guides/backups.md copy and recover messages', async (
   // Three restored, and three recovered.
   expect((await server.nats.json('stream info ORDERS')).state.messages).toBe(6)
   expect((await server.nats.json('stream info ORDERS_COPY')).state.messages).toBe(3)
+})
+
+test('the commands of docs/guides/scripts.md print what it shows', async () => {
+  const server = await startServer({jetstream: true})
+  const page = readFileSync(join(ROOT, 'docs', 'guides', 'scripts.md'), 'utf8')
+  const env = {
+    NATS_SERVER_BIN: installedServer('newest'),
+    PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
+  }
+
+  const output = await typeInto(readCodeBlocks(page).flat(), {env}, server.nats)
+  const shown = readExamples(page).flatMap((example) => example.shown)
+  expect(findMissingLines(shown, output)).toEqual([])
+  expect(output).toContain('tests use nats://')
 })

@@ -6,7 +6,7 @@ import {index, ROOT, readBuildFile} from '#support/program/build.ts'
 import {nats} from '#support/run/cli.ts'
 import {interpret} from '../../src/argv.ts'
 import {findLinkTarget, renderGuide} from '../../src/help/guide.ts'
-import {guides} from '../../src/help/guides.ts'
+import {guideGroups, guides} from '../../src/help/guides.ts'
 
 const plain = (text: Text) =>
   [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
@@ -93,6 +93,11 @@ test('each page that a text of the program or a guide names can be shown', () =>
 test.each([
   ['dead-letters', 'poison-messages'],
   ['backup', 'backups'],
+  ['publish', 'messaging'],
+  ['stream', 'streams'],
+  ['consumer', 'consumers'],
+  ['kv', 'key-value'],
+  ['object', 'objects'],
   ['shell', 'shell-guide'],
 ])('the help of %s points to the guide %s', async (name, guide) => {
   const {stdout} = await nats(`help ${name}`)
@@ -103,4 +108,17 @@ test.each([
 test('the beginning of a name leads to its guide, but only after help', async () => {
   await nats.fails('help limit', 2, 'did you mean: nats help limits?')
   await nats.fails('install', 2, 'did you mean: nats server install?')
+})
+
+test('docs/README.md and `nats help guides` have the same groups and descriptions', async () => {
+  const sections = readFileSync(join(ROOT, 'docs', 'README.md'), 'utf8').split('\n## ')
+  const {stdout} = await nats('help guides')
+  expect(stdout.match(/^\w+$/gm)).toEqual(Object.keys(guideGroups))
+
+  for (const [title, group] of Object.entries(guideGroups)) {
+    const section = sections.find((text) => text.startsWith(`${title}\n`))
+    for (const {page, summary} of Object.values(group)) {
+      expect(section).toContain(`](${page}): ${summary}\n`)
+    }
+  }
 })

@@ -2,7 +2,7 @@ import {readFileSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
-import {readCodeBlocks} from '#support/pages/code-blocks.ts'
+import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
 import {likeExpected, readSteps} from '#support/pages/transcript.ts'
 import {ROOT} from '#support/program/build.ts'
 import {nats} from '#support/run/cli.ts'
@@ -10,7 +10,9 @@ import {startServer} from '#support/servers/server.ts'
 import {installedServer} from '#support/servers/versions.ts'
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
-const [SETUP = [], [START] = [], FIRST_USE = []] = readCodeBlocks(README)
+const EXAMPLES = readExamples(README)
+const SETUP = EXAMPLES.slice(0, 3).flatMap(({commands}) => commands)
+const [START, FIRST_USE, SAVE_CONTEXT] = EXAMPLES.slice(3)
 const SHOP = join(ROOT, 'scripts', 'demo', 'shop')
 
 /** Runs the demo until an order has failed, on one server. Then somebody edits the files. */
@@ -33,22 +35,15 @@ test('the README shows how to try, install and test the program', () => {
 })
 
 test('the first commands in the README work', async () => {
-  const [subscribe = '', ...others] = FIRST_USE
   const cwd = temporaryFolder()
-  // On a busy machine, the subscriber needs more than the second that the README waits.
-  const typed = [
-    'set -e',
-    subscribe.replace(/&$/, '2> log &'),
-    'until grep -qs Subscribing log; do sleep 0.1; done',
-    ...others,
-    'wait',
-  ]
-  writeFileSync(join(cwd, 'typed'), typed.join('\n'))
+  writeFileSync(join(cwd, 'typed'), ['set -e', ...FIRST_USE!.commands].join('\n'))
+  const lines = [`${START!.commands[0]} typed`, ...SAVE_CONTEXT!.commands, 'nats context explain']
 
   const env = {NATS_SERVER_BIN: installedServer('newest')}
-  const {stdout, stderr, code} = await nats.shell(`${START} typed`, {cwd, env})
+  const {stdout, stderr, code} = await nats.shell(lines.join(' && '), {cwd, home: cwd, env})
   expect(code, stderr).toBe(0)
-  expect(stdout.split('\n')).toEqual(expect.arrayContaining(['Hello', 'Order 1', 'dark']))
+  expect(findMissingLines(FIRST_USE!.shown, stdout + stderr)).toEqual([])
+  expect(stdout).toMatch(/nats\.example\.net.*context/)
 })
 
 test('the session in the README shows the real output', async () => {
