@@ -89,7 +89,5 @@ test('kv import without the permission to write reports that nothing is stored',
     'not permitted to publish to "$KV.B.k',
     {stdin},
   )
-  expect(stderr).toContain(
-    'Stopped at line 1, with 0 entries stored; to continue, add --from-line 1',
-  )
+  expect(stderr).toContain('Stopped at line 1, with 0 entries stored')
 })

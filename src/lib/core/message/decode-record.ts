@@ -170,7 +170,7 @@ export function parseObject(json: string, hint: string): object {
   try {
     value = parsePlainJson(json)
   } catch {
-    throw new CliError(`it is not JSON: ${jsonProblem(json)}`, {hint})
+    throw new CliError(`it is not a complete JSON object: ${jsonProblem(json)}`, {hint})
   }
 
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {

@@ -113,7 +113,7 @@ function listLags(backup: BackupDescription, sample: Sample, lastLed?: Sample): 
   const info = getInfo(sample)
   if (!info?.cluster?.leader) {
     const leader = getLeader(lastLed)
-    const former = leader ? `; start ${leader}, which may have the only copy` : ''
+    const former = leader ? ` (start ${leader}, which may have the only copy)` : ''
     // As if no replica had anything.
     const amount = Number(backup.state.last_seq) * backup.config.num_replicas! + 1
     return [{text: `no leader answers${former}`, amount}]

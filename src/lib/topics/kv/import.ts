@@ -260,9 +260,8 @@ export class BucketImport {
     }
 
     if (nextLine !== undefined) {
-      reporter.inform(
-        `Stopped at line ${nextLine}, with ${countedEntries(stored)} stored; to continue, add --from-line ${nextLine}`,
-      )
+      const advice = nextLine > 1 ? `; to continue, add --from-line ${nextLine}` : ''
+      reporter.inform(`Stopped at line ${nextLine}, with ${countedEntries(stored)} stored${advice}`)
     }
 
     if (signal.aborted) throw signal.reason

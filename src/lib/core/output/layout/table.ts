@@ -251,10 +251,8 @@ const NO_LINE: Frame = {
   'right-mid': '',
 }
 
-function renderFrame(
-  {title, columns, head, rows, totals}: TableParts,
-  {columns: available, colors}: Screen,
-): string {
+/** The lines of the title, and the widths of the columns with their padding. */
+function measureFrame({title, columns}: TableParts, {columns: available}: Screen) {
   const widths = columns.map(({width}) => width + 2)
   const inner = widths.reduce((sum, width) => sum + width + 1, -1)
   const titles = title ? wrap(title, Math.max(inner, available - 2) - 2, textWidth) : []
@@ -262,8 +260,13 @@ function renderFrame(
   // A title that is wider than the columns widens the last one.
   const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - inner)
   widths.push(widths.pop()! + missing)
+  return {widths, titles: titles.map((line) => center(line, inner + missing - 2))}
+}
 
-  const {chars, paint} = createFrame(colorScheme(), colors)
+function renderFrame(parts: TableParts, screen: Screen): string {
+  const {title, columns, head, rows, totals} = parts
+  const {widths, titles} = measureFrame(parts, screen)
+  const {chars, paint} = createFrame(colorScheme(), screen.colors)
   const table = new CliTable({
     chars,
     colWidths: widths,
@@ -271,11 +274,7 @@ function renderFrame(
     style: {head: [], border: []},
   })
 
-  if (title) {
-    const content = titles.map((line) => center(line, inner + missing - 2)).join('\n')
-    table.push([{content, colSpan: columns.length, hAlign: 'left'}])
-  }
-
+  if (title) table.push([{content: titles.join('\n'), colSpan: columns.length, hAlign: 'left'}])
   table.push(head)
   for (const [i, row] of rows.entries()) {
     table.push(i === 0 ? row : row.map((content) => ({content, chars: NO_LINE})))
@@ -294,11 +293,12 @@ function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
   const {columns, rows, totals} = parts
   const top = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
   const bottom = top.splice(totals ? -3 : -1)
+  const {widths} = measureFrame(parts, screen)
   const bar = createFrame(colorScheme(), screen.colors).chars.middle
 
   yield top.join('\n')
   for (const row of rows.slice(1)) {
-    const cells = columns.map(({width, right}, i) => pad(row[i]!, width, right))
+    const cells = columns.map(({right}, i) => pad(row[i]!, widths[i]! - 2, right))
     yield `\n${bar} ${cells.join(` ${bar} `)} ${bar}`
   }
   yield `\n${bottom.join('\n')}`

@@ -245,3 +245,14 @@ test.each([{}, {totals: ['all', 7]}])(
     expect(on(80, create(1001))).not.toContain('│')
   },
 )
+
+test('with NATS_COMPAT=go, a wide title widens all rows of a long table', () => {
+  vi.stubEnv('NATS_COMPAT', 'go')
+  const table = renderTable(
+    '1,001 subjects of a stream',
+    ['Key', 'Size'],
+    Array(1001).fill(['a', 1]),
+  )
+  const lines = String(table).split('\n')
+  expect(new Set(lines.map(({length}) => length))).toEqual(new Set([30]))
+})
