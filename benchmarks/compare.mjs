@@ -59,7 +59,7 @@ const BENCHMARKS = [
 /** Short commands vary more than long ones. */
 const MANY_ROUNDS = 25 * ROUNDS
 
-/** Whole commands, including their start. */
+/** Whole commands, including their start. The progress bar of the Go client would delay its end. */
 const COMMANDS = [
   {args: ['--version'], rounds: MANY_ROUNDS},
   {args: ['pub', 'other', 'hello'], rounds: MANY_ROUNDS},
@@ -73,13 +73,17 @@ const COMMANDS = [
     args: ['consumer', 'next', 'ORDERS', 'NEXT', '--count', '2000'],
     before: () => nats('consumer reset ORDERS NEXT --sequence 1 --force'),
   },
-  {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
   {
-    args: ['stream', 'backup', 'ORDERS', 'backup'],
+    args: ['stream', 'backup', 'ORDERS', 'backup', '--no-progress'],
     before: () => rmSync(join(folder, 'backup'), {recursive: true, force: true}),
   },
   {args: ['backup', 'validate', 'saved']},
-  {args: ['backup', 'restore', 'stream', 'saved'], before: () => nats('stream rm ORDERS --force')},
+  {
+    args: ['backup', 'restore', 'stream', 'saved', '--no-progress'],
+    before: () => nats('stream rm ORDERS --force'),
+  },
+  // After the backup, which fails if a consumer that the Go client has left expires meanwhile.
+  {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
   {args: ['kv', 'ls', 'CONFIG']},
   {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress']},
   {args: ['object', 'get', 'FILES', 'object', '--output', 'copy', '--force', '--no-progress']},
