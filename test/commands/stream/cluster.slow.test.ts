@@ -171,9 +171,11 @@ describe('in a cluster of three', () => {
   })
 
   test('stream report shows the leaders, and stream find selects by leader, server and cluster', async () => {
+    // A replica that is behind after the balancing has a mark, which also widens the column.
+    await waitUntilHealthy('B1')
     const {name, leader} = await clusterOf('B1')
     const {stdout} = await nats(`stream report --leaders --cluster ${name}`)
-    expect(stdout).toMatch(/│ B1 .*│ ([\w-]+\*?, ){2}[\w-]+\*? │/)
+    expect(stdout).toMatch(/│ B1 .*│ ([\w-]+\*?, ){2}[\w-]+\*? +│/)
     expect(stdout).toContain('RAFT Leader Report')
     expect(await nats.json('stream report --cluster nope')).toMatchObject({streams: []})
     expect(await nats.json(`stream find --leader ${leader} --replicas 3 --invert`)).not.toContain(

@@ -250,10 +250,18 @@ async function run(
 
   const result = ENDLESS.test(example)
     ? await interrupted(nats.startShell(example, {home, cwd: home, env}), example, isDone)
-    : await nats.shell(example, {home, cwd: home, env})
+    : await nats.shell(withWaitForStart(example), {home, cwd: home, env})
 
   expect(result.signal, 'a command that does not end by itself').not.toBe('SIGKILL')
   check(example, result)
+}
+
+/** On a busy machine, a benchmark in the background can start seconds after the next command. */
+function withWaitForStart(example: string): string {
+  const [first, next] = example.split(' & ')
+  if (!next || !example.startsWith('nats bench')) return example
+  const wait = 'until [ -s started ]; do sleep 0.1; done'
+  return `trap 'cat started >&2' EXIT; ${first} 2> started & ${wait}; ${next}`
 }
 
 function check(
