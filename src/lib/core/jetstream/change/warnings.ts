@@ -4,8 +4,10 @@ import {covers} from '#core/message/subject.ts'
 import {bytes, shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
+import {formatOrigin} from '../api/domains.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
-import {getsFirstSubjects} from '../config/stream-fields.ts'
+import {findBucketKind} from '../bucket/kind.ts'
+import {defaultWindow, getsFirstSubjects, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
@@ -22,6 +24,7 @@ export function findStreamWarnings(title: string, after: StreamConfig, before?: 
     ...findUnlikelyInStream(config).map(({text}) => text),
     ...checkSize(config),
     ...checkWindow(config, before),
+    ...checkNewSources(config, before),
   ]
   return toWarnings(title, find, after, before)
 }
@@ -55,6 +58,22 @@ function checkWindow(config: StreamConfig, before?: StreamConfig): string[] {
   if (!before || config.duplicate_window || !getsFirstSubjects(config, before)) return []
   return [
     'message IDs (Nats-Msg-Id) are not checked; --dupe-window would check them, but also drop messages of its sources that have the same ID',
+  ]
+}
+
+/** All sources share the duplicate window. A user who sets one in the same change wants that. */
+function checkNewSources(config: StreamConfig, before?: StreamConfig): string[] {
+  const origins = new Set(config.sources?.map(formatOrigin))
+  // Client libraries store the entries of buckets without IDs.
+  if (origins.size < 2 || findBucketKind(config.name)) return []
+
+  const usual = defaultWindow(config)
+  const window = config.duplicate_window ?? (getsFirstWindow(config, before) ? usual : 0)
+  const isAdded = before && !before.duplicate_window
+  const isChosen = isAdded || (window !== usual && window !== before?.duplicate_window)
+  if (!window || isChosen) return []
+  return [
+    'its duplicate window drops a message if another source has used the same ID (Nats-Msg-Id); to keep all messages, use --dupe-window 0, which needs server 2.14',
   ]
 }
 
