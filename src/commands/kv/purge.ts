@@ -17,7 +17,7 @@ export default class KvPurge extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a key and its history'
   static override description =
-    'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers. Mirrors and buckets with this source then keep the values, and a mirror can answer gets for this bucket. If there are such copies, purge single keys instead.'
+    'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers. Mirrors and buckets with this source then keep the values, and a mirror can answer gets for this bucket. If there are such copies, purge single keys instead. That also removes a key from those buckets if it is no longer found in this one.'
   static override examples = examples('CONFIG app.theme --force', 'CONFIG "app.>" --force')
   static override args = {bucket: bucketArg, key: patternArg}
   static override flags = {...confirmation, ttl: ttl('Let the marker expire')}
@@ -67,9 +67,7 @@ export default class KvPurge extends NatsCommand {
   private async purgeAll(bucket: Bucket, key: string, flags: LossFlags) {
     refuseMirror(bucket)
     const copies = await describeKeptCopies(bucket.api, bucket.stream)
-    if (copies) {
-      this.warn(`Bucket ${bucket.name}: ${copies}; purge single keys to remove them there too`)
-    }
+    if (copies) this.warn(`Bucket ${bucket.name}: ${copies}`)
 
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {

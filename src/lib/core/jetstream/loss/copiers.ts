@@ -32,8 +32,16 @@ export async function describeKeptCopies(api: JetStreamApi, stream: string) {
   const {streams, gap} = await listStreams(api)
   const {mirrors, sourcing} = findCopiers(stream, streams)
   const names = [...mirrors, ...sourcing]
-  if (names.length > 0) return `the values stay in its copies: ${formatNames(names)}`
-  return gap && `the values stay in any copies, which were not checked: ${gap}`
+  if (names.length === 0) {
+    return gap && `the values stay in any copies, which were not checked: ${gap}`
+  }
+
+  // The marker of one key is a rollup, which a plain stream does not apply.
+  const copies = streams.filter(({config}) => names.includes(config.name))
+  const advice = copies.every(({config}) => config.allow_rollup_hdrs)
+    ? 'purge single keys to remove them there too'
+    : 'purge each copy too'
+  return `the values stay in its copies: ${formatNames(names)}; ${advice}`
 }
 
 async function listStreams(api: JetStreamApi) {
