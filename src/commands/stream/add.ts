@@ -111,9 +111,9 @@ export default class StreamAdd extends NatsCommand {
     file: ConfigFile | undefined,
     {validate, output}: {validate?: boolean; output?: string},
   ): StreamConfig {
-    for (const text of findStreamWarnings(`Stream ${config.name}`, config)) this.warn(text)
-    if (file) checkKnownFields(file, STREAM_FIELDS)
     const draft = file ? config : createDraft(config)
+    for (const text of findStreamWarnings(`Stream ${config.name}`, draft)) this.warn(text)
+    if (file) checkKnownFields(file, STREAM_FIELDS)
     if (validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
     if (output !== undefined) {
       writeNamedFile(output, `${toJson(draft, 2)}\n`, this.reporter)

@@ -23,7 +23,7 @@ import {
 } from './review.ts'
 import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
-import {formatTitle, getFields, type WantedStream} from './wanted.ts'
+import {chooseWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
 
 /**
@@ -66,7 +66,7 @@ export async function addStream(
     effect: `create ${title}`,
     operation: existing ? undefined : operation,
     fields: getFields(given),
-    warnings: findStreamWarnings(title, config),
+    warnings: findStreamWarnings(title, {...config, ...chooseWindow(given)}),
     forecast: await forecastNewStream(api, title, config, existing !== undefined),
   }
   const announcement = await reviewAddition(changes, api, plan, flags)

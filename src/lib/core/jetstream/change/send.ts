@@ -20,13 +20,12 @@ import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '..
 import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
 import {configNeeds, isZero, sameValue} from '../config/fields.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
-import {defaultWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, reportChosen} from './complete.ts'
 import {checkReplicaChange} from './single-server.ts'
 import {findDropped, listIgnored, warnOfIgnored} from './verify.ts'
-import {formatTitle, getFields, type OpenField, type WantedStream} from './wanted.ts'
+import {chooseWindow, formatTitle, getFields, type OpenField, type WantedStream} from './wanted.ts'
 
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
@@ -40,17 +39,13 @@ export async function createStream(
   wanted: WantedStream,
   announcement: Announcement,
 ): Promise<{info: StreamInfo; isExisting: boolean}> {
-  const {config, open} = wanted
+  const {config} = wanted
   const fields = getFields(wanted)
   checkName('stream', config.name)
   const needs = configNeeds(config, fields)
   await checkFeatures(api, needs)
 
-  // For a stream with sources, the default of the server is to detect no duplicates.
-  const needsWindow =
-    open?.includes('duplicate_window') && config.sources?.length && config.subjects?.length
-  const window = needsWindow ? {duplicate_window: defaultWindow(config)} : {}
-  const {info, sent, isExisting} = await create(api, wanted, window, announcement)
+  const {info, sent, isExisting} = await create(api, wanted, chooseWindow(wanted), announcement)
 
   const outcome = {sent, saved: info.config, fields}
   const error = findDropped('could not create Stream:', needs, outcome, ExitCode.Failed)

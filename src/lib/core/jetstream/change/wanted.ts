@@ -7,7 +7,7 @@ import {BUCKET_FIELDS} from '../bucket/fields.ts'
 import type {BucketOptions} from '../bucket/flags.ts'
 import {type BucketKind, toBucketName} from '../bucket/kind.ts'
 import type {Fields} from '../config/fields.ts'
-import {STREAM_FIELDS} from '../config/stream-fields.ts'
+import {defaultWindow, getsFirstWindow, STREAM_FIELDS} from '../config/stream-fields.ts'
 
 export type OpenField = 'max_bytes' | 'num_replicas' | 'duplicate_window'
 
@@ -47,6 +47,12 @@ export const getFields = ({bucket}: WantedStream): Fields =>
 /** `Stream ORDERS`, `bucket CONFIG` */
 export const formatTitle = ({config: {name}, bucket}: WantedStream): string =>
   bucket ? `${bucket.noun} ${toBucketName(bucket, name)}` : `Stream ${name}`
+
+/** For a new stream with sources, the default of the server is to detect no duplicates. */
+export function chooseWindow({config, open}: WantedStream): Pick<StreamConfig, 'duplicate_window'> {
+  const needsWindow = open?.includes('duplicate_window') && getsFirstWindow(config)
+  return needsWindow ? {duplicate_window: defaultWindow(config)} : {}
+}
 
 /** Those of the fields that have no value. */
 export const listOpen = (given: {[field in OpenField]?: unknown}): OpenField[] =>

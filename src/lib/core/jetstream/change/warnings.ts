@@ -7,7 +7,7 @@ import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/c
 import {formatOrigin} from '../api/domains.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
-import {defaultWindow, getsFirstSubjects, getsFirstWindow} from '../config/stream-fields.ts'
+import {defaultWindow, getsFirstSubjects} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
@@ -61,19 +61,30 @@ function checkWindow(config: StreamConfig, before?: StreamConfig): string[] {
   ]
 }
 
-/** All sources share the duplicate window. A user who sets one in the same change wants that. */
+/** All sources share the duplicate window. A user who chooses a window may want that. */
 function checkNewSources(config: StreamConfig, before?: StreamConfig): string[] {
   const origins = new Set(config.sources?.map(formatOrigin))
   // Client libraries store the entries of buckets without IDs.
   if (origins.size < 2 || findBucketKind(config.name)) return []
 
-  const usual = defaultWindow(config)
-  const window = config.duplicate_window ?? (getsFirstWindow(config, before) ? usual : 0)
+  const window = config.duplicate_window
   const isAdded = before && !before.duplicate_window
-  const isChosen = isAdded || (window !== usual && window !== before?.duplicate_window)
+  const isChosen =
+    isAdded || (window !== defaultWindow(config) && window !== before?.duplicate_window)
   if (!window || isChosen) return []
   return [
-    'its duplicate window drops a message if another source has used the same ID (Nats-Msg-Id); to keep all messages, use --dupe-window 0, which needs server 2.14',
+    'its duplicate window drops a message if another source has used the same ID (Nats-Msg-Id); since server 2.14, a window of 0 prevents that (--dupe-window, or duplicate_window in a file)',
+  ]
+}
+
+/**
+ * For a stream that is created again with its old sequences. Once one source has delivered a message,
+ * servers start the others at the time of that message.
+ */
+export function findSkippedSources(title: string, {sources}: StreamConfig): string[] {
+  if (!sources || sources.length < 2 || sources.every((source) => source.opt_start_seq)) return []
+  return [
+    `${title}: the server may skip the existing messages of some sources; to copy all again, give each source opt_start_seq: 1`,
   ]
 }
 

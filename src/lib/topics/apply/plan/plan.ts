@@ -12,6 +12,7 @@ import {KV} from '#core/jetstream/bucket/kind.ts'
 import {
   findConsumerWarnings,
   findOrphanedConsumers,
+  findSkippedSources,
   findStreamWarnings,
   hasSubjects,
 } from '#core/jetstream/change/warnings.ts'
@@ -170,7 +171,9 @@ async function findWarnings(
   const orphans = info
     ? await findOrphanedConsumers(api, title, info, change.after, refiltered)
     : []
-  return [...findStreamWarnings(title, change.after, change.before), ...orphans]
+  const isContinued = change.action === 'recreate' && Boolean(info?.state.last_seq)
+  const skipped = isContinued ? findSkippedSources(title, change.after) : []
+  return [...findStreamWarnings(title, change.after, change.before), ...orphans, ...skipped]
 }
 
 /** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */
