@@ -7,7 +7,7 @@ import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/c
 import {formatOrigin} from '../api/domains.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
-import {defaultWindow, getsFirstSubjects} from '../config/stream-fields.ts'
+import {defaultWindow, getsFirstSubjects, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
@@ -68,10 +68,9 @@ function checkNewSources(config: StreamConfig, before?: StreamConfig): string[] 
   if (origins.size < 2 || findBucketKind(config.name)) return []
 
   const window = config.duplicate_window
-  const isAdded = before && !before.duplicate_window
-  const isChosen =
-    isAdded || (window !== defaultWindow(config) && window !== before?.duplicate_window)
-  if (!window || isChosen) return []
+  const getsWindowAnyway = before ? Boolean(before.duplicate_window) : getsFirstWindow(config)
+  const isUsual = window === defaultWindow(config) || window === before?.duplicate_window
+  if (!window || !getsWindowAnyway || !isUsual) return []
   return [
     'its duplicate window drops a message if another source has used the same ID (Nats-Msg-Id); since server 2.14, a window of 0 prevents that (--dupe-window, or duplicate_window in a file)',
   ]
