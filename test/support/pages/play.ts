@@ -97,27 +97,31 @@ function shellWith(options: Options): (command: string) => Promise<Result> {
     if (!command.endsWith(' &')) return nats.shell(command, options)
 
     const line = command.slice(0, -2)
-    jobs.push(
+    const start = () =>
       SIMPLE.test(line)
         ? nats.start(line.replace(/^nats /, ''), options)
-        : nats.startShell(line, options),
-    )
-    await untilSubscribed(options.env!.NATS_URL!, jobs)
+        : nats.startShell(line, options)
+    jobs.push(await startSubscriber(options.env!.NATS_URL!, start))
     return {stdout: '', stderr: '', code: 0, signal: null, raw: Buffer.alloc(0)}
   }
 }
 
-/** Waits until each running command has subscribed. */
-async function untilSubscribed(url: string, jobs: Running[]): Promise<void> {
+/**
+ * Starts a command and waits until it has subscribed. Only newer connections count, because a busy
+ * server still lists those that have just closed.
+ */
+async function startSubscriber(url: string, start: () => Running): Promise<Running> {
   const {nc} = await connectTo(url)
+  const ownId = nc.info!.client_id
+  const job = start()
+
   await until(async () => {
+    if (job.hasEnded) return true
     const {data} = (await nc.request('$SYS.REQ.ACCOUNT.PING.CONNZ')).json<Connections>()
-    const others = data.connections.filter(
-      ({cid, subscriptions}) => cid !== nc.info!.client_id && subscriptions > 0,
-    )
-    return others.length >= jobs.filter((job) => !job.hasEnded).length
+    return data.connections.some(({cid, subscriptions}) => cid > ownId && subscriptions > 0)
   })
   await nc.close()
+  return job
 }
 
 type Connections = {data: {connections: {cid: number; subscriptions: number}[]}}
