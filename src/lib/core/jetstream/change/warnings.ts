@@ -83,7 +83,7 @@ function checkNewSources(config: StreamConfig, before?: StreamConfig): string[] 
 export function findSkippedSources(title: string, {sources}: StreamConfig): string[] {
   if (!sources || sources.length < 2 || sources.every((source) => source.opt_start_seq)) return []
   return [
-    `${title}: the server may skip the existing messages of some sources; to copy all again, give each source opt_start_seq: 1`,
+    `${title}: the server may skip the existing messages of some sources; before you recreate it, set opt_start_seq in each source (1 copies all messages)`,
   ]
 }
 

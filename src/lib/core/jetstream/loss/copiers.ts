@@ -30,8 +30,7 @@ export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Pro
 /** The warning for a purge, which does not reach mirrors and sources. */
 export async function describeKeptCopies(api: JetStreamApi, stream: string) {
   const {streams, gap} = await listStreams(api)
-  const {mirrors, sourcing} = findCopiers(stream, streams)
-  const names = [...mirrors, ...sourcing]
+  const names = findAllCopies(stream, streams)
   if (names.length === 0) {
     return gap && `the values stay in any copies, which were not checked: ${gap}`
   }
@@ -40,8 +39,19 @@ export async function describeKeptCopies(api: JetStreamApi, stream: string) {
   const copies = streams.filter(({config}) => names.includes(config.name))
   const advice = copies.every(({config}) => config.allow_rollup_hdrs)
     ? 'purge single keys to remove them there too'
-    : 'purge each copy too'
-  return `the values stay in its copies: ${formatNames(names)}; ${advice}`
+    : 'to remove them there too, see `nats kv purge --help`'
+  return `any matching values stay in its copies: ${formatNames(names)}; ${advice}`
+}
+
+/** Includes the copies of copies. */
+function findAllCopies(origin: string, streams: StreamInfo[]): string[] {
+  const names = new Set([origin])
+  for (const name of names) {
+    const {mirrors, sourcing} = findCopiers(name, streams)
+    for (const copy of [...mirrors, ...sourcing]) names.add(copy)
+  }
+  names.delete(origin)
+  return [...names]
 }
 
 async function listStreams(api: JetStreamApi) {
