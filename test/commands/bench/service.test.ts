@@ -27,9 +27,9 @@ describe('request', () => {
     ['--msgs 2 --clients 3', [1, 1]],
     ['--msgs 1001 --clients 3 --size 16', [334, 334, 333]],
   ])('%s', async (words, each) => {
-    const server = await serve('v.counts')
-    const {run, code} = await bench(nats, `service request v.counts ${words}`)
     const total = each.reduce((sum, count) => sum + count)
+    const server = await serve(`v.counts.${total}`)
+    const {run, code} = await bench(nats, `service request v.counts.${total} ${words}`)
     expect({code, counts: counts(run)}).toEqual({code: 0, counts: each})
     expect(run).toMatchObject({messages: total, errors: 0, retries: 0})
     expect(run.latency).toMatchObject({of: 'request', count: total})

@@ -186,10 +186,11 @@ test('reads stored events of a stream, then new ones', async () => {
 })
 
 test('continues after a restart of the server, and reports missing events', async () => {
-  const lost = await startServer({jetstream: true})
+  const lost = await startServer({jetstream: true, http: true})
   const running = await follow('--js-advisory --no-srv-advisory --short', lost.nats)
   await lost.restart()
   await running.waitFor('stderr', /The events of the last \S+ are missing/)
+  await subscribed(lost, '$JS.EVENT.ADVISORY.>')
   await (await connectTo(lost.url)).createStream('BACK')
   await running.waitFor('stdout', /\[Stream Create\] BACK/)
   expect(await outputOf(running)).not.toBe('')

@@ -169,7 +169,10 @@ test('shows events of services', async () => {
   const other = await connectTo(last.url.replace('://', '://other:p@'))
   app.nc.subscribe('svc.*', {callback: (_error, request) => void request.respond('done')})
   await app.nc.flush()
-  await until(async () => (await other.nc.request('svc.pay').catch(() => undefined)) !== undefined)
+  await until(
+    async () =>
+      (await other.nc.request('svc.pay', '', {timeout: 1000}).catch(() => undefined)) !== undefined,
+  )
   await heard.app.waitFor('stdout', /\[Service Latency\] \S+, \S+ in the service shop\n/)
 
   const times = {processing_time: 5000, average_processing_time: 1000}
@@ -227,7 +230,9 @@ test('shows events of clients, servers and the cluster', async () => {
 
   // The request reaches JetStream only after it has lost its leader.
   await until(async () => {
-    await sys.nc.request('$JS.API.META.RESCUE', '{"quorum_needed": 1}').catch(() => {})
+    await sys.nc
+      .request('$JS.API.META.RESCUE', '{"quorum_needed": 1}', {timeout: 1000})
+      .catch(() => {})
     return heard.sys.stdout().includes('[Meta Rescue]')
   })
 

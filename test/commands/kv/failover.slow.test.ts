@@ -97,7 +97,7 @@ test('kv get reads a value from a replica without a leader, and warns that it ma
   const {nc} = await connectTo(first.url)
 
   const isAnswered = () =>
-    nc.request('$JS.API.DIRECT.GET.KV_REPLICA.$KV.REPLICA.k').then(
+    nc.request('$JS.API.DIRECT.GET.KV_REPLICA.$KV.REPLICA.k', '', {timeout: 1000}).then(
       () => true,
       () => false,
     )

@@ -4,6 +4,7 @@ import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import type {Options, Running} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
+import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
@@ -138,11 +139,12 @@ test('reply ends quietly when the reader of stdout exits', async () => {
 })
 
 test('reply continues after a restart of the server', async () => {
-  const shaky = await startServer()
+  const shaky = await startServer({http: true})
   const running = shaky.nats.start('reply again yes --count 1')
   await running.waitFor('stderr', /Listening/)
   await shaky.restart()
   await running.waitFor('stderr', /Reconnected/)
+  await subscribed(shaky, 'again')
 
   const {nc} = await connectTo(shaky.url)
   expect((await nc.request('again', '', {timeout: 5000})).string()).toBe('yes')

@@ -1,6 +1,7 @@
 import type {Msg} from '@nats-io/transport-node'
 import {beforeEach, expect, test} from 'vitest'
 import {testRefusals} from '#support/run/refusals.ts'
+import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
@@ -129,7 +130,7 @@ test('^C ends the wait with exit code 130', async () => {
 })
 
 test('a reply can come after the server was restarted', async () => {
-  const shaky = await startServer()
+  const shaky = await startServer({http: true})
   const {nc} = await connectTo(shaky.url, {reconnectTimeWait: 50})
   const requests: Msg[] = []
   nc.subscribe('slow', {callback: (_, msg) => void requests.push(msg)})
@@ -139,6 +140,7 @@ test('a reply can come after the server was restarted', async () => {
   await until(() => requests.length > 0)
   await shaky.restart()
   await running.waitFor('stderr', /Reconnected/)
+  await subscribed(shaky, requests[0]!.reply!)
 
   await until(() =>
     nc.flush().then(

@@ -158,7 +158,11 @@ test('finds data of a removed member', async () => {
 })
 
 test('finds a server at its connection limit', async () => {
-  for (let i = 0; i < 8; i++) await connectTo(appOn(0), {reconnect: false}).catch(() => {})
+  await client.nc.close()
+
+  // A busy server still counts connections that have just closed.
+  const connect = () => connectTo(appOn(0), {reconnect: false}).then(Boolean, () => false)
+  for (let i = 0; i < 8; i++) await until(connect)
   const others = system.nats.on(() => system.url.split(',')[1]!)
   await finds(others, [['connections', 'critical', 'N1', 'connections: 8 of 8 (100%)']])
 })

@@ -252,7 +252,7 @@ describe('a failed restore reports a stream that it cannot delete', () => {
     // The server aborts a restore that stalls for five seconds. From then on, the stream accepts
     // messages.
     await until(() =>
-      nc.request('s.a', 'new').then(
+      nc.request('s.a', 'new', {timeout: 1000}).then(
         () => true,
         () => false,
       ),

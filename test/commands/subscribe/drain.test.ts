@@ -184,7 +184,8 @@ describe('SIGTERM before the end of a stream', async () => {
   test.each([
     ['sub --stream LONG --terminate-at-end --raw', 143],
     ['events --stream LONG --terminate-at-end --json', 143],
-    ['sub --stream LONG --count 1000 --raw', 0],
+    // The messages that it has received must be printed within a second, also on a busy machine.
+    ['sub --stream LONG --start-sequence 198 --count 1000 --raw', 0],
   ])('%s exits with %i', async (line, code) => {
     const {running, waitForOutput, readAll} = startWithPipe(nats, line)
     await waitForOutput()

@@ -42,6 +42,10 @@ export async function connectTo(url: string, options: ConnectionOptions = {}): P
     ...options,
   })
   atEnd(() => nc.close())
+
+  // The default of nats.js is one second, which a busy machine can exceed.
+  const request = nc.request.bind(nc)
+  nc.request = (subject, data, given = {timeout: 10_000}) => request(subject, data, given)
   return new Client(nc, {...login, ...options})
 }
 
