@@ -32,7 +32,8 @@ test.each([
   ['__complete fish cra', 'crash'],
   ['bench pubsub a --msgs 10 --clients 2 --json', '"nats-bench/1"'],
 ])('runs %s', async (line, expected) => {
-  const {stdout, code} = await nats(line, {bin})
+  // Without a build, the help compiles every command.
+  const {stdout, code} = await nats(line, {bin, timeout: 280_000})
   expect({stdout, code}).toEqual({stdout: expect.stringContaining(expected), code: 0})
 })
 

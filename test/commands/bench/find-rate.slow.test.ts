@@ -30,14 +30,18 @@ test.each([
   const {highest_rate: rate, steps, runs} = await search(`${words} ${SHORT}`)
   expect(rate).toBeGreaterThan(0)
   expect(rate).toBeLessThanOrEqual(50)
-  expect(steps.at(-1)).toMatchObject({wanted_rate: rate, passed: true})
+  // The search can end by trying a failed rate again.
+  const confirmation = steps.findLast((step: {wanted_rate: number}) => step.wanted_rate === rate)
+  expect(confirmation).toMatchObject({passed: true})
   expect(runs).toMatchObject([{wanted_rate: rate, messages: Math.ceil(rate * 0.6)}])
 })
 
 test('prints each step, the answer and its limit', async () => {
   const {stdout} = await nats(`bench pubsub printed ${SHORT}`)
   expect(stdout).toMatch(/^Step 1: 50 msgs\/sec for .*, p50 .*, p99 .*: (passed|failed)/)
-  expect(stdout).toMatch(/: passed\n\nHighest rate: [\d.]+ msgs\/sec .*\nLimited by .*\n$/)
+  expect(stdout).toMatch(
+    /: passed\n(Step .*\n)*\nHighest rate: [\d.]+ msgs\/sec .*\nLimited by .*\n$/,
+  )
 })
 
 test('purges the stream of a benchmark before each step, and no other', async () => {

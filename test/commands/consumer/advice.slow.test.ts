@@ -14,7 +14,7 @@ const SECOND = 1e9
 type Workers = {ms: number; count?: number; batch?: number}
 
 async function start(version: ServerVersion, config: object, {ms, count = 1, batch = 1}: Workers) {
-  const {nats, url} = await startServer({jetstream: true, version})
+  const {nats, url, httpUrl} = await startServer({jetstream: true, http: true, version})
   const client = await connectTo(url)
   await client.createStream('S')
   await client.api('CONSUMER.DURABLE.CREATE.S.C', {
@@ -38,11 +38,22 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
   }
   const workers = await startWorkers()
 
+  /** Until the server notices the closed connection, it delivers messages to it. */
+  async function stopWorkers() {
+    const cid = workers.info!.client_id
+    await workers.close()
+    await until(async () => {
+      const response = await fetch(`${httpUrl}/connz`)
+      const {connections} = (await response.json()) as {connections: {cid: number}[]}
+      return connections.every((connection) => connection.cid !== cid)
+    })
+    await until(async () => !(await info()).push_bound)
+  }
+
   /** Restarts the workers, gives them new jobs, and returns the number of redeliveries. */
   async function workAgain(jobs: number) {
-    await workers.close()
+    await stopWorkers()
     await client.api('STREAM.PURGE.S')
-    await until(async () => !(await info()).push_bound)
     const before = (await info()).delivered
     await startWorkers()
     await client.storeNumbers('s.x', jobs)
@@ -52,8 +63,7 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
 
   /** Restarts the workers, and returns how many more deliveries than jobs they need for the rest. */
   async function finishBacklog() {
-    await workers.close()
-    await until(async () => !(await info()).push_bound)
+    await stopWorkers()
     const {delivered, num_pending, num_ack_pending} = await info()
     await startWorkers()
     await expect.poll(info, {timeout: 200_000}).toMatchObject({num_pending: 0, num_ack_pending: 0})

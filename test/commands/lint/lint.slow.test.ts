@@ -63,14 +63,20 @@ beforeAll(async () => {
     sources: [{name: 'FILTERS'}, {name: 'FILTERS', filter_subject: 'filters.a'}],
   })
 
+  // A consumer with pending messages would be behind after 30 seconds.
+  const idle = {filter_subject: 'consumers.none'}
   await Promise.all([
     createConsumer('WORK', 'A', {filter_subject: 'work.a'}),
     createConsumer('WORK', 'B', {filter_subject: 'work.b'}),
     createConsumer('FILTERS', 'LOST', {filter_subject: 'filter.a', ack_wait: 30_000}),
     createConsumer('CONSUMERS', 'SLOW', {ack_wait: 1e8}),
-    createConsumer('CONSUMERS', 'FEW', {max_ack_pending: 10, max_batch: 500}),
-    createConsumer('CONSUMERS', 'PUSH', {deliver_subject: 'pushed', deliver_group: 'workers'}),
-    createConsumer('CONSUMERS', 'UNUSED'),
+    createConsumer('CONSUMERS', 'FEW', {...idle, max_ack_pending: 10, max_batch: 500}),
+    createConsumer('CONSUMERS', 'PUSH', {
+      ...idle,
+      deliver_subject: 'pushed',
+      deliver_group: 'workers',
+    }),
+    createConsumer('CONSUMERS', 'UNUSED', idle),
     createConsumer('JOBS', 'PUSH', {
       deliver_subject: 'jobs',
       deliver_group: 'workers',

@@ -11,9 +11,12 @@ const LISTED = {code: 0, stdout: 'devices.a\n'}
 
 /** Lists the subjects through a proxy that holds back the first lists. */
 async function holdList(server: TestServer, count = 1) {
-  const seen = {lists: 0, probes: 0}
+  const seen = {lists: 0, probes: 0, reconnects: 0}
   let held!: {client: Socket; release: () => void}
   const {url} = await startProxy(server, (client, upstream) => {
+    // If the command notices an outage only while it reconnects, the server gets one more copy.
+    if (held && ++seen.reconnects <= 2) return void client.destroy()
+
     upstream.pipe(client)
     splitOperations(client, (line, bytes) => {
       const isList = bytes.includes('subjects_filter')
