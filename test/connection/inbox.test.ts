@@ -14,7 +14,7 @@ beforeAll(async () => {
   ;({nats} = await startServer({config, jetstream: true}))
   await nats('stream add S --subjects s.> --defaults')
   await nats('consumer add S C --pull --defaults')
-  for (const body of ['one', 'two', 'three']) await nats(['pub', 's.1', body])
+  for (const body of ['one', 'two', 'three']) await nats(['pub', '-J', 's.1', body])
 })
 
 test.each([

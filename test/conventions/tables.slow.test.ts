@@ -60,6 +60,7 @@ beforeAll(async () => {
       })
     },
   })
+  await client.nc.flush()
 
   const chatter = setInterval(() => {
     for (const subject of ['talk.a', `talk.${LONG}`]) client.nc.publish(subject)

@@ -44,6 +44,7 @@ const consume = (name: string, source: Source, acknowledging: Acknowledging): Sc
 
     // Server 2.10 can drop a message for good if the subscriber leaves while it is sent.
     const other = client.nc.subscribe(`push.${stream.name}`, {callback() {}})
+    await client.nc.flush()
 
     const shown = new Set<string>()
     const work = (context: Context) =>

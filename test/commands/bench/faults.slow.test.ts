@@ -51,8 +51,11 @@ async function counter(subject: string, {nc} = client): Promise<() => number> {
   return () => count
 }
 
-const echo = (subject: string, {nc} = client) =>
-  nc.subscribe(subject, {callback: (_, msg) => void msg.respond(msg.data)})
+async function echo(subject: string, {nc} = client) {
+  const subscription = nc.subscribe(subject, {callback: (_, msg) => void msg.respond(msg.data)})
+  await nc.flush()
+  return subscription
+}
 
 const isConnected = () =>
   client.nc.flush().then(
@@ -131,7 +134,7 @@ describe('after a restart of the server, continues', () => {
   })
 
   test('requests, whose latency includes the wait', async () => {
-    const responder = echo('f.request')
+    const responder = await echo('f.request')
     const progress = await counter('f.request')
     const {run, code} = await restartDuring(`latency f.request --request ${STEADY}`, progress)
     responder.unsubscribe()
@@ -216,7 +219,7 @@ describe('without the server, ends', () => {
     const ownServer = await startServer({jetstream: true})
     const watcher = await connectTo(ownServer.url)
     const count = await counter(subject, watcher)
-    if (words.startsWith('service')) echo(subject, watcher)
+    if (words.startsWith('service')) await echo(subject, watcher)
     const running = ownServer.nats.start(`bench ${words} --rate 100 --json`)
     await until(() => running.hasEnded || count() > 20)
     await ownServer.kill()
@@ -258,7 +261,7 @@ describe('after an interruption, reports the result', () => {
   ])('%s', async (words, subject) => {
     const progress = await counter(subject)
     if (words.startsWith('service')) {
-      const responder = echo(subject)
+      const responder = await echo(subject)
       onTestFinished(() => responder.unsubscribe())
     }
 

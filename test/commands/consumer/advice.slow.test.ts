@@ -34,6 +34,7 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
     }
     if ('deliver_subject' in config) work().catch(() => {})
     else for (let i = 0; i < count; i++) startWorker(own, 'S', handle, {batch})
+    await own.nc.flush()
     return own.nc
   }
   const workers = await startWorkers()
@@ -136,6 +137,7 @@ test('after the advice of the watch, slow workers finish twice as many jobs', as
       setTimeout(finish, 2000)
     },
   })
+  await client.nc.flush()
   let published = 0
   const publish = () => client.nc.publish('s.x', String(published++))
   const watch = await startWatch(nats, 'S')
@@ -158,16 +160,19 @@ test('the watch reports subscribers that all get each message', async () => {
     {deliver_subject: 'each', ack_wait: 60 * SECOND},
     {ms: 0},
   )
-  const subscribe = () => client.nc.subscribe('each', {callback: (_, m) => void m.respond()})
+  const subscribe = async () => {
+    client.nc.subscribe('each', {callback: (_, message) => void message.respond()})
+    await client.nc.flush()
+  }
   const watchJobs = async (answers: number) => {
     const watch = await startWatch(nats, 'S')
     await client.storeNumbers('s.x', 5)
     await watch.seen('ack', answers)
     return watch.stop()
   }
-  subscribe()
+  await subscribe()
   expect(await watchJobs(5)).toMatchObject({causes: []})
-  subscribe()
+  await subscribe()
   expect(await watchJobs(10)).toMatchObject({acknowledged: 5, causes: ['repeated']})
 })
 
@@ -179,6 +184,7 @@ test.each(['2.10', 'newest'] as const)(
     client.nc.subscribe('rejected', {
       callback: (_, message) => void message.respond(Number(message.string()) < 3 ? '-NAK' : ''),
     })
+    await client.nc.flush()
     expect((await lint()).text).not.toContain('given up')
     await client.storeNumbers('s.x', 10)
     await expect.poll(info).toMatchObject({num_pending: 0, num_ack_pending: 0})

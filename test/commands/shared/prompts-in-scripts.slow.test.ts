@@ -188,7 +188,7 @@ describe('with stderr in a file', () => {
 
   test('each command of the shell asks, without the output of earlier ones', async () => {
     const {home, start} = await prepare(['stream add LINES --subjects lines --defaults'])
-    writeFileSync(join(home, 'lines'), 'pub lines a\nstream purge LINES\nstream rm LINES\n')
+    writeFileSync(join(home, 'lines'), 'pub -J lines a\nstream purge LINES\nstream rm LINES\n')
     const terminal = start('nats shell -f lines >log 2>&1')
     const type = typist(terminal)
     await type('', /purge.*y\/N/)

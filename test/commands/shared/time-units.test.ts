@@ -53,6 +53,7 @@ test.each([
 })
 
 client.nc.subscribe('slow', {callback: (_, msg) => void setTimeout(() => msg.respond(), 50)})
+await client.nc.flush()
 
 test.each([
   ['request slow x', 'rtt'],

@@ -86,7 +86,7 @@ describe('a line of a script', () => {
   test('publishes to the exact subject in it, or is refused', async () => {
     const {stdout} = await run(
       'kv put CONFIG a 1 > /dev/null',
-      'pub $KV.CONFIG.a new',
+      'pub $KV.CONFIG.a new --jetstream',
       'kv get CONFIG a --raw',
     )
     expect(stdout).toBe('new')

@@ -412,6 +412,7 @@ test('backup works if all data arrives before the response', async () => {
   }
 
   nc.subscribe('slow.>', {callback: (_error, request) => void relay(request)})
+  await nc.flush()
   const {stderr, code} = await nats([
     'stream',
     'backup',
