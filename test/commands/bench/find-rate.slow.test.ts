@@ -27,13 +27,19 @@ test.each([
   'js pubsub both --create --stream BOTH',
   'kv put',
 ])('%s confirms a rate up to the ceiling', async (words) => {
-  const {highest_rate: rate, steps, runs} = await search(`${words} ${SHORT}`)
-  expect(rate).toBeGreaterThan(0)
+  const {highest_rate: highest, steps, runs, warnings} = await search(`${words} ${SHORT}`)
+  const rate = runs[0].wanted_rate
   expect(rate).toBeLessThanOrEqual(50)
+  expect(highest).toBeGreaterThan(0)
+
+  // If a run passes below its target, the result is the rate that it reached.
+  if (warnings.join().includes('passed, but was not reached')) expect(highest).toBeLessThan(rate)
+  else expect(highest).toBe(rate)
+
   // The search can end by trying a failed rate again.
   const confirmation = steps.findLast((step: {wanted_rate: number}) => step.wanted_rate === rate)
   expect(confirmation).toMatchObject({passed: true})
-  expect(runs).toMatchObject([{wanted_rate: rate, messages: Math.ceil(rate * 0.6)}])
+  expect(runs).toMatchObject([{messages: Math.ceil(rate * 0.6)}])
 })
 
 test('prints each step, the answer and its limit', async () => {

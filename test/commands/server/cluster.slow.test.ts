@@ -1,6 +1,6 @@
 import {beforeAll, describe, expect, test} from 'vitest'
 import {connectTo, until} from '#support/servers/client.ts'
-import {type System, startSystem} from '#support/servers/system.ts'
+import {type System, startSystem, stopAndAnnounce} from '#support/servers/system.ts'
 
 // The tests share a system, and damage it more and more from top to bottom.
 
@@ -213,7 +213,7 @@ describe('server cluster', () => {
   test('peer-remove warns about a running server, and removes a stopped one', async () => {
     await system.nats.fails('server cluster peer-remove N --force', 3, 'its servers are ')
     await system.nats.fails('server cluster peer-remove N3', 2, 'WARNING: N3 is running')
-    await system.servers[2]!.stop()
+    await stopAndAnnounce(system, system.servers[2]!)
     // If N3 was the meta leader, the command fails until another one is elected.
     await until(async () =>
       (await system.nats('server cluster peer-remove N3')).stderr.includes('N3: it is down'),

@@ -11,7 +11,7 @@ import {type Client, connectTo, until} from '#support/servers/client.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
 import {startServer} from '#support/servers/server.ts'
-import {type System, startSystem} from '#support/servers/system.ts'
+import {type System, startSystem, stopAndAnnounce} from '#support/servers/system.ts'
 import {CHECKS, diagnose, readWholeSystem} from '#topics/diagnosis/doctor/doctor.ts'
 
 // A system with many problems. The old server is not in the cluster, because a JetStream leader of
@@ -141,7 +141,7 @@ test('finds rare problems in modified answers', async () => {
 const NOT_A_MEMBER = 10044
 
 test('finds data of a removed member', async () => {
-  await system.servers[2]!.stop()
+  await stopAndAnnounce(system, system.servers[2]!)
   const {nc} = await connectTo(system.url)
 
   // The request fails until JetStream has a leader again. A removal may succeed although its answer

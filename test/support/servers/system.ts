@@ -106,6 +106,22 @@ export async function findMetaLeader({servers, url}: System): Promise<TestServer
   return leader!
 }
 
+/**
+ * Stops a server, and repeats its shutdown event. A busy server can close the route before it has
+ * read that event, and then treats the stopped server like one that was killed.
+ */
+export async function stopAndAnnounce({url}: System, server: TestServer): Promise<void> {
+  const own = await connectTo(server.url, {user: 'sys', pass: 'p'})
+  const id = own.nc.info!.server_id
+  await own.nc.close()
+  await server.stop()
+
+  const other = await connectTo(url)
+  const data = JSON.stringify({name: server.name, id})
+  await other.publish({subject: `$SYS.SERVER.${id}.SHUTDOWN`, data})
+  await other.nc.close()
+}
+
 /** Whether the meta group has this many members within 10 seconds. */
 async function hasMembers(url: string, size: number): Promise<boolean> {
   const end = Date.now() + 10_000

@@ -4,6 +4,7 @@ import {temporaryFolder} from '#support/lifetime.ts'
 import {findFirstCommand, leadsWithDeletion} from '#support/program/advice.ts'
 import {nats} from '#support/run/cli.ts'
 import {Viewer} from '#support/run/screen.ts'
+import {stopAndAnnounce} from '#support/servers/system.ts'
 import {type Setup, SILENT, testScenarios} from './harness.ts'
 
 const SCREEN = {cols: 120, rows: 24}
@@ -86,7 +87,7 @@ testScenarios([
     name: 'a server is stopped',
     async begin(setup) {
       await createStreams(setup)
-      await setup.servers[2]!.stop()
+      await stopAndAnnounce(setup, setup.servers[2]!)
     },
     reports: {
       ...SHARED_REPORTS,
@@ -116,7 +117,7 @@ testScenarios([
       })
       await setup.client.storeNumbers('mail.new', 5)
       await setup.app.each(['consumer pause ORDERS NEW 1h --force'])
-      await setup.servers[2]!.stop()
+      await stopAndAnnounce(setup, setup.servers[2]!)
     },
     reports: {
       doctor: [
