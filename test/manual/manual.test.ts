@@ -22,6 +22,7 @@ const DEAD_LETTER = [
   'consumer add ORDERS BILLING --pull --defaults',
   'consumer add ORDERS SHIPPING --pull --defaults',
   'consumer next ORDERS SHIPPING --term',
+  'stream cat DEAD_LETTERS --follow --limit 1',
 ]
 
 test('the index links to every page', () => {
