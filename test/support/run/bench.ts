@@ -32,6 +32,9 @@ export function expectNotAhead(run: Run, wanted: number): void {
 /** Expects a run that is not ahead of its rate, and a warning if it is far behind. For timed tests. */
 export function expectRate(run: Run, wanted: number, {warnings}: BenchmarkResult): void {
   expectNotAhead(run, wanted)
-  const late = run.seconds - run.messages / wanted - run.latency!.min / 1e6
+
+  // Without a growing backlog, slow last responses cause a warning only below half of the rate.
+  const lowest = run.backlog_grew === false ? wanted / 2 : wanted
+  const late = run.seconds - run.messages / lowest - run.latency!.min / 1e6
   if (late > 0.1) expect(warnings.join()).toContain('was not reached')
 }
