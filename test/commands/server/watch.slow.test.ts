@@ -3,6 +3,7 @@ import {join} from 'node:path'
 import {beforeAll, describe, expect, test, vi} from 'vitest'
 import {LiveServers} from '#core/system-api/live.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
 import type {Running} from '#support/run/cli.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
@@ -14,10 +15,28 @@ let system: System
 // N3 is older, and has no JetStream.
 beforeAll(async () => {
   system = await startSystem({clusters: {C1: 2, C2: 1}, versions: {N3: '2.9'}})
-  for (const {url} of system.servers) {
-    await connectTo(url.replace('://', '://app:p@'), {name: 'worker'})
-  }
+  for (const server of system.servers) await connectTo(as('app', server), {name: 'worker'})
 })
+
+const as = (user: string, {url}: {url: string}) => url.replace('://', `://${user}:p@`)
+
+/**
+ * Starts a command on N1 whose subscription arrives late, and waits for its first line. N1 must have
+ * the subscription by then, and passes it on to N2.
+ */
+async function startListening(user: string, line: string): Promise<Running> {
+  const first = system.servers[0]!
+  const proxy = await startStallingProxy(first, {pattern: /^SUB \S*> /, at: 1, ms: 500})
+  const client = await connectTo(as(user, first))
+  const running = system.nats.start(`${line} --interval 200ms --json`, {
+    env: {NATS_URL: as(user, proxy)},
+  })
+
+  await linesUntil(running, () => true)
+  await client.waitForRoutes()
+  expect(proxy.hasStalled()).toBe(true)
+  return running
+}
 
 /** Waits until `wanted` accepts a line of a running command, and returns all its lines. */
 async function linesUntil(
@@ -64,7 +83,9 @@ describe('server watch', () => {
 
   test('accounts: totals of all servers', async () => {
     const running = system.nats.start('server watch accounts --sort conns --number 1 --json')
-    const [{accounts, missing}] = await linesUntil(running, () => true)
+    // A busy server still counts the closed connections of the set-up.
+    const rounds = await linesUntil(running, ({accounts}) => accounts[0].conns <= 3)
+    const {accounts, missing} = rounds.at(-1)
     expect(accounts).toMatchObject([
       {name: 'APP', servers: 3, conns: 3, leafnodes: 0, slow_consumers: 0},
     ])
@@ -73,11 +94,8 @@ describe('server watch', () => {
   })
 
   test('api requests: requests of an account', async () => {
-    const running = system.nats.start(
-      'server watch api requests --account APP --interval 200ms --json',
-    )
-    await linesUntil(running, () => true)
-    await system.app('stream info NOSUCH')
+    const running = await startListening('sys', 'server watch api requests --account APP')
+    await system.app(`stream info NOSUCH --server ${as('app', system.servers[1]!)}`)
 
     const rounds = await linesUntil(running, ({requests}) => requests.length > 0)
     expect(rounds[0].requests).toEqual([])
@@ -211,9 +229,8 @@ describe('top', () => {
 })
 
 test('traffic: messages by kind', async () => {
-  const running = system.app.start('traffic --interval 200ms --json')
-  await linesUntil(running, () => true)
-  await system.app('publish orders.new hello')
+  const running = await startListening('app', 'traffic')
+  await system.app(`publish orders.new hello --server ${as('app', system.servers[1]!)}`)
   const rounds = await linesUntil(running, ({traffic}) =>
     traffic.some(({kind}: {kind: string}) => kind === 'Messages'),
   )
@@ -230,7 +247,7 @@ test('traffic: messages by kind', async () => {
 
 test('reports servers that hang or stop, and continues with the others', async () => {
   const [first, , third] = system.servers
-  const url = first!.url.replace('://', '://sys:p@')
+  const url = as('sys', first!)
   const poller = new Poller(
     new LiveServers(await connectAsCommand(url), 5000),
     {kind: 'STATSZ'},

@@ -108,6 +108,9 @@ export class Client {
     await this.nc.flush()
   }
 
+  /** Waits until all servers of this cluster know the present subscriptions of this account. */
+  readonly waitForRoutes = (): Promise<void> => waitForRoutes(this.nc, this.login)
+
   /** Collects all messages on a subject from now on. */
   readonly listen = async (subject: string): Promise<Inbox> => {
     const inbox = new Inbox()
@@ -162,7 +165,7 @@ export class Client {
   readonly create = async <T>(stream: string, send: () => Promise<T>): Promise<T> => {
     const created = await waitForCluster(send)
     if (this.nc.info?.cluster) await until(() => this.isKnownToMetaLeader(stream))
-    await waitForRoutes(this.nc, this.login)
+    await this.waitForRoutes()
     return created
   }
 

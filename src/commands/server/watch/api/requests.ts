@@ -68,6 +68,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
         counts.add({account: owner, request: nameApiRequest(message.subject, naming)})
       },
     })
+    await nc.flush()
 
     const next = async (): Promise<Round> => {
       if (failure) throw failure
