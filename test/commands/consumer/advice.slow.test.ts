@@ -58,7 +58,9 @@ async function start(version: ServerVersion, config: object, {ms, count = 1, bat
     const before = (await info()).delivered
     await startWorkers()
     await client.storeNumbers('s.x', jobs)
-    await expect.poll(info).toMatchObject({num_pending: 0, num_ack_pending: 0})
+    const {state} = await client.api('STREAM.INFO.S')
+    const delivered = {stream_seq: state.last_seq}
+    await expect.poll(info).toMatchObject({delivered, num_pending: 0, num_ack_pending: 0})
     return (await info()).delivered.consumer_seq - before.consumer_seq - jobs
   }
 
@@ -187,7 +189,8 @@ test.each(['2.10', 'newest'] as const)(
     await client.nc.flush()
     expect((await lint()).text).not.toContain('given up')
     await client.storeNumbers('s.x', 10)
-    await expect.poll(info).toMatchObject({num_pending: 0, num_ack_pending: 0})
+    const delivered = {stream_seq: 10}
+    await expect.poll(info).toMatchObject({delivered, num_pending: 0, num_ack_pending: 0})
 
     const text = 'S > C has given up on 3 messages'
     expect((await lint()).text).toContain(text)

@@ -19,6 +19,14 @@ const leaders = async (stream: string) => {
   )
 }
 const leaderOf = (name: string) => client.leaderOf('R3', name)
+/** A new leader passes the leadership only to a replica that has answered it. */
+const waitForReplicas = (name: string) =>
+  until(async () => {
+    const {replicas} = (await info(name)).cluster
+    return replicas.every(
+      ({current, active}: {current: boolean; active: number}) => current && active > 0,
+    )
+  })
 const serverOtherThan = (leader: string) => servers.find(({name}) => name !== leader)!.name
 
 const servers = await startCluster(3)
@@ -27,6 +35,7 @@ const client = await connectTo(servers.url)
 await client.createStream('R3', {num_replicas: 3})
 test('consumer info, report and find show the leader and the replicas', async () => {
   await create('SHOWN')
+  await waitForReplicas('SHOWN')
   const leader = await leaderOf('SHOWN')
   const {stdout} = await nats('consumer info R3 SHOWN')
   expect(stdout).toMatch(/\nCluster Information:\n\n +Name: \S+\n +Raft Group: C-R3F-\w+\n/)
@@ -58,6 +67,7 @@ test('consumer cluster step-down elects another leader', async () => {
   )
   expect(code).toBe(0)
 
+  await waitForReplicas('STEP')
   const preferred = serverOtherThan(after)
   expect(
     (await nats(['consumer', 'c', 'elect', 'R3', 'STEP', '--preferred', preferred])).code,

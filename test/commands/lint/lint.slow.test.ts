@@ -143,7 +143,7 @@ test('checks the servers in a system account', async () => {
 
 test('finds each problem, and its commands fix it', async () => {
   const [slow, quick] = await pull('CONSUMERS', 'SLOW', 2)
-  quick!.respond('+ACK')
+  await client.nc.request(quick!.reply!, '+ACK')
   await pull('CONSUMERS', 'SLOW', 1)
 
   const commands = await found()

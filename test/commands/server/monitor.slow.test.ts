@@ -68,6 +68,9 @@ describe.each(['2.9', '2.10', 'newest'] as const)('a server of version %s', (ver
     await program.on(() => as('app'))('consumer add ORDERS NEW --pull --defaults')
     app.nc.subscribe('greetings')
     await app.nc.flush()
+    // A busy server still lists the connection of the command.
+    const listConnections = () => system.json('server report connections --username app')
+    await until(async () => (await listConnections()).length === 1)
   })
 
   test.each([

@@ -29,8 +29,10 @@ const waitUntilHealthy = async (name: string) =>
   vi.waitFor(async () => {
     const {leader, replicas} = await clusterOf(name)
     expect(leader).toBeTruthy()
-    for (const {current, offline} of replicas ?? []) {
+    for (const {current, offline, active} of replicas ?? []) {
       expect({current, offline: offline ?? false}).toEqual({current: true, offline: false})
+      // A new leader passes the leadership only to a replica that has answered it.
+      expect(active).toBeGreaterThan(0)
     }
   }, WAIT)
 

@@ -1,8 +1,8 @@
 import {until} from './until.ts'
 
 /**
- * Waits until the streams of a single server have stored the messages that it has received. A flush
- * does not prove that, because each stream has a queue.
+ * Waits until the streams of a single server have stored the messages that it has received, and
+ * have told their consumers. A flush does not prove that, because a stream has a queue for each step.
  *
  * @param httpUrl the monitoring address of the server
  */
@@ -10,5 +10,5 @@ export const waitUntilStored = (httpUrl: string): Promise<void> =>
   until(async () => {
     const response = await fetch(`${httpUrl}/ipqueuesz`)
     const busyQueues = Object.keys((await response.json()) as object)
-    return !busyQueues.some((name) => /\] stream '.+' messages$/.test(name))
+    return !busyQueues.some((name) => /\] stream '.+' (messages|obs)$/.test(name))
   })

@@ -138,7 +138,8 @@ test('requests from many servers are limited to 50 at a time', async () => {
   const answerOf = (name: string, data: object) => JSON.stringify({server: {name, id: name}, data})
 
   // Servers do not respond in this account.
-  const {nc} = await connectTo(system.appUrl)
+  const url = system.appUrl.split(',')[0]!
+  const {nc} = await connectTo(url)
   const waiting: (() => void)[] = []
   let most = 0
   nc.subscribe('$SYS.REQ.SERVER.PING', {
@@ -157,7 +158,7 @@ test('requests from many servers are limited to 50 at a time', async () => {
   })
   await nc.flush()
 
-  const {answers, faults} = await ask({kind: 'VARZ'}, {url: system.appUrl})
+  const {answers, faults} = await ask({kind: 'VARZ'}, {url})
   expect(answers.map(({server}) => server.name).toSorted()).toEqual(names.toSorted())
   expect(faults).toEqual([])
   expect(most).toBeLessThanOrEqual(50)

@@ -9,7 +9,7 @@ import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {atEnd} from '#support/lifetime.ts'
 import {applyPlanned} from '#support/run/apply.ts'
-import {connectTo, until} from '#support/servers/client.ts'
+import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 import {planChanges} from '#topics/apply/plan/plan.ts'
 
@@ -128,10 +128,8 @@ test('apply never deletes messages that its plan does not announce, whichever re
 
     const consumer = await add('C', {})
     if (random.chance(0.3)) await add('D', {description: 'not in the files'})
-    for (let i = 0; i < MESSAGES; i++) client.nc.publish(`${prefix}.${i % 4}`, `${i}`)
-    client.nc.publish(`other${seed}`)
-    await client.nc.flush()
-    await until(async () => (await stateOf(other))?.messages === 1)
+    for (let i = 0; i < MESSAGES; i++) await client.nc.request(`${prefix}.${i % 4}`, `${i}`)
+    await client.nc.request(`other${seed}`)
     if (consumer && (await stateOf(stream))!.messages > 0) await acknowledgeOne(stream)
     const stored = (await stateOf(stream))!
     const position = await positionOf(stream)
