@@ -229,6 +229,8 @@ async function run(
     // with --suite tests.
     ...(/server install$/.test(example) && {
       NATS_SERVER_RELEASES: (await serveRelease(await packRelease())).url,
+      // In the real cache, later runs would take a build from NATS_SERVER_BIN for the release.
+      NATS_SERVER_CACHE: temporaryFolder(),
     }),
   }
 
