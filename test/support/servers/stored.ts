@@ -2,7 +2,7 @@ import {until} from './until.ts'
 
 /**
  * Waits until the streams of a single server have stored the messages that it has received, and
- * have told their consumers. A flush does not prove that, because a stream has a queue for each step.
+ * have notified their consumers. A flush does not prove that, because each step has a queue.
  *
  * @param httpUrl the monitoring address of the server
  */
