@@ -2,9 +2,6 @@ import {readFileSync} from 'node:fs'
 import {availableParallelism} from 'node:os'
 import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config'
 import {BaseSequencer, type TestSpecification} from 'vitest/node'
-import {setEnvironment} from '#support/environment.ts'
-
-setEnvironment()
 
 const {version} = JSON.parse(readFileSync('package.json', 'utf8'))
 const GLOBALS = {VERSION: version, EXECUTABLE: process.versions.bun ? 'bun' : ''}

@@ -71,6 +71,6 @@ export function page({names, summary, source, date}, sections) {
   ]
   const texts = all.filter(([, text]) => text).map(([heading, text]) => `.SH ${heading}\n${text}\n`)
 
-  // Hyphenated or justified commands could not be copied.
-  return `.TH ${title.toUpperCase()} 1 ${date} "${source}" "NATS"\n.nh\n.ad l\n${texts.join('')}`
+  // Hyphenated or justified commands could not be copied. After a list, groff 1.23 aligns as AD says.
+  return `.TH ${title.toUpperCase()} 1 ${date} "${source}" "NATS"\n.nh\n.ds AD l\n.ad l\n${texts.join('')}`
 }

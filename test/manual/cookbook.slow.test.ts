@@ -1,5 +1,5 @@
 import {readFileSync} from 'node:fs'
-import {dirname, join} from 'node:path'
+import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {readCodeBlocks, typeInto} from '#support/pages/code-blocks.ts'
@@ -92,7 +92,6 @@ test('the commands of docs/guides/scripts.md print what it shows', async () => {
   const page = readFileSync(join(ROOT, 'docs', 'guides', 'scripts.md'), 'utf8')
   const env = {
     NATS_SERVER_BIN: installedServer('newest'),
-    PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
   }
 
   const output = await typeInto(readCodeBlocks(page).flat(), {env}, server.nats)

@@ -1,5 +1,5 @@
 import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
-import {delimiter, dirname, join} from 'node:path'
+import {delimiter, join} from 'node:path'
 import {stripVTControlCharacters} from 'node:util'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
@@ -42,7 +42,7 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
       // output whole.
       PROMPT_COMMAND: 'echo "exit code $?"; PS1=',
       NATS_SERVER_BIN: installedServer('newest'),
-      PATH: [bin, dirname(process.execPath), process.env.PATH].join(delimiter),
+      PATH: [bin, process.env.PATH].join(delimiter),
     },
   })
 

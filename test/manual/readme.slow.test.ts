@@ -1,5 +1,5 @@
 import {readFileSync, writeFileSync} from 'node:fs'
-import {delimiter, dirname, join} from 'node:path'
+import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
@@ -51,7 +51,6 @@ test('the session in the README shows the real output', async () => {
   const cwd = temporaryFolder()
   const env = {
     NATS_SERVER_BIN: installedServer('newest'),
-    PATH: [dirname(process.execPath), process.env.PATH].join(delimiter),
   }
   writeFileSync(
     join(cwd, 'package.json'),

@@ -1,7 +1,7 @@
 import {execFileSync} from 'node:child_process'
 import {existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync} from 'node:fs'
 import {dirname, join} from 'node:path'
-import {beforeAll, describe, expect, test} from 'vitest'
+import {beforeAll, beforeEach, describe, expect, inject, test, vi} from 'vitest'
 import {isWindows} from '#core/os/platform.ts'
 import {copyProject} from '#support/fixtures/project.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
@@ -59,6 +59,10 @@ describe('on the newest Node', () => {
   let server: TestServer
   beforeAll(async () => {
     server = await startServer()
+  })
+
+  beforeEach(() => {
+    for (const [name, value] of Object.entries(inject('downloads'))) vi.stubEnv(name, value)
   })
 
   test('the main path', () => mainPath(server.url, {node: newestNode()}))

@@ -3,7 +3,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {TestProject} from 'vitest/node'
 import {guard} from '#topics/server-run/processes.ts'
-import {hidePlugins} from './tools/programs.ts'
+import {isolateEnvironment, readDownloadSettings, type Variables} from './environment.ts'
 
 declare module 'vitest' {
   export interface ProvidedContext {
@@ -11,6 +11,8 @@ declare module 'vitest' {
     folder: string
     /** Whether to write actual output into the sessions instead of comparing it (--update). */
     update: boolean
+    /** The user's variables that a download of a server or package needs. */
+    downloads: Variables
   }
 }
 
@@ -32,10 +34,11 @@ export default function setup({provide, config}: TestProject): () => void {
   const watch = guard({folder})
   provide('folder', folder)
   provide('update', config.snapshotOptions.updateSnapshot === 'all')
-  // Links need a privilege on Windows, where no test lists the plugins.
-  if (process.platform !== 'win32') hidePlugins(folder)
+  provide('downloads', readDownloadSettings())
+  const restoreEnvironment = isolateEnvironment(folder)
 
   return () => {
+    restoreEnvironment()
     rmSync(folder, {recursive: true, force: true, maxRetries: 3})
     watch.release()
   }

@@ -3,7 +3,7 @@ import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {emptyIsNone, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
-import {refuseStdout} from '#core/os/files.ts'
+import {isStdout, refuseStdout} from '#core/os/files.ts'
 import {watchReplacement, writeNamedFile} from '#core/os/output-file.ts'
 import {bytes, counted, fileTime} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
@@ -119,7 +119,9 @@ If a server does not answer, the archive lists what is missing, and the exit cod
     const size = await archive.finish()
     reportReplaced()
 
-    this.log(`Archive created at: ${output} (${counted(size.files, 'file')}, ${bytes(size.bytes)})`)
+    const status = `Archive created at: ${output} (${counted(size.files, 'file')}, ${bytes(size.bytes)})`
+    if (isStdout(output)) this.notice(status)
+    else this.log(status)
     if (interrupt.aborted) throw interrupt.reason
 
     const result = {

@@ -4,6 +4,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
+import {quote} from '#support/run/terminal.ts'
 import {installedServer} from '#support/servers/versions.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
@@ -138,9 +139,10 @@ describe('inside', () => {
     const settings = `--user ann --password ${randomUUID()} --tlsfirst --js-domain far`
     await nats(`context add prod --server nats://127.0.0.1:1 ${settings}`, {home})
     await nats('context select prod', {home})
-    const script = ['set -e', `nats() { ${NATS} "$@"; }`, ...lines].join('\n')
+    const script = ['set -e', ...lines].join('\n')
     const words = ['server', 'exec', '--jetstream', ...flags, '--', 'sh', '-c', script]
-    return nats(words, {home, env: {...env, ...variables}, timeout: 60_000})
+    const line = `nats ${words.map(quote).join(' ')}`
+    return nats.shell(line, {home, env: {...env, ...variables}, timeout: 60_000})
   }
 
   const ADD = 'nats stream add S --subjects s --defaults >/dev/null'

@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import {readdir, symlink} from 'node:fs/promises'
 import {join} from 'node:path'
-import {describe, expect, test} from 'vitest'
+import {describe, expect, inject, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {packRelease, serveRelease} from '#support/servers/releases.ts'
@@ -174,7 +174,7 @@ test("installs Debian's package with apt", async () => {
   const {stdout, stderr, code} = await nats(
     [...install, '--suite', 'trixie', '--timeout', '30s', '--json'],
     {
-      env: {...env, PATH: process.env.PATH},
+      env: {...env, ...inject('downloads'), PATH: process.env.PATH},
       timeout: 110_000,
     },
   )

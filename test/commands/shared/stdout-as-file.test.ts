@@ -45,7 +45,8 @@ test('object get takes --continue and --json with that name', async () => {
 test('an audit archive goes to a redirected /dev/stdout, and its report into a pipe', async () => {
   const {url} = await startServer({config: ACCOUNTS})
   const options = {cwd: temporaryFolder(), env: {NATS_URL: url.replace('://', '://sys:p@')}}
-  await nats.shell('nats audit gather --no-server-profiles --output /dev/stdout > a.zip', options)
+  const gather = 'nats audit gather --no-server-profiles --output /dev/stdout > a.zip'
+  expect((await nats.shell(gather, options)).stderr).toContain('Archive created at')
   const {stdout} = await nats.shell('nats audit analyze a.zip --save /dev/stdout | cat', options)
   expect(JSON.parse(stdout)).toHaveProperty('outcomes')
 })

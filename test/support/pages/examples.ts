@@ -1,7 +1,7 @@
 import {cpSync} from 'node:fs'
 import {join} from 'node:path'
-import {expect, test} from 'vitest'
-import {cacheFolder} from '#topics/server-run/find.ts'
+import {expect, inject, test} from 'vitest'
+import type {Variables} from '../environment.ts'
 import {createAuthFixture} from '../fixtures/auth-examples.ts'
 import {
   createExampleData,
@@ -14,7 +14,7 @@ import {commands, listExamples} from '../program/build.ts'
 import {nats, type Result, type Running, SIMPLE} from '../run/cli.ts'
 import {until} from '../servers/client.ts'
 import {UNKNOWN_HOST} from '../servers/nowhere.ts'
-import {packRelease, serveRelease} from '../servers/releases.ts'
+import {packRelease, serveRelease, writeFakeServer} from '../servers/releases.ts'
 import {
   accountsConfig,
   createAccountPicker,
@@ -204,7 +204,6 @@ function testExamples(
 const environment = (home: string) => ({
   NATS_URL: undefined,
   PATH: `${join(home, 'bin')}:${process.env.PATH}`,
-  NATS_SERVER_CACHE: cacheFolder(),
   NATS_SERVER_BIN: installedServer('newest'),
   SECRET: 's3cret',
   EDITOR: 'true',
@@ -218,21 +217,11 @@ async function run(
   example: string,
   {url, isDone, like}: {url: string; isDone?: () => Promise<boolean>; like?: string},
 ): Promise<void> {
-  if (example.includes('install --suite')) needDebian()
   const home = temporaryFolder()
   if (like) cpSync(like, home, {recursive: true})
   else writeExampleFiles(home, url)
 
-  const env = {
-    ...environment(home),
-    // Serve a release locally. Otherwise, this could install Debian's package, which the example
-    // with --suite tests.
-    ...(/server install$/.test(example) && {
-      NATS_SERVER_RELEASES: (await serveRelease(await packRelease())).url,
-      // In the real cache, later runs would take a build from NATS_SERVER_BIN for the release.
-      NATS_SERVER_CACHE: temporaryFolder(),
-    }),
-  }
+  const env = {...environment(home), ...(await prepareDownload(example))}
 
   if (/restore|\.\/orders-backup/.test(example)) {
     await nats.shell(BACKUPS, {home, cwd: home, env: {...env, NATS_URL: url}})
@@ -256,6 +245,19 @@ async function run(
 
   expect(result.signal, 'a command that does not end by itself').not.toBe('SIGKILL')
   check(example, result)
+}
+
+/** The variables with which an example of `server install` finds its server. */
+async function prepareDownload(example: string): Promise<Variables> {
+  if (!example.includes('server install')) return {}
+  if (example.includes('--suite')) {
+    needDebian()
+    return inject('downloads')
+  }
+
+  const version = /--version (\S+)/.exec(example)?.[1]
+  const release = await packRelease(version && writeFakeServer(version))
+  return {NATS_SERVER_RELEASES: (await serveRelease(release)).url}
 }
 
 /** On a busy machine, a benchmark in the background can start seconds after the next command. */

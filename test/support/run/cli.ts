@@ -259,12 +259,9 @@ function checkHints([program, ...words]: readonly string[], running: Running): v
   if (faults.length > 0) throw new Error(`${words.join(' ')} suggests:\n${faults.join('\n')}`)
 }
 
-// Without NODE_EXTRA_CA_CERTS, because Node reads these certificates at each start, which takes 40
-// of 106 ms.
-const NOT_PASSED_ON =
-  /^(NATS_|NSC_|NKEYS_|XDG_|NO_COLOR|FORCE_COLOR|CI$|EDITOR|VISUAL|NODE_EXTRA_CA_CERTS)/
+/** Without the variables that are for vitest, and those that a unit test sets later. */
 const PASSED_ON = Object.fromEntries(
-  Object.entries(process.env).filter(([name]) => !NOT_PASSED_ON.test(name)),
+  Object.entries(process.env).filter(([name]) => !/^(NATS_PROGRAM|NO_COLOR|CI)$/.test(name)),
 )
 
 /** Set by `npm run test:coverage`. The code cache would join the files of the build. */

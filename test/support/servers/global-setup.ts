@@ -7,7 +7,10 @@ declare module 'vitest' {
   }
 }
 
-/** Provides the servers, and says at the end which were missing. */
+/**
+ * Provides the servers, and says at the end which were missing. It runs with the user's variables,
+ * and is the only code of the tests that writes to the user's cache.
+ */
 export default async function setup({provide, vitest}: TestProject): Promise<() => void> {
   const chosen = process.env.NATS_SERVER_BIN
   delete process.env.NATS_SERVER_BIN

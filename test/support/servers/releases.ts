@@ -1,5 +1,6 @@
 import {execFileSync} from 'node:child_process'
 import {createHash} from 'node:crypto'
+import {writeFileSync} from 'node:fs'
 import {copyFile, mkdir, readFile} from 'node:fs/promises'
 import {createServer, type Server, type ServerResponse} from 'node:http'
 import type {AddressInfo} from 'node:net'
@@ -12,6 +13,13 @@ import {installedServer} from './versions.ts'
 
 /** A release of nats-server in its published format. */
 export type Release = {version: string; name: string; archive: Buffer; sums: string}
+
+/** Writes a program that only prints the version of a server. */
+export function writeFakeServer(version: string): string {
+  const file = join(temporaryFolder(), 'nats-server')
+  writeFileSync(file, `#!/bin/sh\necho nats-server: v${version}\n`, {mode: 0o755})
+  return file
+}
 
 /** Packs an installed server as a release. */
 export async function packRelease(binary = installedServer('newest')): Promise<Release> {

@@ -5,10 +5,7 @@ import {findProgram} from './programs.ts'
 /** Why no browser is available. */
 export const NO_CHROMIUM = 'no Chromium on this machine (CHROMIUM, PATH)'
 
-/** Finds a browser: $CHROMIUM, or one in PATH. The headless shell starts twice as fast. */
-export const findChromium = (): string | undefined =>
-  process.env.CHROMIUM ||
-  findProgram('chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome')
+export const findChromium = (): string | undefined => findProgram('chromium')
 
 /** Starts a headless browser, closed at the end of the test. */
 export async function startBrowser(program: string): Promise<Browser> {
