@@ -167,7 +167,7 @@ describe('a connection', () => {
     [[], /^NATS CLI Version \d+\.\d+\.\d+/],
     [['--connection-name', 'me'], /^me$/],
   ])('has a name: %j', async (args, name) => {
-    const server = await startServer({http: true})
+    const server = await startServer()
     const sub = nats.start(['sub', 'x', '-s', server.url, ...args])
     await sub.waitFor('stderr', /Subscribing/)
     await expect

@@ -68,7 +68,6 @@ describe('the context NAME-sys', () => {
     const run = await withContexts(login('a'), login('sys'), other.url)
     const {nc} = await connectTo(other.url.replace('://', `://a:${password}@`))
     nc.subscribe('>')
-    await nc.flush()
     expect(await run('server list')).toMatchObject(SWITCHED)
   })
 

@@ -14,7 +14,6 @@ await client.store([{subject: 'jobs.a', body: 'first'}])
 await server.nats('consumer add JOBS C --pull --defaults')
 await server.nats('kv add VALUES')
 client.nc.subscribe('large', {callback: (_, msg) => void msg.respond('x'.repeat(900_000))})
-await client.nc.flush()
 
 /** Suspends a command for longer than its timeout, before the server gets an operation. */
 async function runSuspended(line: string, operation: RegExp) {

@@ -60,7 +60,6 @@ beforeAll(async () => {
       })
     },
   })
-  await client.nc.flush()
 
   const chatter = setInterval(() => {
     for (const subject of ['talk.a', `talk.${LONG}`]) client.nc.publish(subject)

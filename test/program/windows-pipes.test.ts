@@ -10,7 +10,6 @@ test.skipIf(process.env.NATS_PROGRAM)('2>&1 keeps its order on an imitated Windo
   const {nats, url} = await startServer()
   const {nc} = await connectTo(url)
   nc.subscribe('echo', {callback: (_, message) => void message.respond('body')})
-  await nc.flush()
   const cwd = temporaryFolder()
   writeFileSync(
     join(cwd, 'windows.cjs'),

@@ -66,7 +66,6 @@ test('account backup reports streams that cannot be reached, even if there are n
   nc.subscribe('$JS.API.STREAM.LIST', {
     callback: (_, request) => void request.respond(JSON.stringify(answer)),
   })
-  await nc.flush()
 
   const target = join(temporaryFolder(), 'account')
   const {stdout, stderr, code} = await server.nats([

@@ -331,7 +331,6 @@ async function relay(
     request.respond(JSON.stringify(act(subject, reply.json())))
   }
   nc.subscribe('RELAY.>', {callback: (_, request) => void respond(request)})
-  await nc.flush()
 }
 
 test('neither prunes nor creates a stream again if a listing is incomplete', async () => {

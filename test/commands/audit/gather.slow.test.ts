@@ -322,7 +322,6 @@ test.each(['2.10', undefined] as const)(
     const {nats, url} = await startServer({name: 'S1', version, config: systemAccountAuth()})
     const {nc} = await connectTo(url.replace('://', '://app:app@'))
     for (let i = 0; i < 100; i++) nc.subscribe(`s.${i}`)
-    await nc.flush()
 
     const path = join(temporaryFolder(), 'pages.zip')
     const sys = nats.on(() => url.replace('://', '://sys:sys@'))

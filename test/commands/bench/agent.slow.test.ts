@@ -114,7 +114,6 @@ describe('two agents', () => {
 
     const {nc} = await connectTo(url)
     nc.subscribe('agents.service', {callback: (_error, message) => void message.respond('')})
-    await nc.flush()
     const requests = await bench(
       'service request agents.service --msgs 101 --clients 2 --warmup 200ms --agents a1,a2',
     )
@@ -402,7 +401,6 @@ test('an agent of another version is not used, and the error names both versions
   const service = nc.subscribe('$SRV.STATS.nats-bench-agent', {
     callback: (_error, message) => void message.respond(statistics),
   })
-  await nc.flush()
 
   const {stderr} = await nats.fails(
     'bench pub agents.v --agents v1 --timeout 500ms',

@@ -7,7 +7,6 @@ import {freePorts, startCluster, startServer} from '#support/servers/server.ts'
 
 const server = await startServer({
   jetstream: true,
-  http: true,
   config: `
     no_auth_user: all
     authorization {
@@ -51,11 +50,8 @@ async function counter(subject: string, {nc} = client): Promise<() => number> {
   return () => count
 }
 
-async function echo(subject: string, {nc} = client) {
-  const subscription = nc.subscribe(subject, {callback: (_, msg) => void msg.respond(msg.data)})
-  await nc.flush()
-  return subscription
-}
+const echo = (subject: string, {nc} = client) =>
+  nc.subscribe(subject, {callback: (_, msg) => void msg.respond(msg.data)})
 
 const isConnected = () =>
   client.nc.flush().then(
@@ -134,7 +130,7 @@ describe('after a restart of the server, continues', () => {
   })
 
   test('requests, whose latency includes the wait', async () => {
-    const responder = await echo('f.request')
+    const responder = echo('f.request')
     const progress = await counter('f.request')
     const {run, code} = await restartDuring(`latency f.request --request ${STEADY}`, progress)
     responder.unsubscribe()
@@ -219,7 +215,7 @@ describe('without the server, ends', () => {
     const ownServer = await startServer({jetstream: true})
     const watcher = await connectTo(ownServer.url)
     const count = await counter(subject, watcher)
-    if (words.startsWith('service')) await echo(subject, watcher)
+    if (words.startsWith('service')) echo(subject, watcher)
     const running = ownServer.nats.start(`bench ${words} --rate 100 --json`)
     await until(() => running.hasEnded || count() > 20)
     await ownServer.kill()
@@ -261,7 +257,7 @@ describe('after an interruption, reports the result', () => {
   ])('%s', async (words, subject) => {
     const progress = await counter(subject)
     if (words.startsWith('service')) {
-      const responder = await echo(subject)
+      const responder = echo(subject)
       onTestFinished(() => responder.unsubscribe())
     }
 
@@ -380,7 +376,6 @@ test('a message that was sent late has the full time for its answer', async () =
         .then(() => void msg.respond())
     },
   })
-  await client.nc.flush()
 
   // All requests are due within 100 ms, but the last ones are sent after more than the idle
   // timeout.

@@ -92,7 +92,6 @@ describe.each(Object.entries(MODES))('with %s', (_, mode) => {
     const read = (file: string) => readFileSync(join(cwd, file), 'utf8')
     const {nc} = await connectTo(server.url)
     nc.subscribe('work', {callback: (_, request) => void setTimeout(() => request.respond(), 300)})
-    await nc.flush()
     const agents = flags
       ? [1, 2, 3, 4].map(() => server.nats.start('bench agent', {timeout: 300_000}))
       : []

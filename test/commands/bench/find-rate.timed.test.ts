@@ -118,7 +118,6 @@ test('waits for the backlog of a failed step', async () => {
   // The service answers neither the 10 requests of the first step, nor the two after them.
   let requests = 0
   nc.subscribe('queue', {callback: (_, request) => void (++requests > 12 && request.respond())})
-  await nc.flush()
   const {steps} = await search(`latency queue --request ${SHORT} --timeout 1s --idle-timeout 1s`)
   expect(steps[0].passed).toBe(false)
   expect(steps[1].limit?.by).not.toBe('errors')

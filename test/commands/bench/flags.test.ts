@@ -12,7 +12,6 @@ const client = await connectTo(url)
 await client.createStream('READ', {allow_direct: true})
 await client.storeNumbers('read.a', 20)
 client.nc.subscribe('service', {callback: (_, request) => void request.respond()})
-await client.nc.flush()
 
 /** Runs a benchmark, and returns it with the messages on a subject. */
 async function observe(subject: string, words: string) {

@@ -166,12 +166,6 @@ describe('the consumer nats-bench', () => {
     await running.done
     expect(await consumersOf('READ')).toEqual(['nats-bench'])
 
-    // Wait until the server has noticed the closed connection.
-    const {metadata} = (await client.api('CONSUMER.INFO.READ.nats-bench')).config
-    await expect
-      .poll(() => client.nc.request(metadata['nats-bench-inbox'], '', {timeout: 200}).catch(String))
-      .toContain('no responders')
-
     const words = 'js consume --stream READ --msgs 500'
     expect(await bench(nats, words)).toMatchObject({code: 0, run: {messages: 500}, stderr: ''})
     expect(await consumersOf('READ')).toEqual([])

@@ -7,7 +7,6 @@ import {startServer} from '#support/servers/server.ts'
 const {nats, url} = await startServer()
 const client = await connectTo(url)
 client.nc.subscribe('l.echo', {callback: (_, msg) => void msg.respond(msg.data)})
-await client.nc.flush()
 
 test.each(['latency l.pub', 'latency l.echo --request'])('%s', async (words) => {
   const {run, code} = await bench(nats, `${words} --rate 200 --msgs 101 --clients 2`)

@@ -6,7 +6,7 @@ import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats, url} = server
 const client = await connectTo(url)
 
@@ -58,7 +58,6 @@ test('warnings have their own lines', async () => {
   const watcher = await connectTo(ownServer.url)
   let count = 0
   watcher.nc.subscribe('x', {callback: () => void count++})
-  await watcher.nc.flush()
 
   const running = ownServer.nats.inTerminal('bench pub x --rate 100 --duration 60s', {cols: 100})
   await until(() => running.hasEnded || count > 50)
@@ -115,7 +114,6 @@ test('a benchmark prints figures and writes reports', async () => {
 test('invalid report files are refused before the benchmark runs', async () => {
   const received: string[] = []
   client.nc.subscribe('before.>', {callback: (_, {subject}) => void received.push(subject)})
-  await client.nc.flush()
 
   const cwd = temporaryFolder()
   for (const flag of ['csv', 'hgrm', 'html']) {

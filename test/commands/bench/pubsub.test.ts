@@ -56,7 +56,6 @@ describe('counts', () => {
     const {headers} = await import('@nats-io/nats-core')
     const marked = headers()
     marked.append('Copied', '1')
-    await client.nc.flush()
 
     const {run} = await bench(nats, 'pubsub p.twice --msgs 100 --rate 200')
     copy.unsubscribe()

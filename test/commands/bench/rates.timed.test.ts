@@ -6,7 +6,6 @@ import {startServer} from '#support/servers/server.ts'
 const {nats, url} = await startServer({jetstream: true})
 const client = await connectTo(url)
 client.nc.subscribe('echo', {callback: (_, msg) => void msg.respond(msg.data)})
-await client.nc.flush()
 
 test.each([
   ['latency l.pub --msgs 101 --clients 2', 200],
@@ -92,7 +91,6 @@ test('a pause of the responder affects the latency of all messages that were due
       }
     },
   })
-  await client.nc.flush()
 
   const {run} = await bench(nats, 'latency l.slow --request --rate 200 --msgs 200')
   expect(run).toMatchObject({messages: 200, retries: 0, errors: 0})
@@ -109,7 +107,6 @@ test('a slow response is no backlog, also in a run without a search', async () =
   nc.subscribe('uneven', {
     callback: (_, request) => void setTimeout(() => request.respond(), ++count % 10 ? 0 : 300),
   })
-  await nc.flush()
   const {run, result, code} = await bench(nats, 'latency uneven --request --rate 100 --duration 5s')
   expect(code).toBe(0)
   expect(run.seconds).toBeGreaterThan(5.2)

@@ -8,7 +8,7 @@ import {startLeafNode, startServer} from '#support/servers/server.ts'
 const SLOW = '--msgs 100 --sleep 30ms --idle-timeout 20s'
 
 describe('after a restart of the server, continues and counts exactly', async () => {
-  const server = await startServer({jetstream: true, http: true})
+  const server = await startServer({jetstream: true})
   const client = await connectTo(server.url)
   await client.createStream('IN', {allow_direct: true})
   await client.storeNumbers('in.x', 100)

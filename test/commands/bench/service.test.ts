@@ -5,7 +5,7 @@ import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats, url} = server
 const client = await connectTo(url)
 
@@ -59,7 +59,6 @@ describe('request', () => {
   test('requests have a body and headers, and replies a body', async () => {
     const inbox = await client.listen('v.body')
     client.nc.subscribe('v.body', {callback: (_, msg) => void msg.respond('answer')})
-    await client.nc.flush()
     await bench(nats, 'service request v.body --msgs 1 --size 5 -H A:1')
     const [request] = inbox.messages
     expect({data: Buffer.from(request!.data), header: request!.headers!.get('A')}).toEqual({
@@ -78,7 +77,6 @@ describe('request', () => {
     fault.append('Nats-Service-Error', 'too much')
     fault.append('Nats-Service-Error-Code', '429')
     client.nc.subscribe('v.errors', {callback: (_, msg) => void msg.respond('', {headers: fault})})
-    await client.nc.flush()
 
     const {run, code, stderr} = await bench(nats, 'service request v.errors --msgs 10 --clients 2')
     expect({code, messages: run.messages, errors: run.errors}).toEqual({

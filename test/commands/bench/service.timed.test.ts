@@ -3,7 +3,7 @@ import {bench} from '#support/run/bench.ts'
 import {subscribed} from '#support/run/subscribing.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats} = server
 
 test('service serve answers before the first run, and between runs', async () => {

@@ -6,7 +6,7 @@ import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats, url} = server
 const client = await connectTo(url)
 

@@ -66,12 +66,11 @@ type Setup = Sender & {kind: string; server: TestServer; pattern: RegExp}
 
 async function setUp(kind: string): Promise<Setup> {
   const sender = SENDERS[kind]!
-  const server = await startServer({jetstream: sender.counter !== 'in_msgs', http: true})
+  const server = await startServer({jetstream: sender.counter !== 'in_msgs'})
   if (sender.before) await bench(server.nats, sender.before)
   if (kind === 'service request') {
     const {nc} = await connectTo(server.url)
     nc.subscribe('load', {callback: (_, message) => void message.respond()})
-    await nc.flush()
   }
   return {pattern: /^H?PUB load/, ...sender, kind, server}
 }

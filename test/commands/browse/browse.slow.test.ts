@@ -233,7 +233,6 @@ describe('browse', () => {
     const asked = new Set<string>()
     const {nc} = await connectTo(app)
     nc.subscribe('$JS.API.STREAM.INFO.*', {callback: (_, {subject}) => void asked.add(subject)})
-    await nc.flush()
 
     const viewer = browse({rows: 12})
     await viewer.sees(/by problem/)

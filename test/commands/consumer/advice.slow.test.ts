@@ -14,7 +14,7 @@ const SECOND = 1e9
 type Workers = {ms: number; count?: number; batch?: number}
 
 async function start(version: ServerVersion, config: object, {ms, count = 1, batch = 1}: Workers) {
-  const {nats, url, httpUrl} = await startServer({jetstream: true, http: true, version})
+  const {nats, url, httpUrl} = await startServer({jetstream: true, version})
   const client = await connectTo(url)
   await client.createStream('S')
   await client.api('CONSUMER.DURABLE.CREATE.S.C', {
@@ -139,7 +139,6 @@ test('after the advice of the watch, slow workers finish twice as many jobs', as
       setTimeout(finish, 2000)
     },
   })
-  await client.nc.flush()
   let published = 0
   const publish = () => client.nc.publish('s.x', String(published++))
   const watch = await startWatch(nats, 'S')
@@ -162,19 +161,17 @@ test('the watch reports subscribers that all get each message', async () => {
     {deliver_subject: 'each', ack_wait: 60 * SECOND},
     {ms: 0},
   )
-  const subscribe = async () => {
+  const subscribe = () =>
     client.nc.subscribe('each', {callback: (_, message) => void message.respond()})
-    await client.nc.flush()
-  }
   const watchJobs = async (answers: number) => {
     const watch = await startWatch(nats, 'S')
     await client.storeNumbers('s.x', 5)
     await watch.seen('ack', answers)
     return watch.stop()
   }
-  await subscribe()
+  subscribe()
   expect(await watchJobs(5)).toMatchObject({causes: []})
-  await subscribe()
+  subscribe()
   expect(await watchJobs(10)).toMatchObject({acknowledged: 5, causes: ['repeated']})
 })
 
@@ -186,7 +183,6 @@ test.each(['2.10', 'newest'] as const)(
     client.nc.subscribe('rejected', {
       callback: (_, message) => void message.respond(Number(message.string()) < 3 ? '-NAK' : ''),
     })
-    await client.nc.flush()
     expect((await lint()).text).not.toContain('given up')
     await client.storeNumbers('s.x', 10)
     const delivered = {stream_seq: 10}

@@ -22,7 +22,6 @@ test('next receives many messages with few requests, in order, and acknowledges 
   const tap = client.nc.subscribe('$JS.API.CONSUMER.MSG.NEXT.MANY.ALL', {
     callback: () => void requests++,
   })
-  await client.nc.flush()
   const {stdout, code} = await nats('consumer next MANY ALL --count 20000 --raw')
   expect(stdout).toBe(numbers(20_000))
   expect(code).toBe(0)

@@ -3,7 +3,7 @@ import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo, numbers, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
 const {nats, url} = server
 const client = await connectTo(url)
 await client.createStream('ORDERS')

@@ -192,7 +192,7 @@ describe.each([
         /must move to stream DEAD_LETTERS_HELD[\s\S]*Deleted 2 originals from W/,
       )
       expect(await read('W')).toEqual(['w.a 1', 'w.a 2'])
-      await expect.poll(() => client.api('CONSUMER.INFO.W.C')).toMatchObject({num_pending: 2})
+      expect((await client.api('CONSUMER.INFO.W.C')).num_pending).toBe(2)
       expect([await read('DEAD_LETTERS_HELD'), await countLetters()]).toEqual([[], 0])
     },
   )

@@ -46,7 +46,7 @@ const DELETED = {
 }
 
 beforeAll(async () => {
-  server = await startServer({jetstream: true, http: true})
+  server = await startServer({jetstream: true})
   app = await connectTo(server.url)
 })
 
@@ -186,7 +186,7 @@ test('reads stored events of a stream, then new ones', async () => {
 })
 
 test('continues after a restart of the server, and reports missing events', async () => {
-  const lost = await startServer({jetstream: true, http: true})
+  const lost = await startServer({jetstream: true})
   const running = await follow('--js-advisory --no-srv-advisory --short', lost.nats)
   await lost.restart()
   await running.waitFor('stderr', /The events of the last \S+ are missing/)

@@ -48,7 +48,6 @@ test('a response that is only late gets the hint to wait longer', async () => {
   answer('STREAM.NAMES', {total: 1, streams: ['A']})
   answer('STREAM.INFO.A', {config: {name: 'A'}, state: {}, cluster: {leader: 'n1'}})
   nc.subscribe('$JS.API.STREAM.MSG.GET.A')
-  await nc.flush()
 
   // While this process is too busy to answer, the cluster looks silent.
   await expect

@@ -127,7 +127,6 @@ test('unreachable buckets are reported, but no other streams', async () => {
   client.nc.subscribe('AWAY.STREAM.LIST', {
     callback: (_, request) => void request.respond(JSON.stringify(answer)),
   })
-  await client.nc.flush()
 
   const {stdout, stderr} = await nats.fails(
     'kv ls --js-api-prefix AWAY',
@@ -198,7 +197,6 @@ test('a setting that the server ignores is an error, and no bucket is left', asy
   answer('INFO', {api: {level: 5}})
   answer('STREAM.CREATE.*', {config: {name: 'KV_D'}, did_create: true})
   answer('STREAM.DELETE.*', {success: true})
-  await client.nc.flush()
 
   const line = 'kv add D --marker-ttl 1m --js-api-prefix DROPS'
   await nats.fails(line, 1, 'could not create Stream: the server ignored --marker-ttl')

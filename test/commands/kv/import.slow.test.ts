@@ -111,7 +111,7 @@ test.each([1, 5])(
     await client.createStream('KV_R', {subjects: ['$KV.R.>'], ...limits})
 
     const importing = own.nats.start('kv import R', {stdin: entriesOf(12_000), timeout: 100_000})
-    importing.child.stdin!.end()
+    importing.end()
     await until(async () => (await client.api('STREAM.INFO.KV_R')).state.messages > 100)
     await own.restart()
 

@@ -48,7 +48,7 @@ test('kv import continues with another leader', async () => {
   await client.createStream('KV_IMPORT', {subjects: ['$KV.IMPORT.>'], ...replicated(1)})
   const stdin = Array.from({length: 8000}, (_, i) => `{"key":"k${i}","value":"v"}\n`).join('')
   const importing = cluster.nats.start('kv import IMPORT', {stdin, timeout: 100_000})
-  importing.child.stdin!.end()
+  importing.end()
   await until(async () => (await client.api('STREAM.INFO.KV_IMPORT')).state.messages > 100)
 
   const leader = await leaderOf('IMPORT')

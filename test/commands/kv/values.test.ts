@@ -110,7 +110,6 @@ test('kv create retries if the leader refuses it because another write is being 
     callback: (_, msg) =>
       void msg.respond(JSON.stringify(answers[msg.subject.slice(5)]!(msg.headers))),
   })
-  await client.nc.flush()
   expect(await nats.json('kv create R k v --js-api-prefix RACE')).toMatchObject({revision: 5})
   expect(expected).toEqual(['0', '3', '3'])
 

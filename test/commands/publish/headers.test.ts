@@ -2,10 +2,9 @@ import {beforeAll, describe, expect, test} from 'vitest'
 import {type Client, connectTo} from '#support/servers/client.ts'
 import {headerBlock, publishRaw} from '#support/servers/raw.ts'
 import {startServer} from '#support/servers/server.ts'
-import {waitUntilStored} from '#support/servers/stored.ts'
 
-const server = await startServer({jetstream: true, http: true})
-const copy = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
+const copy = await startServer({jetstream: true})
 const {nats} = server
 let [from, to]: Client[] = []
 
@@ -33,9 +32,6 @@ const publishBlocks = (subject: string, reply: string) =>
   )
 
 async function storedBlocks(client: Client, stream: string, first: number): Promise<string[]> {
-  await waitUntilStored(server.httpUrl!)
-  await waitUntilStored(copy.httpUrl!)
-
   const blocks = []
   for (let seq = first; seq < first + BLOCKS.length; seq++) {
     blocks.push((await client.api(`STREAM.MSG.GET.${stream}`, {seq})).message.hdrs)

@@ -8,7 +8,7 @@ import {startServer} from '#support/servers/server.ts'
 import {waitBefore} from '#topics/publish/flags.ts'
 
 let count = 0
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats} = server
 
 const subjectOfTest = () => `pub.${++count}`

@@ -6,10 +6,9 @@ import {connectTo, until} from '#support/servers/client.ts'
 import {headerBlock, publishRaw} from '#support/servers/raw.ts'
 import {startServer} from '#support/servers/server.ts'
 import {offer} from '#support/servers/services.ts'
-import {waitUntilStored} from '#support/servers/stored.ts'
 import type {Output} from '../../../src/help/help-json.ts'
 
-const server = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
 const {nats, port} = server
 const client = await connectTo(server.url)
 await client.createStream('COPY')
@@ -41,7 +40,6 @@ const send = (subject: (i: number) => string, reply?: string) =>
   )
 await send(() => 'from.a')
 await send((i) => `$KV.B.k${i}`)
-await waitUntilStored(server.httpUrl!)
 
 const print = async (command: string) => {
   const {stdout, stderr, code} = await nats(`${command} --json`)
@@ -81,7 +79,6 @@ const PRINTERS: {[id: string]: () => Promise<string>} = {
   'service:serve': () => printLive('service serve shop', 'shop.echo', 'answers'),
   async request() {
     client.nc.subscribe('ask', {callback: (_, message) => respond(message.string(), message.reply)})
-    await client.nc.flush()
     return printEach((i) => `request ask ${i}`)
   },
   async 'service:request'() {

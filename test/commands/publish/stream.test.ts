@@ -163,7 +163,6 @@ test('a missing permission to receive acknowledgements is reported at once, and 
 
 test('a response that does not come from a stream is reported', async () => {
   client.nc.subscribe('echo.x', {callback: (_, msg) => void msg.respond('pong')})
-  await client.nc.flush()
   const {stderr, code} = await nats('pub -J echo.x x')
   expect(stderr).toBe(
     'nats: error: the message may not be stored: the answer does not come from a stream\n',
@@ -173,7 +172,6 @@ test('a response that does not come from a stream is reported', async () => {
 
 test('after --timeout, a message may or may not be stored', async () => {
   client.nc.subscribe('silent.x')
-  await client.nc.flush()
   const {stderr, code} = await nats('pub -J silent.x x --timeout 1s')
   expect(stderr).toMatch(
     /^nats: error: no acknowledgement within 1s; it may or may not be stored\nnats: hint: /,

@@ -139,7 +139,7 @@ test('reply ends quietly when the reader of stdout exits', async () => {
 })
 
 test('reply continues after a restart of the server', async () => {
-  const shaky = await startServer({http: true})
+  const shaky = await startServer()
   const running = shaky.nats.start('reply again yes --count 1')
   await running.waitFor('stderr', /Listening/)
   await shaky.restart()

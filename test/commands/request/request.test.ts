@@ -5,7 +5,7 @@ import {subscribed} from '#support/run/subscribing.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
 const {nats} = server
 
 /**
@@ -130,11 +130,10 @@ test('^C ends the wait with exit code 130', async () => {
 })
 
 test('a reply can come after the server was restarted', async () => {
-  const shaky = await startServer({http: true})
+  const shaky = await startServer()
   const {nc} = await connectTo(shaky.url, {reconnectTimeWait: 50})
   const requests: Msg[] = []
   nc.subscribe('slow', {callback: (_, msg) => void requests.push(msg)})
-  await nc.flush()
 
   const running = shaky.nats.start('req slow x --timeout 1m')
   await until(() => requests.length > 0)

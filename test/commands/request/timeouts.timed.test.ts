@@ -8,7 +8,6 @@ const {nc} = await connectTo(url)
 
 test('a line of stdin without a reply does not affect the others', async () => {
   nc.subscribe('picky', {callback: (_, msg) => void (msg.string() === 'yes' && msg.respond('yes'))})
-  await nc.flush()
 
   const {stdout, stderr, code} = await nats('req picky --send-on newline --timeout 1s -r', {
     stdin: 'yes\nno\nyes\n',
@@ -27,7 +26,6 @@ test('a late reply to an earlier request is ignored', async () => {
       if (waiting.length === 2) for (const one of waiting) one.respond(one.string())
     },
   })
-  await nc.flush()
 
   const {stdout, code} = await nats('req tardy {{Count}} --count 2 --timeout 2s -r')
   expect([stdout, code]).toEqual(['2\n', 9])

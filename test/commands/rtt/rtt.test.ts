@@ -62,7 +62,7 @@ test('rtt prints nothing on stdout if flags are invalid', () =>
   nats.fails('rtt --tlscert x', 2, '--tlscert needs its key'))
 
 test('rtt --timeout limits the wait for a server that hangs', async () => {
-  const stuck = await startServer({http: true})
+  const stuck = await startServer()
   await stuck.freeze()
   try {
     const {stderr, code} = await stuck.nats('rtt --timeout 300ms')

@@ -17,7 +17,6 @@ test('schema request reports invalid responses', async () => {
     client.nc.subscribe(subject, {callback: (_, message) => void message.respond(answer)})
   }
 
-  await client.nc.flush()
   await nats.fails('schema request text', 1, 'the response is not JSON')
   await nats.fails('schema request untyped', 1, 'name it with --schema')
   const {stdout} = await nats.fails(

@@ -12,7 +12,7 @@ const remote = (port: number | undefined, user: string, {password = 'p', hub = f
 /** Starts a server whose domain is its name. */
 async function startNode(name: string, leafnodes: string, version?: TestServerOptions['version']) {
   const config = `${ACCOUNTS}\njetstream {domain: ${name}}\nleafnodes {${leafnodes}}`
-  const server = await startServer({name, version, config, jetstream: true, http: true})
+  const server = await startServer({name, version, config, jetstream: true})
   const as = (user: string) => server.url.replace('://', `://${user}:p@`)
   const system = nats.on(() => as('sys'))
   const waitForLinks = (count: number) =>

@@ -166,7 +166,6 @@ test.each([
   nc.subscribe('$SYS.REQ.SERVER.PING.ROUTEZ', {
     callback: (_, message) => void message.respond(body, {headers: encoding}),
   })
-  await nc.flush()
   await nats.fails('server request routes', 1, `its answer is ${problem}`)
 })
 

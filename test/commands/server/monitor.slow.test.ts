@@ -58,7 +58,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('a server of version %s', (ver
   let address: string
 
   beforeAll(async () => {
-    const server = await startServer({version, jetstream: true, http: true, config: ACCOUNTS})
+    const server = await startServer({version, jetstream: true, config: ACCOUNTS})
     const as = (user: string) => server.url.replace('://', `://${user}:p@`)
     system = program.on(() => as('sys'))
     address = `${server.httpUrl}`
@@ -67,10 +67,6 @@ describe.each(['2.9', '2.10', 'newest'] as const)('a server of version %s', (ver
     await app.createStream('ORDERS')
     await program.on(() => as('app'))('consumer add ORDERS NEW --pull --defaults')
     app.nc.subscribe('greetings')
-    await app.nc.flush()
-    // A busy server still lists the connection of the command.
-    const listConnections = () => system.json('server report connections --username app')
-    await until(async () => (await listConnections()).length === 1)
   })
 
   test.each([
@@ -96,7 +92,7 @@ describe('two clusters', () => {
   const address = (name: string) => all[Number(name.slice(1)) - 1]
 
   beforeAll(async () => {
-    system = await startSystem({clusters: {C1: 3, C2: 1}, http: true})
+    system = await startSystem({clusters: {C1: 3, C2: 1}})
     all = system.servers.map(({httpUrl}) => `${httpUrl}`)
     await (await connectTo(system.appUrl)).createStream('ORDERS', {num_replicas: 3})
     await until(async () => (await system.nats('server doctor')).code === 0)
@@ -187,7 +183,7 @@ describe('two clusters', () => {
 })
 
 test('reads all pages of a long list', async () => {
-  const {url, httpUrl} = await startServer({http: true})
+  const {url, httpUrl} = await startServer()
   await connectClients(url, 1100)
 
   const {stdout} = await nats(`server request connections --monitor ${httpUrl}`)

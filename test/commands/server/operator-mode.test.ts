@@ -17,8 +17,9 @@ test('accounts of an operator are found by their names', async () => {
   })
   expect((await nats('server account info SYS', system)).stdout).toContain('System Account: true')
   expect(await nats.json('account info', system)).toMatchObject({system_account: true})
-  const closed = 'server report connections --account APP --state closed'
-  await expect.poll(async () => (await nats.json(closed, system)).length).toBeGreaterThan(1)
+  expect(
+    (await nats.json('server report connections --account APP --state closed', system)).length,
+  ).toBeGreaterThan(1)
   expect((await nats('server report connections --account SYS', system)).stdout).toContain('│ SYS ')
   expect((await nats.json('server report jetstream --account APP', system)).servers).toMatchObject([
     {messages: 1},

@@ -44,7 +44,7 @@ test.each(['2.9', '2.10', 'newest'] as const)(
 )
 
 test('streams of separate servers are not replicas of each other', async () => {
-  const servers = await Promise.all([1, 2].map(() => startServer({jetstream: true, http: true})))
+  const servers = await Promise.all([1, 2].map(() => startServer({jetstream: true})))
   for (const [i, {url}] of servers.entries()) {
     const client = await connectTo(url)
     await client.createStream('ORDERS')
@@ -77,7 +77,6 @@ async function simulate(describe: (server: string, round: number) => object | un
       requests.count++
     },
   })
-  await nc.flush()
   return {nats, requests}
 }
 

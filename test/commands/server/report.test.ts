@@ -41,7 +41,6 @@ describe('connections', () => {
       name: 'busy, "very"',
     })
     for (const subject of ['a', 'b', 'c']) busy.nc.subscribe(subject)
-    await busy.nc.flush()
   })
 
   test('totals include connections beyond --top', async () => {

@@ -270,7 +270,7 @@ test.each(['2.9', '2.10', 'newest'] as const)(
     const accounts = Array.from({length: 1100}, (_, i) => `A${i} { jetstream: enabled }`)
     const config = `system_account: SYS
       accounts { SYS { users: [{user: sys, password: p}] }\n${accounts.join('\n')} }`
-    const {nats, httpUrl} = await startServer({version, config, jetstream: true, http: true})
+    const {nats, httpUrl} = await startServer({version, config, jetstream: true})
     const cwd = temporaryFolder()
     const login = '--user sys --password p --timeout 1m'
     const parts = '--no-server-profiles --no-account-endpoints'

@@ -28,7 +28,6 @@ test('request refuses ambiguous endpoints', async () => {
   await nats.fails('service request twice same x', 2, 'name one by its subject: a.same, b.same')
   const wide = await offer(nc, {name: 'wide'}, {})
   wide.addEndpoint('any', {subject: 'wide.*', handler: echo})
-  await nc.flush()
 
   await nats.fails(
     'service request wide any x',

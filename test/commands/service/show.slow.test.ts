@@ -125,7 +125,6 @@ test('reports invalid responses, and shows the others', async () => {
       for (const answer of answers) request.respond(answer)
     },
   })
-  await nc.flush()
 
   for (const command of ['list', 'info', 'stats', 'ping']) {
     const {stdout} = await nats.fails(
@@ -149,7 +148,6 @@ test('reports an instance without statistics', async () => {
   const answer = (id: string) => JSON.stringify({name: 'half', id})
   nc.subscribe('$SRV.INFO.half', {callback: (_, request) => void request.respond(answer('A'))})
   nc.subscribe('$SRV.STATS.half', {callback: (_, request) => void request.respond(answer('B'))})
-  await nc.flush()
 
   const {stdout} = await nats.fails(
     'service info half',

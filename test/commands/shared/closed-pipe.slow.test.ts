@@ -5,7 +5,7 @@ import {temporaryFolder, workerFolder} from '#support/lifetime.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
 const {nats} = server
 const client = await connectTo(server.url)
 const cwd = workerFolder('reader-')

@@ -78,7 +78,6 @@ test.each<[string, number, number]>([
   const {nc} = await connectTo(server.url)
   nc.subscribe('silent', {callback() {}})
   nc.subscribe('echo', {callback: (_, msg) => void msg.respond(msg.data)})
-  await nc.flush()
 
   const results = await Promise.all([nats.shell(script), nats.shell(script, GO)])
   expect(results.map(({code}) => code)).toEqual([own, go])

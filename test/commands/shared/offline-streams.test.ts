@@ -34,7 +34,6 @@ nc.subscribe('api.>', {
     request.respond(JSON.stringify(ANSWERS[request.subject.slice('api.'.length)] ?? {}))
   },
 })
-await nc.flush()
 const run = (line: string) => nats(`${line} --js-api-prefix api`)
 
 test('consumer ls --unhealthy names each consumer that is offline', async () => {

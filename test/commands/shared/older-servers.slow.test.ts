@@ -100,7 +100,6 @@ describe.each([
     const meta = nc.subscribe('meta', {
       callback: (_, request) => void (error && request.respond(JSON.stringify({error}))),
     })
-    await nc.flush()
     const redirected = await startProxy(leaf, (client, upstream) => {
       splitOperations(client, (_, bytes) => {
         upstream.write(bytes.toString().replace('$JS.API.INFO', 'meta'))

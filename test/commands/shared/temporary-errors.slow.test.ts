@@ -28,7 +28,6 @@ async function forward(request: Msg): Promise<void> {
   request.respond(response.data, {headers: response.headers})
 }
 client.nc.subscribe('busy.>', {callback: (_, request) => void forward(request)})
-await client.nc.flush()
 
 test('commands repeat requests that are refused during an election', async () => {
   const cwd = temporaryFolder()
@@ -77,7 +76,6 @@ test('a lost response about a new stream or consumer is requested again', async 
   }
 
   client.nc.subscribe('losing.>', {callback: (_, request) => void forwardWithLoss(request)})
-  await client.nc.flush()
   for (const line of [
     'stream add LOST --subjects lost --defaults',
     'consumer add LOST C --pull --defaults',

@@ -53,7 +53,6 @@ test.each([
 })
 
 client.nc.subscribe('slow', {callback: (_, msg) => void setTimeout(() => msg.respond(), 50)})
-await client.nc.flush()
 
 test.each([
   ['request slow x', 'rtt'],

@@ -7,7 +7,7 @@ import {startServer, type TestServer} from '#support/servers/server.ts'
 let server: TestServer
 
 beforeAll(async () => {
-  server = await startServer({jetstream: true, http: true})
+  server = await startServer({jetstream: true})
   await server.nats.each(['kv add CONFIG', 'kv put CONFIG theme dark'])
 })
 

@@ -13,7 +13,7 @@ import {savedForm} from '#topics/shell/saved-lines.ts'
 let server: TestServer
 
 beforeAll(async () => {
-  server = await startServer({jetstream: true, http: true})
+  server = await startServer({jetstream: true})
   await server.nats.each(['kv add CONFIG', 'kv put CONFIG theme dark'])
 })
 

@@ -412,7 +412,6 @@ test('backup works if all data arrives before the response', async () => {
   }
 
   nc.subscribe('slow.>', {callback: (_error, request) => void relay(request)})
-  await nc.flush()
   const {stderr, code} = await nats([
     'stream',
     'backup',

@@ -3,6 +3,7 @@ import {expect, test} from 'vitest'
 import {createJobProgram, range} from '#support/fixtures/jobs.ts'
 import {generator} from '#support/random/random.ts'
 import type {Running} from '#support/run/cli.ts'
+import {startWithPipe} from '#support/run/stalled.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 import {startClusterWithSlowRoutes} from '#support/servers/slow-routes.ts'
@@ -47,7 +48,7 @@ test.each([
   ['pull', {}, />>> \S+MSG\.NEXT/],
   ['push', {deliver_subject: 'out', deliver_group: 'all', max_ack_pending: 3}, /Subscribing/],
 ])('a deployment of %s workers runs every job once', async (kind, config, ready) => {
-  const {nats, url, httpUrl} = await startServer({jetstream: true, http: true})
+  const {nats, url, httpUrl} = await startServer({jetstream: true})
   const client = await connectTo(url)
   await client.createStream('JOBS')
   await client.api('CONSUMER.DURABLE.CREATE.JOBS.C', {
@@ -146,4 +147,18 @@ test.each([
   await server.freeze()
   worker.kill('SIGTERM')
   expect((await worker.done).code).toBe(0)
+})
+
+test('after SIGTERM, a reader of 200 large messages prints those that it has, and exits with 0', async () => {
+  const {nats, url} = await startServer({jetstream: true})
+  const client = await connectTo(url)
+  await client.createStream('LONG')
+  await client.store(range(200).map(() => ({subject: 'long.a', body: 'x'.repeat(200_000)})))
+
+  const line = 'sub --stream LONG --count 1000 --raw'
+  const {running, waitForOutput, readAll} = startWithPipe(nats, line)
+  await waitForOutput()
+  running.kill('SIGTERM')
+  await readAll()
+  expect((await running.done).code).toBe(0)
 })

@@ -10,7 +10,7 @@ import {connectTo, until} from '#support/servers/client.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
 import {startServer, type TestServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats} = server
 const client = await connectTo(server.url)
 
@@ -194,7 +194,7 @@ describe('--dump', () => {
 
 describe('subscribe', () => {
   test('continues after a restart of the server, and reports missing messages', async () => {
-    const own = await startServer({http: true})
+    const own = await startServer()
     const running = await subscribe(own, ['again', '--raw', '--count', '2'])
     const before = await connectTo(own.url)
     await before.publish({subject: 'again', data: 'before'})
@@ -213,7 +213,7 @@ describe('subscribe', () => {
   })
 
   test('continues after the server ended the connection because stdout was not read', async () => {
-    const own = await startServer({http: true, config: 'max_pending: 1MB\nwrite_deadline: "300ms"'})
+    const own = await startServer({config: 'max_pending: 1MB\nwrite_deadline: "300ms"'})
     const running = await subscribe(own, ['slowly', '--raw'], {alone: true})
     running.child.stdout!.pause()
     const client = await connectTo(own.url)

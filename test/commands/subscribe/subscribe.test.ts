@@ -3,7 +3,7 @@ import {subscribe, subscribed, subscribeInTerminal, three} from '#support/run/su
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const {nats} = server
 const client = await connectTo(server.url)
 
@@ -146,7 +146,7 @@ test('--graph plots the rate of each subscription', async () => {
 
 describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
   test('sends messages with and without headers, which are shown raw and as JSON', async () => {
-    const own = await startServer({http: true, version})
+    const own = await startServer({version})
     const raw = await subscribe(own, ['old.>', '--raw', '--count', '3'])
     const json = await subscribe(own, ['old.>', '--json', '--count', '3'])
     await subscribed(own, 'old.>', 2)
@@ -160,7 +160,6 @@ describe.each(['2.9', '2.10', 'newest'] as const)('server %s', (version) => {
 
 test('receives messages over a websocket', async () => {
   const own = await startServer({
-    http: true,
     config: 'websocket { host: "127.0.0.1", port: -1, no_tls: true }',
   })
   const running = nats.start(['sub', 'ws.>', '--raw', '--count', '3', '-s', own.websocketUrl!])

@@ -30,6 +30,7 @@ test('each message is printed and acknowledged if the reader stays', async () =>
 test('a reader that has exited gets no message acknowledged', async () => {
   const {stream, info} = await createQueue()
   const running = server.nats.start(`sub --stream ${stream} --durable C --raw`, {alone: true})
+  await running.started
   running.child.stdout!.destroy()
   expect((await running.done).code).toBe(0)
   expect((await info()).ack_floor.stream_seq).toBe(0)
@@ -39,6 +40,7 @@ test('a worker stops when the reader has exited, whatever the exit code of its p
   const {stream, info} = await createQueue({max_deliver: 1})
   const words = ['consumer', 'next', stream, 'C', '--count', '100', '--command', 'cat']
   const running = server.nats.start(words, {alone: true})
+  await running.started
   running.child.stdout!.destroy()
   expect((await running.done).stderr).toContain('the reader of the output of cat has exited')
   expect(await info()).toMatchObject({num_pending: 99, ack_floor: {stream_seq: 0}})
@@ -48,6 +50,7 @@ test('Ctrl+C ends a command whose reader stalls', async () => {
   // One message is more than fits into the pipe.
   const {stream, info} = await createQueue({}, 'x'.repeat(1_000_000), 5)
   const running = server.nats.start(`sub --stream ${stream} --durable C --raw`, {alone: true})
+  await running.started
   running.child.stdout!.pause()
   await until(async () => (await info()).num_ack_pending > 0)
 

@@ -116,7 +116,7 @@ describe('two flags that go together', () => {
   let server: TestServer
   let client: Client
   beforeAll(async () => {
-    server = await startServer({http: true})
+    server = await startServer()
     client = await connectTo(server.url)
   })
 

@@ -3,7 +3,7 @@ import {subscribe} from '#support/run/subscribing.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const server = await startServer({http: true})
+const server = await startServer()
 const client = await connectTo(server.url)
 
 test('--wait counts from the last message', async () => {

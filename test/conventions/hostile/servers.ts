@@ -140,7 +140,6 @@ export async function startServers(): Promise<{url: string; hostileUrl: string}>
   client.nc.subscribe('ask.*', {
     callback: (_, request) => void request.respond(EVIL, {headers: evilHeaders}),
   })
-  await client.nc.flush()
   const chatter = setInterval(() => {
     client.nc.publish(`talk.${SLY}`, EVIL, {headers: evilHeaders})
     client.nc.publish(`$JS.API.STREAM.INFO.${SLY}`, EVIL)

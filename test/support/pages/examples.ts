@@ -115,7 +115,6 @@ export async function testPartOfExamples(part: number, parts: number): Promise<v
 
   const {url, httpUrl} = await startServer({
     jetstream: true,
-    http: true,
     config: accountsConfig(examples.length),
   })
   testExamples(examples, {url, httpUrl, replicas: 1})
@@ -124,7 +123,7 @@ export async function testPartOfExamples(part: number, parts: number): Promise<v
 /** Tests the examples that need a system account, with a cluster of n1, n2 and n3. */
 export async function testSystemExamples(): Promise<void> {
   const config = (name: string) => `server_name: ${name}`
-  const {url, appUrl, servers} = await startSystem({prefix: 'n', http: true, config})
+  const {url, appUrl, servers} = await startSystem({prefix: 'n', config})
   const ports = servers.map(({httpUrl}) => httpUrl).join()
   const useOwnPorts = (example: string) =>
     example

@@ -6,7 +6,6 @@ import {nats, type Options, type Result, type Running, SIMPLE} from '../run/cli.
 import {connectTo, until} from '../servers/client.ts'
 import {NOWHERE} from '../servers/nowhere.ts'
 import {accountsConfig, createAccountPicker, startCluster, startServer} from '../servers/server.ts'
-import {waitUntilStored} from '../servers/stored.ts'
 import {startSystem} from '../servers/system.ts'
 import {findJsonSteps} from './json-steps.ts'
 import {formatOutput, likeExpected, readSteps, type Step, writeSteps} from './transcript.ts'
@@ -17,9 +16,10 @@ import {formatOutput, likeExpected, readSteps, type Step, writeSteps} from './tr
  */
 const SERVERS: {[name: string]: (tests: number) => Promise<() => Record<string, string>>} = {
   async account(tests) {
-    const server = await startServer({jetstream: true, http: true, config: accountsConfig(tests)})
-    const account = createAccountPicker(server)
-    return () => ({NATS_URL: account().url, MONITORING_URL: server.httpUrl!})
+    const account = createAccountPicker(
+      await startServer({jetstream: true, config: accountsConfig(tests)}),
+    )
+    return () => ({NATS_URL: account().url})
   },
   async cluster(tests) {
     const account = createAccountPicker(await startCluster(3, {config: accountsConfig(tests)}))
@@ -94,7 +94,7 @@ function shellWith(options: Options): (command: string) => Promise<Result> {
   const jobs: Running[] = []
   return async (command) => {
     if (command === 'wait') return jobs.shift()!.done
-    if (!command.endsWith(' &')) return runToEnd(command, options)
+    if (!command.endsWith(' &')) return nats.shell(command, options)
 
     const line = command.slice(0, -2)
     const start = () =>
@@ -104,14 +104,6 @@ function shellWith(options: Options): (command: string) => Promise<Result> {
     jobs.push(await startSubscriber(options.env!.NATS_URL!, start))
     return {stdout: '', stderr: '', code: 0, signal: null, raw: Buffer.alloc(0)}
   }
-}
-
-/** Runs a command, and waits until streams have stored what it has published. */
-async function runToEnd(command: string, options: Options): Promise<Result> {
-  const result = await nats.shell(command, options)
-  const {MONITORING_URL} = options.env!
-  if (MONITORING_URL && /\bpub(lish)?\b/.test(command)) await waitUntilStored(MONITORING_URL)
-  return result
 }
 
 /**

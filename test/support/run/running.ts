@@ -1,6 +1,7 @@
 import {type ChildProcess, spawn} from 'node:child_process'
 import {openSync} from 'node:fs'
 import {atEnd} from '../lifetime.ts'
+import {settle, trackCommand, untrackCommand} from '../servers/settle.ts'
 import {listDescendants} from './descendants.ts'
 
 export type Result = {
@@ -29,45 +30,56 @@ const CHECK_DELAY_MS = 10
 /** Wine itself sometimes prints this for a command that succeeds, in spite of WINEDEBUG. */
 const WINE_LOG = /^wine client error:\w+: sendmsg: Socket operation on non-socket\n/gm
 
-/** A running command. It and its programs are killed at the end of the test. */
+/**
+ * A running command. It starts when the servers have settled; input and signals wait for that. It
+ * and its programs are killed at the end of the test.
+ */
 export class Running {
   readonly done: Promise<Result>
-  private readonly runner: Runner
+  readonly started: Promise<Runner>
+  private runner: Runner | undefined
   private readonly output = {stdout: [] as Buffer[], stderr: [] as Buffer[]}
   private readonly watchers = new Set<() => void>()
   private checkTimer: NodeJS.Timeout | undefined
   private isDone = false
 
   constructor(run: (listener: Listener) => Runner, timeout = TIMEOUT) {
-    const timer = setTimeout(() => this.kill('SIGKILL'), timeout)
-    let settle = (_: Result) => {}
+    let finish = (_: Result) => {}
     let fail = (_: Error) => {}
     this.done = new Promise((resolve, reject) => {
-      settle = resolve
+      finish = resolve
       fail = reject
     })
 
-    this.runner = run({
-      take: (stream, chunk) => {
-        timer.refresh()
-        this.output[stream].push(chunk)
-        // Searching all of a long output for every chunk would take longer than producing it.
-        this.checkTimer ??= setTimeout(() => this.checkWatchers(), CHECK_DELAY_MS)
-      },
-      end: (code, signal) => {
-        clearTimeout(timer)
-        this.isDone = true
-        this.checkWatchers()
-        const raw = Buffer.concat(this.output.stdout)
-        settle({stdout: raw.toString(), stderr: this.stderr(), raw, code, signal})
-      },
-      fail,
+    this.started = settle().then(() => {
+      const timer = setTimeout(() => this.kill('SIGKILL'), timeout)
+      this.runner = run({
+        take: (stream, chunk) => {
+          timer.refresh()
+          this.output[stream].push(chunk)
+          // Searching all of a long output for every chunk would take longer than producing it.
+          this.checkTimer ??= setTimeout(() => this.checkWatchers(), CHECK_DELAY_MS)
+        },
+        end: (code, signal) => {
+          clearTimeout(timer)
+          untrackCommand(this)
+          this.isDone = true
+          this.checkWatchers()
+          const raw = Buffer.concat(this.output.stdout)
+          finish({stdout: raw.toString(), stderr: this.stderr(), raw, code, signal})
+        },
+        fail,
+      })
+      trackCommand(this)
+      return this.runner
     })
+    this.started.catch(fail)
     atEnd(() => this.killAll())
   }
 
   /** The process, if the command has its own. */
   get child(): ChildProcess {
+    if (!this.runner) throw new Error('this command has not started: await its `started`')
     const {child} = this.runner
     if (!child) {
       throw new Error('this command has no process of its own: start it with {alone: true}')
@@ -86,18 +98,18 @@ export class Running {
     [this.output.stderr, this.output.stdout].some((chunks) =>
       chunks.some((chunk) => chunk.includes(text)),
     )
-  write = (text: string | Uint8Array) => this.child.stdin!.write(text)
-  end = () => this.child.stdin!.end()
+  write = (text: string | Uint8Array) => this.afterStart(() => this.child.stdin!.write(text))
+  end = () => this.afterStart(() => this.child.stdin!.end())
 
   /** Waits for the end, without further input. */
   whole(): Promise<Result> {
-    this.runner.child?.stdin?.end()
+    this.afterStart(({child}) => child?.stdin?.end())
     return this.done
   }
 
   /** Sends a signal to the process, or to the process group of a script, like a terminal. */
   kill(signal: NodeJS.Signals = 'SIGINT'): void {
-    if (!this.isDone) this.runner.kill(signal)
+    if (!this.isDone) this.afterStart((runner) => runner.kill(signal))
   }
 
   /** Waits until the output matches. Fails if the command ends before. */
@@ -136,12 +148,18 @@ export class Running {
     return Promise.race([output('stdout'), output('stderr'), this.done])
   }
 
+  private afterStart(act: (runner: Runner) => unknown): void {
+    if (this.runner) act(this.runner)
+    else this.started.then(act)
+  }
+
   /** A shell that only loses its terminal still writes files, while their folder is removed. */
-  private killAll(): void {
-    const {pid} = this.runner
+  private async killAll(): Promise<void> {
+    const {pid} = await this.started
     if (this.isDone || !pid) return
     for (const descendant of listDescendants(pid)) sendSignal(descendant, 'SIGKILL')
     this.kill('SIGKILL')
+    untrackCommand(this)
   }
 
   private checkWatchers(): void {

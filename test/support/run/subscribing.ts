@@ -2,10 +2,7 @@ import type {ToPublish} from '../servers/client.ts'
 import type {TestServer} from '../servers/server.ts'
 import type {Options, Running} from './cli.ts'
 
-/**
- * Waits until a server has this many subscriptions to the subject. The server must have HTTP
- * monitoring.
- */
+/** Waits until a server has this many subscriptions to the subject. */
 export async function subscribed(server: TestServer, subject: string, wanted = 1): Promise<void> {
   const deadline = Date.now() + 100_000
   for (;;) {

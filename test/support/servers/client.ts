@@ -9,6 +9,7 @@ import {
 } from '@nats-io/transport-node'
 import {atEnd} from '../lifetime.ts'
 import {waitForRoutes} from './routes.ts'
+import {isConnected, settle, trackClient} from './settle.ts'
 import {until} from './until.ts'
 
 export {until}
@@ -42,6 +43,7 @@ export async function connectTo(url: string, options: ConnectionOptions = {}): P
     ...options,
   })
   atEnd(() => nc.close())
+  trackClient(nc)
 
   // The default of nats.js is one second, which a busy machine can exceed.
   const request = nc.request.bind(nc)
@@ -83,8 +85,7 @@ type Answer = {error?: {description: string}; cluster?: {leader?: string; replic
 /** During an election, a follower can answer for a stream or consumer. */
 const hasLeader = ({cluster}: Answer) => !cluster?.replicas || Boolean(cluster.leader)
 
-const isReconnecting = (nc: NatsConnection): boolean =>
-  !nc.isClosed() && !(nc as unknown as {protocol: {connected: boolean}}).protocol.connected
+const isReconnecting = (nc: NatsConnection): boolean => !nc.isClosed() && !isConnected(nc)
 
 /** Requests that change nothing, so they can be repeated. */
 const READING = /^(INFO|\w+\.(INFO|NAMES|LIST|MSG\.GET))\b/
@@ -145,8 +146,10 @@ export class Client {
 
     const stream = /\.CREATE\.([^.]+)/.exec(subject)?.[1]
     if (stream) return this.create(stream, () => send(3000))
-    if (!this.nc.info?.cluster || !READING.test(subject)) return send(10_000)
-    return waitForCluster(() => send(3000), hasLeader)
+    if (!READING.test(subject)) return send(10_000)
+
+    await settle()
+    return this.nc.info?.cluster ? waitForCluster(() => send(3000), hasLeader) : send(10_000)
   }
 
   /** The name of the server that leads a stream, or its consumer. It waits for an election. */

@@ -8,7 +8,8 @@ import {atEnd} from '../lifetime.ts'
  * the file.
  */
 export async function connectAsCommand(url: string, timeout = '60s') {
-  const settings = resolveSettings({server: url, timeout}, {})
+  // With the default name, `settle` would wait for this connection to end.
+  const settings = resolveSettings({server: url, timeout, 'connection-name': 'test'}, {})
   const connection = await openConnection(settings, {reporter: SILENT})
   atEnd(() => closeConnection(connection))
   return connection

@@ -4,10 +4,8 @@ import {
   createInbox,
   type NatsConnection,
 } from '@nats-io/transport-node'
+import {runningServers} from './running.ts'
 import {until} from './until.ts'
-
-/** The ports of the servers that are neither stopped nor frozen. */
-export const runningPorts = new Set<number>()
 
 /**
  * Waits until each running server of a cluster knows the subscriptions that the others have now. A
@@ -18,7 +16,7 @@ export async function waitForRoutes(
   login: ConnectionOptions,
 ): Promise<void> {
   const ports = (info?.connect_urls ?? []).map((address) => Number(address.split(':').at(-1)))
-  const running = [...new Set(ports)].filter((port) => runningPorts.has(port))
+  const running = [...new Set(ports)].filter((port) => runningServers.has(port))
   const connections = await Promise.all(
     running.map((port) => connect({...login, servers: `127.0.0.1:${port}`, reconnect: false})),
   )

@@ -8,7 +8,7 @@ import * as start from '#topics/server-run/start.ts'
 import {atEnd, temporaryFolder} from '../lifetime.ts'
 import {type Nats, nats} from '../run/cli.ts'
 import {connectTo, until} from './client.ts'
-import {runningPorts} from './routes.ts'
+import {runningServers} from './running.ts'
 import {installedServer, type ServerVersion} from './versions.ts'
 
 /** Ports below the ephemeral range, a thousand for each worker. */
@@ -36,8 +36,6 @@ export type TestServerOptions = {
   config?: string
   args?: string[]
   jetstream?: boolean
-  /** Enables HTTP monitoring on a free port. */
-  http?: boolean
   version?: ServerVersion
   /** Default: a free port. */
   port?: number
@@ -48,6 +46,7 @@ export type TestServerOptions = {
 export type TestServer = {
   readonly url: string
   readonly port: number
+  /** Every server has a monitoring port, which `settle` reads. */
   readonly httpUrl?: string
   readonly websocketUrl?: string
   readonly name: string
@@ -190,7 +189,7 @@ function withStorage(config: string): string {
 async function toStartOptions(
   options: TestServerOptions,
 ): Promise<start.ServerOptions & {name: string}> {
-  const {version = 'newest', jetstream = false, http = false} = options
+  const {version = 'newest', jetstream = false} = options
   const binary = installedServer(version)
 
   // The name includes the process ID: clusters with equal names could join if one reuses a port of
@@ -208,7 +207,7 @@ async function toStartOptions(
     config,
     // Not an ephemeral port: a client could get it while the server is stopped.
     port: options.port ?? (await freePorts(1))[0],
-    httpPort: http ? (await freePorts(1))[0] : undefined,
+    httpPort: /^\s*https?: /m.test(own) ? undefined : (await freePorts(1))[0],
     jetstream,
     // Must survive restarts, unlike the server's default folder.
     storeDir: jetstream ? join(folder, 'store') : undefined,
@@ -218,9 +217,9 @@ async function toStartOptions(
 
 function controls(first: start.LocalServer, options: start.ServerOptions): TestServer {
   let server = first
-  runningPorts.add(server.port)
+  runningServers.set(server.port, server)
   const end = (signal?: 'SIGKILL') => {
-    runningPorts.delete(server.port)
+    runningServers.delete(server.port)
     return server.stop(signal)
   }
   atEnd(() => end('SIGKILL'))
@@ -246,20 +245,20 @@ function controls(first: start.LocalServer, options: start.ServerOptions): TestS
     stop: () => end(),
     kill: () => end('SIGKILL'),
     async freeze() {
-      runningPorts.delete(server.port)
+      runningServers.delete(server.port)
       process.kill(server.pid, 'SIGSTOP')
       // On a busy machine, threads continue until one of them handles the signal.
       await until(() => isStopped(server.pid))
     },
     thaw() {
       process.kill(server.pid, 'SIGCONT')
-      runningPorts.add(server.port)
+      runningServers.set(server.port, server)
     },
     async restart() {
       await end()
       const httpPort = server.httpUrl ? Number(new URL(server.httpUrl).port) : options.httpPort
       server = await start.startServer({...options, port: server.port, httpPort})
-      runningPorts.add(server.port)
+      runningServers.set(server.port, server)
     },
   }
 }

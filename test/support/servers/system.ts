@@ -39,8 +39,6 @@ export type SystemOptions = {
   versions?: {[server: string]: TestServerOptions['version']}
   /** Added to the configuration of each server. */
   config?: (name: string) => string
-  /** Enables HTTP monitoring on each server. */
-  http?: boolean
 }
 
 /**
@@ -71,7 +69,6 @@ export async function startSystem(options: SystemOptions = {}): Promise<System> 
         name,
         jetstream: cluster === names[0],
         version: versions[name],
-        http: options.http,
         config: `
           server_tags: ["az:${name}"]
           cluster { name: ${cluster}, listen: "127.0.0.1:${ports[i]}", routes: [${urls(routes(cluster))}] }

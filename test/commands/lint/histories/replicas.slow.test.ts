@@ -21,7 +21,7 @@ async function readLastSequence(httpUrl?: string): Promise<number | undefined> {
 test.each(['newest', '2.10', '2.9'] as const)(
   'replicated consumers that begin on a full stream miss only what it deletes later, on server %s',
   async (version) => {
-    const cluster = await startCluster(3, {version, http: true})
+    const cluster = await startCluster(3, {version})
     const {url, nats} = cluster
     const client = await connectTo(url)
     const listSkipped = async (): Promise<string[]> => {

@@ -40,7 +40,6 @@ async function furnished(version?: '2.9' | '2.10'): Promise<TestServer> {
   await bucket.put('k', 'v')
   await bucket.delete('gone')
   nc.subscribe('ck.svc', {callback: (_, message) => void message.respond('ok there')})
-  await nc.flush()
   return server
 }
 

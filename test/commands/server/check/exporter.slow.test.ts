@@ -12,7 +12,7 @@ import {connectTo, until} from '#support/servers/client.ts'
 import {freePorts, startServer} from '#support/servers/server.ts'
 import {findProgram} from '#support/tools/programs.ts'
 
-const server = await startServer({jetstream: true, http: true})
+const server = await startServer({jetstream: true})
 const {createStream, storeNumbers} = await connectTo(server.url)
 await createStream('ORDERS')
 await storeNumbers('orders.new', 3)
@@ -229,7 +229,6 @@ test('answers a scrape in time, although half of 200 checks get no response', as
   client.nc.subscribe('$JS.API.>', {
     callback: (_, request) => void (request.subject.endsWith('.ORDERS') && request.respond(info)),
   })
-  await client.nc.flush()
 
   const lost = Array.from({length: 100}, (_, i) => ({
     name: `lost${i}`,

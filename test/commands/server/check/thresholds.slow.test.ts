@@ -54,7 +54,6 @@ await client.publish(
 client.nc.subscribe('echo', {
   callback: (_, message) => void message.respond(message.data, {headers: message.headers}),
 })
-await client.nc.flush()
 
 const CONSUMER = 'consumer --stream S --consumer'
 const SERVER = `server --name S1 --server ${as('sys')}`

@@ -28,7 +28,6 @@ describe('a replica with `active: 0`', () => {
     nc.subscribe('$JS.API.>', {
       callback: (_, request) => void request.respond(JSON.stringify(answer(request.subject))),
     })
-    await nc.flush()
     return nats
   }
 
@@ -136,7 +135,6 @@ describe('the lag of a mirror', () => {
         callback: (_, request) => void request.respond(JSON.stringify(info)),
       })
     }
-    await nc.flush()
     expect(await nats(check('COPY'))).toMatchObject({
       code: 2,
       stdout: expect.stringContaining('S by 662'),

@@ -1,0 +1,2 @@
+/** The servers that are neither stopped nor frozen, by their ports. */
+export const runningServers = new Map<number, {httpUrl?: string}>()
