@@ -2,11 +2,10 @@
 
 import {expect, test} from 'vitest'
 import {connectTo, until} from '#support/servers/client.ts'
-import {startCluster} from '#support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
-const cluster = await startCluster(3)
-const {nats} = cluster
-const client = await connectTo(cluster.url)
+const {nats, url} = await startServer({jetstream: true})
+const client = await connectTo(url)
 
 const readInfo = (stream: string) => client.api(`STREAM.INFO.${stream}`)
 
@@ -26,20 +25,6 @@ test('a wider filter skips the waiting jobs of a work queue', async () => {
 
   expect(await warningsOf('consumer edit W C --filter w.>')).toMatch(/skips.*at most 5\n/)
   expect(await warningsOf('consumer edit W C --filter w.a --filter w.c')).not.toContain('WARNING')
-})
-
-test('every move of an interest stream can lose what a consumer gave up on', async () => {
-  await client.createStream('I', {retention: 'interest'})
-  await nats('consumer add I C --pull --max-deliver 1 --defaults')
-  await client.storeNumbers('i.a', 2)
-  const {leader} = (await readInfo('I')).cluster
-  const lines = [`stream cluster evacuate I ${leader}`, 'stream edit I --replicas 3']
-  for (const line of lines) expect(await warningsOf(line)).not.toContain('WARNING')
-
-  await nats('consumer next I C --count 2 --nak')
-  for (const line of lines) {
-    expect(await warningsOf(line)).toContain('messages that consumers gave up on, at most 2')
-  }
 })
 
 test('allow_msg_ttl deletes copies that have a TTL', async () => {

@@ -3,7 +3,7 @@ import {type Permissions, passwordAuth} from '#support/fixtures/auth.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {type Client, connectTo} from '#support/servers/client.ts'
-import {startLeafNode, startServer, type TestServer} from '#support/servers/server.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client
@@ -84,14 +84,4 @@ test.each(['2.9', '2.10'] as const)('counters need a newer server than %s', asyn
 test('counters need JetStream', async () => {
   const {nats} = await startServer()
   await nats.fails('counter get ctr.a', 7, 'JetStream')
-})
-
-test('counters of another domain', async () => {
-  const {hub, leaf} = await startLeafNode({jetstream: true})
-  await (await connectTo(hub.url)).createStream('FAR', counters(['far.>']))
-  for (const flags of ['--js-domain hub', '--js-api-prefix $JS.hub.API']) {
-    expect((await leaf.nats(`counter increment far.a 1 ${flags}`)).stderr).toBe('')
-    expect((await leaf.nats(`counter list --stream FAR ${flags}`)).stdout).toBe('far.a\n')
-  }
-  expect((await leaf.nats('counter get far.a --js-domain hub')).stdout).toBe('2\n')
 })

@@ -3,7 +3,7 @@ import {beforeAll, expect, test} from 'vitest'
 import {nats as program} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {type Client, connectTo} from '#support/servers/client.ts'
-import {freePorts, startServer, type TestServer, waitForMessages} from '#support/servers/server.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
 let client: Client
@@ -149,41 +149,6 @@ test('features that older servers lack are reported', async () => {
   expect((await old('kv purge OLD k -f')).code).toBe(0)
   expect((await old('kv compact OLD -f --older-than 0s')).code).toBe(0)
 })
-
-test.each([
-  ['newest', '2.10'],
-  ['2.10', 'newest'],
-] as const)(
-  'features depend on the servers of the domain: hub %s, leaf node %s',
-  async (hubVersion, leafVersion) => {
-    const [port] = await freePorts(1)
-    const start = (domain: string, version: typeof hubVersion, leafnodes: string) =>
-      startServer({
-        jetstream: true,
-        version,
-        config: `jetstream { domain: ${domain} }\nleafnodes { ${leafnodes} }`,
-      })
-
-    const hub = await start('hub', hubVersion, `port: ${port}`)
-    const leaf = await start(
-      'leaf',
-      leafVersion,
-      `remotes: [{url: "nats-leaf://127.0.0.1:${port}"}]`,
-    )
-    await waitForMessages(hub, leaf)
-
-    const [older, newer] = hubVersion === '2.10' ? ['hub', 'leaf'] : ['leaf', 'hub']
-    for (const server of [hub, leaf]) {
-      await server.nats.fails(
-        `kv add OLD --marker-ttl 1m --js-domain ${older}`,
-        1,
-        'too old for: --marker-ttl (2.11.0)',
-      )
-      const {config} = await server.nats.json(`kv add NEW --marker-ttl 1m --js-domain ${newer}`)
-      expect(config).toMatchObject({allow_msg_ttl: true, subject_delete_marker_ttl: 60_000_000_000})
-    }
-  },
-)
 
 test('a setting that the server ignores is an error, and no bucket is left', async () => {
   const requests: string[] = []

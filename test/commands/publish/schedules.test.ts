@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {connectTo, until} from '#support/servers/client.ts'
-import {startCluster, startServer} from '#support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
 
 const config = `authorization {users: [
   {user: all, password: p}
@@ -70,18 +70,6 @@ test.each([
   await client.storeNumbers(subject, 1)
   const {state} = await client.api('STREAM.INFO.S')
   expect((await nats(schedule(subject, flags(state.last_seq)))).code).toBe(0)
-})
-
-test('many schedules replace earlier ones in a replicated stream, beside another client', async () => {
-  const cluster = await startCluster(3)
-  const own = await connectTo(cluster.url)
-  await own.createStream('S', {allow_msg_schedules: true, num_replicas: 3})
-  const line = schedule("'s.{{Count}}'", '--count 200')
-  for (const {code, stderr} of await Promise.all([cluster.nats(line), cluster.nats(line)])) {
-    expect(code, stderr).toBe(0)
-    expect(stderr).not.toMatch(/WARNING|order/)
-  }
-  expect((await own.api('STREAM.INFO.S')).state.messages).toBe(200)
 })
 
 test('a stream without schedules says so, also if the subject has messages', async () => {

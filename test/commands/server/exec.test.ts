@@ -4,8 +4,8 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
-import {quote} from '#support/run/terminal.ts'
 import {installedServer} from '#support/servers/versions.ts'
+import {ADD, expectAnyLogin, expectBothAccounts, runInside} from './inside-exec.ts'
 
 const env = {NATS_SERVER_BIN: installedServer('newest')}
 
@@ -26,12 +26,6 @@ test('passes arguments unchanged', async () => {
     {env},
   )
   expect(stdout).toBe('--json|-j|--||a b|--help|')
-  expect(code).toBe(0)
-})
-
-test('starts a cluster', async () => {
-  const {stdout, code} = await nats("server exec --cluster 3 -- sh -c 'echo $NATS_URL'", {env})
-  expect(stdout.trim().split(',')).toHaveLength(3)
   expect(code).toBe(0)
 })
 
@@ -129,40 +123,7 @@ test('requires a command', async () => {
 })
 
 describe('inside', () => {
-  /** Runs lines of sh inside, where the selected context `prod` would break every command. */
-  async function runInside(
-    lines: string[],
-    flags: string[] = [],
-    variables: {[name: string]: string} = {},
-  ) {
-    const home = temporaryFolder()
-    const settings = `--user ann --password ${randomUUID()} --tlsfirst --js-domain far`
-    await nats(`context add prod --server nats://127.0.0.1:1 ${settings}`, {home})
-    await nats('context select prod', {home})
-    const script = ['set -e', ...lines].join('\n')
-    const words = ['server', 'exec', '--jetstream', ...flags, '--', 'sh', '-c', script]
-    const line = `nats ${words.map(quote).join(' ')}`
-    return nats.shell(line, {home, env: {...env, ...variables}, timeout: 60_000})
-  }
-
-  const ADD = 'nats stream add S --subjects s --defaults >/dev/null'
-
-  test.each([[[]], [['--cluster', '3']]])(
-    'streams and the system account are available %j',
-    async (flags) => {
-      const lines = [
-        ADD,
-        'nats server doctor --skip cpu',
-        'nats server list --json',
-        'nats stream ls --names',
-      ]
-
-      const {stdout, stderr, code} = await runInside(lines, flags)
-      expect(stderr).toMatch(/^(\S+ local-\d: process ID .*\n)*$/)
-      expect(code).toBe(0)
-      expect(stdout).toMatch(/^All is well: \d servers?, 1 stream.*"name": "local.*\nS\n$/s)
-    },
-  )
+  test('streams and the system account are available', () => expectBothAccounts([]))
 
   test('each command uses the account that it is about', async () => {
     const {stdout, code} = await runInside([
@@ -220,22 +181,7 @@ describe('inside', () => {
     expect((await runInside([...lines, 'nats server ping'])).code).toBe(0)
   })
 
-  test.each([
-    ['2.10', []],
-    ['newest', ['--cluster', '3']],
-  ] as const)('other clients connect with any login on server %s %j', async (version, flags) => {
-    const other = 'NATS_SERVER_EXEC= nats --no-context'
-    const lines = [
-      ADD,
-      `${other} --user app --password any stream ls --names`,
-      `${other} --token any stream ls --names`,
-      'nats server ping',
-    ]
-    const binary = ['--binary', installedServer(version)]
-    const {stdout, code} = await runInside(lines, [...binary, ...flags])
-    expect(stdout.match(/^\w+$/gm)?.filter((name) => ADD.includes(` ${name} `))).toHaveLength(2)
-    expect(code).toBe(0)
-  })
+  test('other clients connect with any login on server 2.10', () => expectAnyLogin('2.10', []))
 
   test('with --no-system-account, the server accepts any login', async () => {
     const lines = [

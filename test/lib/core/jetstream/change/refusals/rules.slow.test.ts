@@ -1,0 +1,3 @@
+import {testRules} from './compare-rules.ts'
+
+testRules('cluster')
