@@ -11,6 +11,7 @@ Object.assign(globalThis, GLOBALS)
 // The name of a file selects its project. docs/contributing/development.md has the rule.
 const ALL = ['test/**/*.test.ts', 'test/commands/**/*.md']
 const SLOW = ['test/**/*.slow.test.ts', 'test/commands/**/*.slow.md']
+const LONG = ['test/**/*.long.test.ts', 'test/commands/**/*.long.md']
 const TIMED = ['test/**/*.timed.test.ts', 'test/commands/**/*.timed.md']
 
 /**
@@ -91,8 +92,9 @@ const project = (name: string, options: TestOptions): TestProjectInlineConfigura
 })
 
 const PROJECTS = [
-  project('quick', {include: ALL, exclude: [...SLOW, ...TIMED, ...LEFT_OUT]}),
+  project('quick', {include: ALL, exclude: [...SLOW, ...LONG, ...TIMED, ...LEFT_OUT]}),
   project('slow', {include: SLOW, exclude: LEFT_OUT}),
+  project('long', {include: LONG, exclude: LEFT_OUT}),
   project('timed', {include: TIMED, maxWorkers: 1, sequence: {groupOrder: 1}}),
 ]
 

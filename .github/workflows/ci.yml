@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test:
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 75
+    timeout-minutes: 60
     # The tests have not run on macOS and Windows yet, so failures there do not fail CI.
     continue-on-error: ${{ !startsWith(matrix.os, 'ubuntu') }}
     strategy:
@@ -34,7 +34,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
-      # The nats-servers that the tests run, and the newest Node.
+      # The nats-servers that the tests run, and Bun.
       - uses: actions/cache@v5
         with:
           path: ~/.cache/nats

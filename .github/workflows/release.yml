@@ -25,6 +25,10 @@ jobs:
       - run: npm ci
       - run: npm run release -- test-git-install
 
+  test:
+    needs: check
+    uses: ./.github/workflows/all-tests.yml
+
   linux:
     needs: check
     strategy:
@@ -70,8 +74,8 @@ jobs:
           path: packages/
 
   publish:
-    needs: [linux, other]
-    if: ${{ !cancelled() && needs.linux.result == 'success' }}
+    needs: [test, linux, other]
+    if: ${{ !cancelled() && needs.test.result == 'success' && needs.linux.result == 'success' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -50,7 +50,8 @@ const files = [
   'docs/guides/objects.md',
   'docs/guides/quick-start.md',
   'install.sh',
-  '.ci/run',
+  '.ci/steps',
+  '.ci/release',
   '.ci/elsewhere',
 ]
   .filter((file) => !file.endsWith('portable.test.ts'))
@@ -79,5 +80,12 @@ test('files that use what only Linux has skip that elsewhere', () => {
 
 test('no test or hook has a time limit of its own, which a slow machine would exceed', () => {
   const found = files.filter(({text}) => /^ *}, [\d_]{4,}\)$/m.test(text))
+  expect(found.map(({file}) => file)).toEqual([])
+})
+
+test('npm test starts no cluster or leaf node', () => {
+  const isQuick = (file: string) => /^test\/[^.]+\.(test\.ts|md)$/.test(file)
+  const starts = /\bstart(Cluster\w*|System|LeafNode)\(|^Server: (cluster|system)$/m
+  const found = files.filter(({file, text}) => isQuick(file) && starts.test(text))
   expect(found.map(({file}) => file)).toEqual([])
 })

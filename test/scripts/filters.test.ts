@@ -8,7 +8,8 @@ const files = readdirSync(join(ROOT, 'test'), {recursive: true}).map((name) => `
 
 // vitest ignores a filter that matches nothing, if another one matches.
 test.each([
-  '.ci/run',
+  '.ci/steps',
+  '.ci/release',
   '.github/workflows/ci.yml',
   'scripts/emulate/arm64.sh',
   'scripts/emulate/windows.sh',

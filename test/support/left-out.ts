@@ -4,6 +4,6 @@ import type {TestProject} from 'vitest/node'
 export default function setup({vitest}: TestProject): () => void {
   return () => {
     if (!vitest.projects.every(({name}) => name === 'quick')) return
-    console.log('Left out: the .slow and .timed files. To run everything: npm run test:all')
+    console.log('Left out: the .slow, .long and .timed files. To run everything: npm run test:all')
   }
 }

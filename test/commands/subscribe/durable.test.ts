@@ -148,8 +148,9 @@ test('-T ends although another client received the last message', async () => {
 
 test('a message that could not be read is not acknowledged', async () => {
   const args = await consumer('unread', 'pull')
-  const {child, done} = nats.start(['sub', ...args, '--ack', '--raw'], {alone: true})
-  child.stdout!.destroy()
+  const {started, done} = nats.start(['sub', ...args, '--ack', '--raw'], {alone: true})
+  const {child} = await started
+  child!.stdout!.destroy()
   await done
   const {num_ack_pending: open, ack_floor: floor} = await info('unread')
   expect({open, floor: floor.stream_seq}).toEqual({open: 10, floor: 0})

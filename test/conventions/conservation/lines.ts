@@ -2,7 +2,7 @@ import {mkdirSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {writeExampleFiles} from '#support/fixtures/examples.ts'
 import {type Command, commands, listExamples, typed} from '#support/program/build.ts'
-import {UNKNOWN_HOST} from '#support/servers/nowhere.ts'
+import {withoutRealAddresses} from '#support/servers/nowhere.ts'
 
 // Creates command lines for all commands from their declarations: a new command is covered if its
 // arguments and flags have the names that others use, and otherwise by the examples in its help.
@@ -182,9 +182,7 @@ function createLines(command: Command): string[] {
   const extra = (EXTRA[typed(command)] ?? []).map((words) => `nats ${typed(command)} ${words}`)
   const base = createBaseLine(command)
   if (base === undefined) {
-    return extra.length > 0
-      ? extra
-      : [listExamples(command)[0]!.replace(/example\.(com|net)/g, UNKNOWN_HOST)]
+    return extra.length > 0 ? extra : [withoutRealAddresses(listExamples(command)[0]!)]
   }
 
   const variants = VARIANTS.filter((variant) => knowsFlags(command, variant))

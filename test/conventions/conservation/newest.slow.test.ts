@@ -11,10 +11,10 @@ const names = (runs: Run[]) => [...new Set(runs.map(({line}) => typed(line.comma
 const NEED_OTHER_SERVERS = {
   'auth account push': 'commands/auth/push.test.ts',
   'consumer cluster evacuate': 'conventions/conservation/cluster.slow.test.ts',
-  'server cluster evacuate': 'commands/server/evacuate.slow.test.ts',
+  'server cluster evacuate': 'commands/server/evacuate.long.test.ts',
   'server cluster peer-remove': 'conventions/conservation/cluster.slow.test.ts',
-  'server cluster rescue': 'commands/server/evacuate.slow.test.ts',
-  'stream cluster cancel-move': 'commands/server/evacuate.slow.test.ts',
+  'server cluster rescue': 'commands/server/evacuate.long.test.ts',
+  'stream cluster cancel-move': 'commands/server/evacuate.long.test.ts',
   'stream cluster evacuate': 'conventions/conservation/cluster.slow.test.ts',
   'stream cluster peer-remove': 'conventions/conservation/cluster.slow.test.ts',
 }

@@ -13,7 +13,7 @@ import {atEnd, temporaryFolder} from '../lifetime.ts'
 import {commands, listExamples} from '../program/build.ts'
 import {nats, type Result, type Running, SIMPLE} from '../run/cli.ts'
 import {until} from '../servers/client.ts'
-import {UNKNOWN_HOST} from '../servers/nowhere.ts'
+import {NOWHERE, UNKNOWN_HOST, withoutRealAddresses} from '../servers/nowhere.ts'
 import {packRelease, serveRelease, writeFakeServer} from '../servers/releases.ts'
 import {
   accountsConfig,
@@ -27,8 +27,8 @@ import {installedServer} from '../servers/versions.ts'
 import {needDebian} from '../tools/needs.ts'
 
 // Runs every example of every --help, in a HOME with the files and contexts it mentions and an
-// account with traffic. Only the names of hosts are changed, so that none is looked up. The files
-// in test/manual/examples share the work.
+// account with traffic. Only addresses are changed. The files in test/manual/examples share the
+// work.
 
 /**
  * Commands that run until interrupted. They are interrupted after printing something or receiving a
@@ -42,6 +42,8 @@ const NESTED = /--trigger/
 const INTERRUPTED = 130
 /** These need operators, accounts and users. */
 const AUTH = /^nats (auth|jwt) |--operator/
+/** These download the latest package of a suite. */
+const DEBIAN = /server install --suite/
 const CLUSTERED = /^nats (stream|consumer) cluster|--replicas 3/
 
 /** Examples that cannot succeed here, with their expected error. */
@@ -88,9 +90,7 @@ const OFFLINE = /nats backup (validate|info|edit) /
 /** Creates an archive to analyze. */
 const ARCHIVE = 'nats audit gather --no-server-profiles --output incident.zip'
 
-const all = commands
-  .flatMap(listExamples)
-  .map((example) => example.replace(/example\.(com|net)/g, UNKNOWN_HOST))
+const all = commands.flatMap(listExamples).map(withoutRealAddresses)
 
 export async function testClusteredExamples(): Promise<void> {
   const examples = all.filter((example) => CLUSTERED.test(example))
@@ -109,7 +109,7 @@ const isForShell = (example: string) =>
  */
 export async function testPartOfExamples(part: number, parts: number): Promise<void> {
   const examples = all
-    .filter((example) => !CLUSTERED.test(example) && !SYSTEM.test(example) && !AUTH.test(example))
+    .filter((example) => ![CLUSTERED, SYSTEM, AUTH, DEBIAN].some((other) => other.test(example)))
     .filter((example) => !isForShell(example) || !SIMPLE.test(example))
     .filter((_, i) => i % parts === part)
 
@@ -132,6 +132,12 @@ export async function testSystemExamples(): Promise<void> {
   atEnd(await createExampleData(appUrl, {replicas: 3}))
   test.each(all.filter((example) => SYSTEM.test(example)))('%s', (example) =>
     run(useOwnPorts(example), {url}),
+  )
+}
+
+export function testDebianExamples(): void {
+  test.each(all.filter((example) => DEBIAN.test(example)))('%s', (example) =>
+    run(example, {url: NOWHERE}),
   )
 }
 
@@ -249,7 +255,7 @@ async function run(
 /** The variables with which an example of `server install` finds its server. */
 async function prepareDownload(example: string): Promise<Variables> {
   if (!example.includes('server install')) return {}
-  if (example.includes('--suite')) {
+  if (DEBIAN.test(example)) {
     needDebian()
     return inject('downloads')
   }

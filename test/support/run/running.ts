@@ -27,7 +27,6 @@ const TIMEOUT = 100_000
 
 const CHECK_DELAY_MS = 10
 
-/** Wine itself sometimes prints this for a command that succeeds, in spite of WINEDEBUG. */
 const WINE_LOG = /^wine client error:\w+: sendmsg: Socket operation on non-socket\n/gm
 
 /**

@@ -18,3 +18,7 @@ export const NOWHERE = await new Promise<string>((resolve, reject) => {
 
 /** A host name that is never looked up, because parts of host names have at most 63 characters. */
 export const UNKNOWN_HOST = 'x'.repeat(64)
+
+/** Changes the addresses in an example, so that none is looked up or is the user's own server. */
+export const withoutRealAddresses = (example: string): string =>
+  example.replace(/example\.(com|net)/g, UNKNOWN_HOST).replaceAll('nats://127.0.0.1:4222', NOWHERE)

@@ -7,7 +7,7 @@ const toList = (text: string) => text.trim().split(/\s+/)
 /** Every system has these. */
 const BASE_PROGRAMS = toList(`
   awk base64 basename bash cat chmod cmp cp cut date dd diff dirname du echo env expr false find
-  grep gunzip gzip head iconv id ln ls mkdir mkfifo mktemp mv nohup od paste printenv printf
+  fold grep gunzip gzip head iconv id ln ls mkdir mkfifo mktemp mv nohup od paste printenv printf
   readlink rm rmdir sed seq sh sleep sort stty tail tar tee test touch tr true tty uname uniq wc
   xargs yes
 `)

@@ -1,5 +1,5 @@
 // Each threshold once where its condition is true on a server, and once where it is not. Those of
-// replicas are in outages.slow.test.ts and cluster.slow.test.ts.
+// replicas are in outages.long.test.ts and cluster.slow.test.ts.
 import {expect, test} from 'vitest'
 import {operatorAuth, secretFile} from '#support/fixtures/auth.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'

@@ -1,5 +1,5 @@
 // The type of all advice, and that about a consumer for `consumer watch`, `consumer info`, `lint` and
-// `server doctor`. test/commands/consumer/advice.slow.test.ts follows each command with real workers.
+// `server doctor`. test/commands/consumer/advice.long.test.ts follows each command with real workers.
 import {largest} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'

@@ -1,4 +1,4 @@
-// The search against simulated queues. queues.slow.test.ts tries 200 random ones.
+// The search against simulated queues. queues.long.test.ts tries 200 random ones.
 
 import {expect, test} from 'vitest'
 import {createRun} from '#support/fixtures/bench-results.ts'

@@ -1,0 +1,3 @@
+import {testDebianExamples} from '#support/pages/examples.ts'
+
+testDebianExamples()
