@@ -66,12 +66,12 @@ const listLines = ({items, ordered, start}: Tokens.List, width: number): string[
     return lines.map((line, at) => (at === 0 ? mark : ' '.repeat(mark.length)) + line)
   })
 
-/** Wraps only the last column. If there is too little room for it, each row becomes a paragraph. */
+/** Wraps only the last column. If there is too little room for it, each row becomes a block. */
 function tableLines({header, rows}: Tokens.Table, width: number): string[] {
   const cells = [header, ...rows].map((row) => row.map(plain))
   const widths = header.slice(0, -1).map((_, i) => largest(cells.map((row) => row[i]!.length)) + 2)
   const left = widths.reduce((sum, each) => sum + each, 0)
-  if (width - left < MIN_COLUMN) return cells.slice(1).flatMap((row) => wrap(row.join(': '), width))
+  if (width - left < MIN_COLUMN) return rowBlocks(cells, width)
 
   return cells.flatMap((row) => {
     const first = widths.map((each, i) => row[i]!.padEnd(each)).join('')
@@ -80,6 +80,14 @@ function tableLines({header, rows}: Tokens.Table, width: number): string[] {
       line.trimEnd(),
     )
   })
+}
+
+function rowBlocks([headings = [], ...rows]: string[][], width: number): string[] {
+  const toLines = (cell: string, column: number) => {
+    const lines = cell ? wrap(`${headings[column]}: ${cell}`, width - 2) : []
+    return lines.map((line, i) => (i === 0 ? line : `  ${line}`))
+  }
+  return rows.flatMap((row) => ['', ...row.flatMap(toLines)]).slice(1)
 }
 
 /** The text without its markup. A link is followed by its target. */

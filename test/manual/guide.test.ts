@@ -54,6 +54,14 @@ name  meaning
 `)
 })
 
+test('each row of a table that does not fit has the headings', async () => {
+  const long = 'x'.repeat(60)
+  const page = `| name | matches | fails |\n| - | - | - |\n| a | ${long} | b |\n| c | | d |\n`
+  expect(plain(await renderGuide('scripts', page))).toBe(
+    `name: a\nmatches: ${long}\nfails: b\n\nname: c\nfails: d\n`,
+  )
+})
+
 test('no guide has the name of a command, and each is printed completely', async () => {
   for (const name of Object.keys(guides)) {
     expect(index.root.children).not.toHaveProperty(name)
