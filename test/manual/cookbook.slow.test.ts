@@ -30,11 +30,14 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   ])
 
   const page = readFileSync(join(ROOT, 'docs', 'guides', 'cookbook.md'), 'utf8')
-  const recipes = readCodeBlocks(page).flat()
+  // add-a-source.slow.test.ts follows that recipe.
+  const recipes = readCodeBlocks(page.replace(/^## Add a source.*?(?=^## )/ms, '')).flat()
 
-  const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 3'; do sleep 0.1; done`
+  const copied = `until nats stream info SALES --json --context prod | grep -q '"messages": 4'; do sleep 0.1; done`
+  // Another client publishes during the renaming.
+  const publish = 'nats pub orders.new hello --jetstream --context prod'
   const lines = recipes.flatMap((line) =>
-    line.includes('stream copy ORDERS SALES') ? [line, copied] : [line],
+    line.includes('stream edit ORDERS --subjects') ? [publish, line, copied] : [line],
   )
 
   const output = await typeInto(lines, {home, cwd: home})
@@ -51,7 +54,7 @@ test('the recipes of docs/guides/cookbook.md work in their order', async () => {
   const original = await configOf(other, 'ORDERS')
   expect(original).toMatchObject({max_age: 7 * 86_400e9, max_msgs: 500})
   expect(await configOf(prod, 'SALES')).toEqual({...original, name: 'SALES'})
-  expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(3))
+  expect((await prod.nats('stream cat SALES --raw')).stdout).toBe('hello\n'.repeat(4))
   expect((await other.nats('kv get CONFIG theme --raw')).stdout).toBe('dark')
   expect(output).not.toMatch(/taken literally|matches no subject|read as nanoseconds/)
   expect(output).toContain('Deleted Stream TEST_1 with 0 messages (0 B)')
@@ -94,7 +97,8 @@ test('the commands of docs/guides/scripts.md print what it shows', async () => {
     NATS_SERVER_BIN: installedServer('newest'),
   }
 
-  const output = await typeInto(readCodeBlocks(page).flat(), {env}, server.nats)
+  // The first block opens a shell.
+  const output = await typeInto(readCodeBlocks(page).slice(1).flat(), {env}, server.nats)
   const shown = readExamples(page).flatMap((example) => example.shown)
   expect(findMissingLines(shown, output)).toEqual([])
   expect(output).toContain('tests use nats://')

@@ -35,6 +35,7 @@ const BEHAVIOURS = {
   // Updates
   changesRepublish: ['2.10.0'],
   changesRetention: ['2.10.0'],
+  startsSourcesByTime: ['2.10.0'],
   enablesTtlLater: ['2.11.2'],
   promotesMirror: ['2.12.0'],
   changesMaxConsumers: ['2.12.5'],

@@ -1,4 +1,5 @@
 // Creates and edits streams and buckets.
+
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
@@ -22,6 +23,7 @@ import {
   reviewEdit,
 } from './review.ts'
 import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
+import {checkAddedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
 import {chooseWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
@@ -62,11 +64,12 @@ export async function addStream(
   const config = needsAccount ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
+  const skipped = existing ? [] : await checkAddedSources(api, title, config)
   const plan = {
     effect: `create ${title}`,
     operation: existing ? undefined : operation,
     fields: getFields(given),
-    warnings: findStreamWarnings(title, {...config, ...chooseWindow(given)}),
+    warnings: [...findStreamWarnings(title, {...config, ...chooseWindow(given)}), ...skipped],
     forecast: await forecastNewStream(api, title, config, existing !== undefined),
   }
   const announcement = await reviewAddition(changes, api, plan, flags)
@@ -125,7 +128,7 @@ export async function editStream(
   }
 
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
-  const [forecast, orphans] = await Promise.all([
+  const [forecast, orphans, skipped] = await Promise.all([
     forecastLoss(
       api,
       title,
@@ -133,12 +136,13 @@ export async function editStream(
       flags.interactive ? undefined : existing,
     ),
     findOrphanedConsumers(api, title, existing, after),
+    checkAddedSources(api, title, after, existing),
   ])
   const plan = {
     operation,
     fields,
     differences: found,
-    warnings: [...findStreamWarnings(title, after, before), ...orphans],
+    warnings: [...findStreamWarnings(title, after, before), ...orphans, ...skipped],
     forecast,
     isBucket: given.bucket !== undefined,
     isOutdated: flags.interactive,

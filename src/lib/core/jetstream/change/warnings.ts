@@ -76,17 +76,6 @@ function checkNewSources(config: StreamConfig, before?: StreamConfig): string[] 
   ]
 }
 
-/**
- * For a stream that is created again with its old sequences. Once one source has delivered a message,
- * servers start the others at the time of that message.
- */
-export function findSkippedSources(title: string, {sources}: StreamConfig): string[] {
-  if (!sources || sources.length < 2 || sources.every((source) => source.opt_start_seq)) return []
-  return [
-    `${title}: the server may skip the existing messages of some sources; before you recreate it, set opt_start_seq in each source (1 copies all messages)`,
-  ]
-}
-
 function checkRedelivery(config: ConsumerConfig): string[] {
   const {ack_policy: policy = 'none', ack_wait: wait, max_deliver: deliveries = 1} = config
   const fields = [

@@ -33,8 +33,10 @@ export function listAddedOrigins(
   config: StreamConfig | undefined,
   other: StreamConfig | undefined,
 ): StreamSource[] {
-  const others = listOrigins(other)
-  return listOrigins(config).filter((origin) => !others.some((old) => sameValue(origin, old)))
+  // A start at 1 selects the same messages as no start.
+  const withStart = (origin: StreamSource) => ({opt_start_seq: 1, ...origin})
+  const others = listOrigins(other).map(withStart)
+  return listOrigins(config).filter((one) => !others.some((old) => sameValue(withStart(one), old)))
 }
 
 /**
@@ -86,13 +88,17 @@ const distinct = (origins: StreamSource[]): StreamSource[] =>
 const attribute = (loss: Loss, {name, external}: StreamSource): Loss =>
   loss.messages > 0 && !external?.api ? {...loss, otherStreams: [name]} : loss
 
+export const toOriginApi = (api: JetStreamApi, {external}: StreamSource): JetStreamApi =>
+  external?.api
+    ? api.with({prefix: external.api, timeout: Math.min(api.timeout, MAX_WAIT_MS)})
+    : api
+
 async function examine(
   api: JetStreamApi,
   {name, external}: StreamSource,
   estimate: (found: CopyOrigin) => Promise<Loss>,
 ): Promise<Loss> {
-  const timeout = Math.min(api.timeout, MAX_WAIT_MS)
-  const originApi = external?.api ? api.with({prefix: external.api, timeout}) : api
+  const originApi = toOriginApi(api, {name, external})
 
   try {
     const origin = await ifFound(streamInfo(originApi, name))

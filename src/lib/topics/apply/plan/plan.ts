@@ -9,10 +9,10 @@ import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destr
 import {checkVersion, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {KV} from '#core/jetstream/bucket/kind.ts'
+import {checkAddedSources} from '#core/jetstream/change/skipped-sources.ts'
 import {
   findConsumerWarnings,
   findOrphanedConsumers,
-  findSkippedSources,
   findStreamWarnings,
   hasSubjects,
 } from '#core/jetstream/change/warnings.ts'
@@ -171,8 +171,12 @@ async function findWarnings(
   const orphans = info
     ? await findOrphanedConsumers(api, title, info, change.after, refiltered)
     : []
-  const isContinued = change.action === 'recreate' && Boolean(info?.state.last_seq)
-  const skipped = isContinued ? findSkippedSources(title, change.after) : []
+  // A stream that is created again continues its sequences.
+  const continued = {...change.after, first_seq: Number(info?.state.last_seq) + 1}
+  const skipped =
+    change.action === 'recreate'
+      ? await checkAddedSources(api, title, continued)
+      : await checkAddedSources(api, title, change.after, info)
   return [...findStreamWarnings(title, change.after, change.before), ...orphans, ...skipped]
 }
 
