@@ -35,10 +35,10 @@ process.stdout.on('error', () => {
   isOutputClosed = true
 })
 
-/** The demo neither sees nor changes the contexts of the user. */
+/** The demo neither sees nor changes the user's contexts, and reads no startup file of a shell. */
 function createEnvironment() {
   const inherited = Object.entries(process.env).filter(
-    ([name]) => !name.startsWith('NATS_') || SERVER_VARIABLES.includes(name),
+    ([name]) => !/^(NATS_|BASH_ENV$|ZDOTDIR$)/.test(name) || SERVER_VARIABLES.includes(name),
   )
   return {
     ...Object.fromEntries(inherited),

@@ -22,6 +22,6 @@ test.each(['messaging', 'streams', 'consumers', 'key-value', 'objects'])(
       ...commands,
       (output: string) => findMissingLines(shown.map(hideDurations), hideDurations(output)),
     ])
-    await typeInto(steps, {cwd: temporaryFolder()}, server.nats)
+    await typeInto(steps, {cwd: temporaryFolder(), env: {TMPDIR: temporaryFolder()}}, server.nats)
   },
 )

@@ -8,6 +8,7 @@ import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
 import {ROOT} from '#support/program/build.ts'
 import {startProgram} from '#support/run/cli.ts'
 import {wrapInTerminal} from '#support/run/terminal.ts'
+import {NOWHERE} from '#support/servers/nowhere.ts'
 import {startServer} from '#support/servers/server.ts'
 import {installedServer} from '#support/servers/versions.ts'
 
@@ -33,8 +34,11 @@ test('the index links to every page', () => {
 test('the blocks of the quick start can be pasted into a terminal, and print what it shows', async () => {
   const bin = temporaryFolder()
   symlinkSync(join(ROOT, 'bin', 'nats.js'), join(bin, 'nats'))
+  const home = temporaryFolder()
+  writeFileSync(join(home, '.bashrc'), `export NATS_URL=${NOWHERE}\n`)
   const terminal = startProgram(...wrapInTerminal('exec bash --norc --noprofile -i', {}), {
     stdin: '',
+    home,
     cwd: temporaryFolder(),
     env: {
       TERM: 'xterm',
@@ -67,7 +71,7 @@ test('the blocks of the quick start can be pasted into a terminal, and print wha
 
 test.each([
   ['apply.md', []],
-  ['bodies.md', ORDERS],
+  ['bodies.md', []],
   ['checks.md', ORDERS],
   ['dead-letters.md', [...ORDERS, ...DEAD_LETTER]],
   ['safety.md', ORDERS],
@@ -105,4 +109,37 @@ test('the session of shell.md prints what it shows', async () => {
       missing: [],
     })
   }
+})
+
+test('no page opens a temporary shell that reads a startup file', () => {
+  const opensShell = (name: string) =>
+    /server exec .*-- (ba|z)sh(?! --norc| -c)/.test(readFileSync(join(ROOT, 'docs', name), 'utf8'))
+  expect([...PAGES, '../README.md'].filter(opensShell)).toEqual([])
+})
+
+test('the lock of key-value.md admits one contender, and only its owner releases it', async () => {
+  const {nats} = await startServer({jetstream: true})
+  await nats('kv add LOCKS --ttl 5m')
+  const cwd = temporaryFolder()
+  writeFileSync(join(cwd, 'locked.sh'), /```sh\n(.*?)```/s.exec(readPage('key-value.md'))![1]!)
+  const takeLock = async () => {
+    const owner = nats.startShell('sh locked.sh cat', {cwd, stdin: 'working\n'})
+    await owner.waitFor('stdout', /working/)
+    return owner
+  }
+  const isLocked = async () => (await nats('kv get LOCKS deploy')).code === 0
+
+  const alice = await takeLock()
+  expect(await nats.shell('sh locked.sh echo Bob', {cwd})).toMatchObject({stdout: '', code: 8})
+  expect(await isLocked()).toBe(true)
+
+  // Her lock expires, and Bob takes it.
+  await nats('kv del LOCKS deploy --force')
+  const bob = await takeLock()
+  expect((await alice.whole()).stderr).toContain('nats: error')
+  expect(await isLocked()).toBe(true)
+  expect((await bob.whole()).code).toBe(0)
+
+  expect((await nats.shell('sh locked.sh false', {cwd})).code).toBe(1)
+  expect(await isLocked()).toBe(false)
 })
