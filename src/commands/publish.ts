@@ -21,7 +21,7 @@ export default class Publish extends NatsCommand<PublishRecord> {
   static override description =
     `The body is the argument, or stdin. Stdin is sent unchanged as one message, or as one message per line with --send-on newline.
 
-Argument, subject and header values can contain Go templates: {{Count}}, {{Random 5 10}}, {{Time}}, {{TimeStamp}}, {{Unix}}, {{UnixNano}}, {{ID}}, {{printf "%03d" Count}}. In stdin they are rendered only with --templates.
+Argument, subject and header values can contain Go templates: {{Count}}, {{Random 5 10}}, {{Time}}, {{TimeStamp}}, {{Unix}}, {{UnixNano}}, {{ID}}, {{printf "%03d" Count}}. In stdin they are rendered only with --templates. {{Count}} numbers the copies of --count, not the lines of stdin.
 
 Without --jetstream nothing confirms that a stream has stored the messages: if a server fails, they can be lost although the exit code is 0.
 

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoClient} from '#core/base/compat.ts'
 import {
   Args,
   count,
@@ -19,7 +19,7 @@ export default class Request extends RequestCommand {
   static override summary = 'Send a request and wait for replies'
   static override aliases = ['req']
   static override description =
-    `The body is the argument, or stdin, with the templates of \`nats publish\`.
+    `The body is the argument, or stdin, with the templates of \`nats publish\`. --timeout limits the wait for all replies together.
 
 The exit code is 7 without responders, 6 without a reply within --timeout, and 9 if there are fewer replies than --replies. With --count or --send-on newline the remaining requests are still sent, and the exit code is 9.`
   static override examples = [
@@ -63,6 +63,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
     const requests = await this.readRequests(args.subject, args.body, flags)
     const untilEmpty = flags['wait-for-empty'] ?? false
     const replies = flags.replies ?? (untilEmpty ? 0 : 1)
+    const expectsSeveral = replies > 1 || untilEmpty
     const {timeout} = await this.settings()
 
     await this.exchange(requests, {
@@ -70,7 +71,8 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       untilEmpty,
       timeout: timeout.value,
       wait: flags.wait,
-      gap: flags['reply-timeout'] ?? (replies > 1 || untilEmpty ? NEXT_REPLY_MS : undefined),
+      gap: flags['reply-timeout'] ?? (expectsSeveral ? NEXT_REPLY_MS : undefined),
+      followsReplies: expectsSeveral && followsGoClient(),
     }).catch((error) => throwWithStreamHint(error, args.subject, () => this.jetstream()))
   }
 }

@@ -5,7 +5,7 @@ import {temporaryFolder} from '#support/lifetime.ts'
 import {startHttpProxy} from '#support/proxies/http.ts'
 import {type SocksProxy, startSocksProxy} from '#support/proxies/socks.ts'
 import {nats} from '#support/run/cli.ts'
-import {NOWHERE} from '#support/servers/nowhere.ts'
+import {NOWHERE, UNKNOWN_HOST} from '#support/servers/nowhere.ts'
 import {freePorts, startServer, type TestServer} from '#support/servers/server.ts'
 
 let server: TestServer
@@ -173,7 +173,11 @@ describe('an HTTP proxy', () => {
     const {address, asked} = await startHttpProxy()
     const env = {HTTPS_PROXY: `http://${address}`}
     expect(await server.nats('pub a b -q', {env})).toMatchObject(SUCCESS)
-    await nats.fails(`pub a b -s ${NOWHERE}`, 5, 'pass --http-proxy "$HTTPS_PROXY"', {env})
+    await nats.fails(`pub a b -s ${UNKNOWN_HOST}`, 5, 'pass --http-proxy "$HTTPS_PROXY"', {env})
+    for (const local of [NOWHERE, NOWHERE.replace('127.0.0.1', 'localhost')]) {
+      const {stderr} = await nats.fails(`pub a b -s ${local}`, 5, 'nats: hint', {env})
+      expect(stderr).not.toContain('--http-proxy')
+    }
     expect(asked).toEqual([])
   })
 

@@ -61,6 +61,9 @@ export default class KvLs extends NatsCommand<EntryRecord> {
       if (count === 0) this.log(NO_KEYS)
       return
     }
+    if (options.values && !this.jsonOutput) {
+      this.warn('--display-value shows values only with --verbose or --json, and without --names')
+    }
     const count = await writeKeys(bucket, {...options, json: this.jsonOutput})
     if (count === 0 && !flags.names) this.log(NO_KEYS)
   }

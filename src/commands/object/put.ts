@@ -1,5 +1,6 @@
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
+import {toObject} from '#core/base/objects.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
   Args,
@@ -14,7 +15,8 @@ import {
 import type {LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg, progress} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
-import {type HeaderList, parseHeaders} from '#core/message/headers.ts'
+import {parseHeaders} from '#core/message/headers.ts'
+import {valuesByName} from '#core/message/record.ts'
 import {openStdin, readsStdin} from '#core/message/stdin.ts'
 import {bytes as formatBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
@@ -59,7 +61,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     if (wanted === undefined) throw new UsageError('--name is needed to store stdin')
 
     const name = checkObjectName(followsGoClient() ? nameOfFile(wanted) : wanted)
-    const headers = valuesByName(parseHeaders(flags.header))
+    const headers = flags.header && toObject(valuesByName(parseHeaders(flags.header)))
     const metadata = metadataMap(flags.metadata ?? [])
 
     const source: UploadSource =
@@ -103,10 +105,4 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       await source.close()
     }
   }
-}
-
-function valuesByName(list: HeaderList): {[name: string]: string[]} | undefined {
-  const headers: {[name: string]: string[]} = {}
-  for (const [name, value] of list) headers[name] = [...(headers[name] ?? []), value]
-  return list.length > 0 ? headers : undefined
 }

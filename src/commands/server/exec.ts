@@ -21,6 +21,7 @@ export default class ServerExec extends LaunchCommand {
     'code is that of the command, or 127 if the command does not exist. The selected context and the variables for logins, TLS ' +
     'and proxies do not apply inside, and `nats server` commands use the system account (NATS_SYSTEM_URL). With --config, ' +
     'the accounts are those of the file, and the variables for a login stay.\n\n' +
+    'For a shell, run `bash --norc`: a startup file such as ~/.bashrc can set NATS_URL to your real server.\n\n' +
     'JetStream data is temporary, unless --store-dir or the store_dir of --config names a folder: changes there are permanent. ' +
     'If a running server is found to use that folder, the exit code is 8.\n\n' +
     'A server that crashes or is killed with kill -9 is restarted on its ports with its data; with --restart-delay, also one ' +

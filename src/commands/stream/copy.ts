@@ -77,7 +77,10 @@ To copy a stream with its messages to another server, run \`nats backup stream S
 
     const {info} = added
     const title = `Stream ${info.config.name}`
-    this.changes.conclude(describeAdded(title, added), () => this.log(`${title} was created\n`))
+    const note = origins.length > 0 ? '' : '; messages were not copied (see `nats help backups`)'
+    this.changes.conclude(describeAdded(title, added) + note, () =>
+      this.log(`${title} was created\n`),
+    )
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
     return info

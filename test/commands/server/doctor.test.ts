@@ -1,5 +1,6 @@
 import {expect, test} from 'vitest'
 import {startServer} from '#support/servers/server.ts'
+import {ACCOUNTS} from '#support/servers/system.ts'
 
 test('a consumer with max_deliver and no stream for dead letters is only a note', async () => {
   const accounts =
@@ -25,4 +26,15 @@ test('a consumer with max_deliver and no stream for dead letters is only a note'
     notes,
   })
   expect((await server.nats(`${doctor} --check no-dead-letters`)).code).toBe(1)
+})
+
+test('full storage leads to the largest streams', async () => {
+  const config = `jetstream {max_file_store: 1MB}\nno_auth_user: app\n${ACCOUNTS}`
+  const {nats} = await startServer({config})
+  await nats('stream add LARGE --subjects large --defaults')
+  await nats('pub large --jetstream', {stdin: 'x'.repeat(1_000_000)})
+
+  const {stdout} = await nats('server doctor --check storage --user sys --password p')
+  expect(stdout).toContain('`nats stream report`')
+  expect((await nats('stream report')).stdout).toContain('LARGE')
 })

@@ -1,4 +1,5 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
+import {setKey} from '#core/base/objects.ts'
 import {confirmation, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {describeDifferences} from '#topics/auth/differences.ts'
@@ -125,7 +126,7 @@ export default class AuthAccountPush extends ResolverCommand {
       const lines = comparePushed(account, before)
       if (lines.length === 0) continue
 
-      differences[account.name] = lines
+      setKey(differences, account.name, lines)
       differing.push({account, before})
       this.changes.show([`Account ${account.name}`, ...lines].join('\n  '), flags)
       if (before && before !== 'memory') {

@@ -104,6 +104,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--json': 'o output format jq pretty template',
   '--names': 'q quiet short no-headers',
   '--raw': 'q quiet silent plain body-only value-only payload-only',
+  '--display-value with --verbose': 'value show-value with-value',
   '--quiet': 'silent',
   '--dry-run': 'check preview plan noop',
   '--force': 'confirm no-confirm assume-yes overwrite',

@@ -84,11 +84,11 @@ function suggestContext({settings}: FailedAttempt): string {
  * Connections ignore HTTPS_PROXY, because scripts often set it for other programs. So a hint names
  * the flag.
  */
-function suggestProxy({stage, settings}: FailedAttempt): string {
+function suggestProxy({stage, server, settings}: FailedAttempt): string {
   const name = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
   const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
-  const isDefault = settings.server.source.from === 'default'
-  if (!name || !isUnreached || isDefault || findProxy(settings)) return ''
+  const isLoopback = /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i.test(server.host)
+  if (!name || !isUnreached || isLoopback || findProxy(settings)) return ''
   return `; ${name} is not used: to connect through it, pass --http-proxy "$${name}"`
 }
 

@@ -47,6 +47,9 @@ export type OutgoingOptions = {
 }
 
 const CR = 0x0d
+const COUNT = /\{\{[^{}]*\b(Count|Cnt)\b/
+const SAME_COUNT =
+  '{{Count}} is 1 for every line, because it numbers the copies of --count; {{ID}} is unique'
 
 type DecodedCheck = (message: Message, decoded: unknown) => void
 
@@ -63,6 +66,7 @@ export class Composer {
   private readonly body: Template
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
+  private usesCount: boolean
   private taken = 0
   private checkDecoded?: DecodedCheck
 
@@ -79,6 +83,7 @@ export class Composer {
     this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
       templates,
     })
+    this.usesCount = templates && COUNT.test([subject, header].join())
     this.fixed =
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
@@ -162,6 +167,7 @@ export class Composer {
   ): Generator<NumberedOutgoing> {
     for (const body of bodies) {
       this.taken++
+      if (this.taken === 2 && count === 1 && this.usesCount) this.options.reporter.warn(SAME_COUNT)
       for (let n = 1; n <= count; n++) {
         const number = this.single ? n : this.taken
         try {
@@ -202,6 +208,7 @@ export class Composer {
     if (!body) return Buffer.from(this.body.render({count}))
     if (!body.includes('{{')) return body
     if (!(this.options.templates ?? (followsGoClient() && isUtf8(body)))) return body
+    this.usesCount ||= COUNT.test(body.toString())
     return Buffer.from(compileBodyTemplate(this.options.reporter, body.toString()).render({count}))
   }
 

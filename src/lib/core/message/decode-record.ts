@@ -64,16 +64,21 @@ function readResponse({error, message}: Fields, defaultSubject?: string): Record
   return readStored(message as Fields, defaultSubject)
 }
 
-/** What the server, the Go client and this program write for an empty message. */
-const EMPTY_FIELDS = ['subject', 'seq', 'hdrs', 'time', 'decoded']
+/** What the server, the Go client and this program write for a message. */
+const STORED_FIELDS = ['subject', 'seq', 'hdrs', 'data', 'time', 'decoded']
 
 /** Whether a record has the server's own format, in which the body is always base64. */
 function isStored(record: Fields): boolean {
-  const {seq, time, data, headers, encoding} = record
+  const {subject, seq, time, data, headers, encoding} = record
   if (seq === undefined || time === undefined) return false
   // The events of an application often have `seq` and `time` too.
-  if (data === undefined) return Object.keys(record).every((key) => EMPTY_FIELDS.includes(key))
-  return typeof data === 'string' && headers === undefined && encoding === undefined
+  const hasOnlyStoredFields = Object.keys(record).every((key) => STORED_FIELDS.includes(key))
+  if (data === undefined) return hasOnlyStoredFields
+  if (typeof data !== 'string' || headers !== undefined || encoding !== undefined) return false
+  if (hasOnlyStoredFields || subject !== undefined) return true
+  throw new CliError('"data" can be text or base64', {
+    hint: `${NO_RECORD}; to send only "data", add "encoding": "utf8" or "base64"`,
+  })
 }
 
 /** The server omits `data` if the body is empty. */

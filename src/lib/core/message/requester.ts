@@ -37,6 +37,8 @@ export type RequestOptions = {
   silenceFactor?: number
   /** No `gap` ends the request before this many milliseconds have passed. */
   minWait?: number
+  /** As in the Go client: `timeout` ends at the first reply, and the mean round trip extends `gap`. */
+  followsReplies?: boolean
 }
 
 export type Reply = {
@@ -46,6 +48,9 @@ export type Reply = {
   /** Milliseconds since the request. */
   rtt: number
 }
+
+/** The limit that has ended the wait for replies. */
+type Expired = {flag: string; time: string}
 
 /** There are no responders (7), no reply in time (6), or too few replies (9). */
 export class IncompleteAnswer extends CliError {}
@@ -78,7 +83,7 @@ export class Requester {
    * @throws IncompleteAnswer; PermissionViolationError
    */
   async *request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
-    const {replies: wanted, untilEmpty, timeout, gap, silenceFactor = 0, minWait = 0} = options
+    const {replies: wanted, untilEmpty, timeout, gap} = options
     const inbox = this.newInbox()
     const replies: Reply[] = []
 
@@ -112,13 +117,16 @@ export class Requester {
       this.lastSubject = request.subject
 
       let lastRtt = 0
-      /** Set when the time is over. */
-      let waited: string | undefined
-      const end = () => {
-        waited ??= waitedTime(timeout, started)
+      let totalRtt = 0
+      let expired: Expired | undefined
+      const end = (flag: string, time: string) => {
+        expired ??= {flag, time}
         wake()
       }
-      const cancelTimeout = new Wait(this.nc).after(timeout, end)
+      const cancelTimeout = new Wait(this.nc).after(timeout, () =>
+        end('--timeout', waitedTime(timeout, started)),
+      )
+      const onReply = options.followsReplies ? cancelTimeout : () => {}
       let cancelGap = () => {}
       cancel = () => {
         cancelTimeout()
@@ -132,6 +140,8 @@ export class Requester {
 
           received++
           lastRtt = reply.rtt
+          totalRtt += reply.rtt
+          onReply()
           yield reply
           isAnswered = received === wanted || (untilEmpty && reply.message.data.length === 0)
           if (isAnswered) return
@@ -140,15 +150,17 @@ export class Requester {
         }
 
         if (failure) throw failure
-        if (waited) {
+        if (expired) {
           if (received > 0 && wanted === 0 && !untilEmpty) return
           if (received === 0) checkLiveness(this.nc)
-          throw incomplete(request, options, received, waited)
+          throw incomplete(request, options, received, expired)
         }
 
         if (gap !== undefined && received > 0) {
-          const silence = Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
-          cancelGap = new Wait(this.nc).after(silence, end)
+          const silence = chooseSilence(options, lastRtt, totalRtt / received)
+          cancelGap = new Wait(this.nc).after(silence, () =>
+            end('--reply-timeout', `${goDuration(gap)} after the last`),
+          )
         }
         await new Promise<void>((resolve) => {
           wake = resolve
@@ -179,6 +191,11 @@ export class Requester {
   }
 }
 
+function chooseSilence(options: RequestOptions, lastRtt: number, meanRtt: number): number {
+  const {gap = 0, silenceFactor = 0, minWait = 0, followsReplies} = options
+  return followsReplies ? gap + meanRtt : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
+}
+
 /** A server reports missing responders with status 503 and an empty body (ADR-4). */
 const isNoResponders = ({data, headers}: Message): boolean =>
   data.length === 0 && headers?.[0]?.[0] === 'Status' && headers[0][1] === '503'
@@ -193,13 +210,12 @@ function noResponders({subject}: Outgoing): CliError {
 
 function incomplete(
   {subject}: Outgoing,
-  options: RequestOptions,
+  {replies, untilEmpty}: RequestOptions,
   received: number,
-  waited: string,
+  {flag, time}: Expired,
 ): CliError {
-  const {replies, untilEmpty, gap} = options
   if (received === 0) {
-    return new IncompleteAnswer(`no reply on "${subject}" within ${waited}`, {
+    return new IncompleteAnswer(`no reply on "${subject}" within ${time}`, {
       exitCode: ExitCode.Timeout,
       kind: 'no reply',
       hint: 'raise --timeout to wait longer',
@@ -209,12 +225,9 @@ function incomplete(
   const missing = untilEmpty
     ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but none that is empty`
     : `only ${number(received)} of ${number(replies)} replies`
-  const limits = gap === undefined ? waited : `${waited}, or ${goDuration(gap)} after the last`
-
-  return new IncompleteAnswer(`${missing} came on "${subject}" within ${limits}`, {
+  return new IncompleteAnswer(`${missing} came on "${subject}" within ${time}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',
-    hint:
-      gap === undefined ? 'raise --timeout to wait longer' : 'raise --reply-timeout to wait longer',
+    hint: `raise ${flag} to wait longer`,
   })
 }

@@ -91,7 +91,7 @@ export function writeToStream(stream: string | number, text: string | Uint8Array
  * (`-`, `/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
  */
 export function streamAt(path: string): string | number | undefined {
-  const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD[path]
+  const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD.get(path)
   if (descriptor !== undefined) return Number(descriptor)
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
@@ -102,7 +102,7 @@ export const isStdout = (path = '') => /^(-|\/dev\/stdout|\/(dev|proc\/self)\/fd
 /** The folder that a new file system has at its root. Usually only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
 
-const STANDARD: {[path: string]: number} = {'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}
+const STANDARD = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
 export function writeOwnFile(path: string, text: string | Uint8Array): void {

@@ -18,7 +18,7 @@ export function unreachable({
   missing,
   offline,
 }: Listing<unknown>): [name: string, reason: string][] {
-  const unknown = missing.filter((name) => !(name in offline))
+  const unknown = missing.filter((name) => !Object.hasOwn(offline, name))
   return [
     ...unknown.map((name): [string, string] => [
       name,

@@ -45,15 +45,16 @@ export async function sendRepeatedly(
         scheduleRepeat()
       }
 
-      const scheduleRepeat = () => {
+      const scheduleRepeat = (pause = REPEAT_MS) => {
         const used = changes
         cancelRepeat()
-        cancelRepeat = new Wait(connection).after(REPEAT_MS, async () => {
+        cancelRepeat = new Wait(connection).after(pause, async () => {
+          const nextCheck = performance.now() + REPEAT_MS
           const repeats = !isLost || (await isLost())
           const left = end - performance.now()
           if (isOver || used !== changes || left <= 0) return
           if (repeats) attempt(left)
-          else scheduleRepeat()
+          else scheduleRepeat(Math.max(0, nextCheck - performance.now()))
         })
       }
 

@@ -46,6 +46,12 @@ const SEARCH_TIMEOUT_MS = 3000
 const PUBLISH_HINTS: Record<number, string> = {
   [ErrorCode.AccountResourcesExceeded]: `the storage of the account is full: remove messages, or raise its limit; ${SEE_LIMITS}`,
   [ErrorCode.InsufficientResources]: SERVER_IS_FULL,
+  [ErrorCode.MessageSchedulesDisabled]:
+    '`nats stream edit STREAM --allow-schedules` allows schedules, and with them rollups and purges; this cannot be undone',
+  [ErrorCode.MessageTTLDisabled]:
+    '`nats stream edit STREAM --allow-msg-ttl` allows TTLs; this cannot be undone',
+  [ErrorCode.AtomicPublishDisabled]:
+    '`nats stream edit STREAM --allow-batch` allows atomic batches',
 }
 
 /** "not found" and "is offline", whose descriptions lack the name. */

@@ -225,7 +225,7 @@ const KEPT: {[object: string]: string[]} = {
 export function withoutNames({text}: Answer): string {
   const strip = (value: unknown, object: string, field: string): unknown => {
     if (typeof value === 'string') {
-      if (!KEPT[object]?.includes(field)) return undefined
+      if (!Object.hasOwn(KEPT, object) || !KEPT[object]?.includes(field)) return undefined
       // Servers quote the names in their errors.
       return field === 'error' ? value.replace(/'[^']*'|"[^"]*"/g, "'…'") : value
     }

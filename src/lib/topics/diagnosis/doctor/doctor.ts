@@ -195,6 +195,8 @@ export type DoctorCheckName = keyof typeof CHECKS
 
 const ELECTION =
   'an election ends within seconds, so run this again; otherwise check the logs of the members'
+const LARGE_STREAMS =
+  'a user of the account finds its largest streams with `nats stream report`, but lower limits of streams delete messages'
 
 /** What to check outside, for the problems of servers. The JSON has a command that shows details. */
 const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
@@ -205,10 +207,8 @@ const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
   health: advise('read the log of the server'),
   members: advise('check the disk, CPU and network of the server'),
   replicas: advise('check the disk, CPU and network of the server'),
-  storage: advise(
-    'raise max_file_store or max_memory_store; lower limits of streams delete messages',
-  ),
-  accounts: advise('raise the limits of the account; lower limits of its streams delete messages'),
+  storage: advise(`raise max_file_store or max_memory_store; ${LARGE_STREAMS}`),
+  accounts: advise(`raise the limits of the account; ${LARGE_STREAMS}`),
   connections: advise('raise max_connections, or find the clients that do not close theirs'),
   certificates: advise('renew them, then run `nats server config reload`'),
   api: advise('find the clients that create or list streams and consumers in a loop'),

@@ -57,7 +57,7 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
     const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
-    if (name in listing.offline) {
+    if (Object.hasOwn(listing.offline, name)) {
       return {
         object,
         evidence: reason,
