@@ -140,6 +140,11 @@ test('the lock of key-value.md admits one contender, and only its owner releases
   expect(await isLocked()).toBe(true)
   expect((await bob.whole()).code).toBe(0)
 
+  const interrupted = await takeLock()
+  interrupted.kill('SIGINT')
+  await interrupted.done
+  expect(await isLocked()).toBe(false)
+
   expect((await nats.shell('sh locked.sh false', {cwd})).code).toBe(1)
   expect(await isLocked()).toBe(false)
 })

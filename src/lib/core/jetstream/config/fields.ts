@@ -269,8 +269,8 @@ export function differences(
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   return names.flatMap((name): Difference[] => {
     const field = fields[name]
-    const [old, fresh] = [before[name], after[name]].map((value) =>
-      isZero(value) ? undefined : value,
+    const [old, fresh] = [before, after].map((config) =>
+      Object.hasOwn(config, name) && !isZero(config[name]) ? config[name] : undefined,
     )
 
     if (isObject(old) || isObject(fresh)) {
