@@ -129,6 +129,7 @@ export class Session implements Dialer, Watcher {
       proxy,
       timeout: settings.timeout.value,
       passed: this.options.passed,
+      duringHandshake: logins.get(given)!.prepareKey,
     }
     return {...attempt, route, authenticate: logins.get(given)!.authenticate}
   }

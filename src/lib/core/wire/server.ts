@@ -55,6 +55,8 @@ export type Route = {
   proxy?: ProxyServer
   /** Milliseconds for each stage. */
   timeout: number
+  /** Work to do while the server computes its part of the TLS handshake. */
+  duringHandshake?(): void
   /** Called after each successful stage. */
   passed?(stage: ConnectStage, result: StageResult): void
 }

@@ -281,13 +281,13 @@ export class Transport implements NatsTransport {
   }
 
   private async encrypt(): Promise<void> {
-    const {certified, tls, passed} = this.route
+    const {certified, tls, passed, duringHandshake} = this.route
     this.stage = 'tls'
     // Servers refuse a name with a trailing dot (RFC 6066, section 3).
     const servername = isIpAddress(certified) ? undefined : certified.replace(/\.$/, '')
 
     // Load this only if necessary: it takes a tenth of the start of `nats pub`.
-    const {connect: connectTls} = await import('node:tls')
+    const {connect: connectTls} = process.getBuiltinModule('node:tls')
     const {withoutInsecureVariable} = await import('./insecure-variable.ts')
     const {delayWriteErrors, writeLargePartsSeparately} = await import('./tls-writes.ts')
     const given = await tls.options()
@@ -308,6 +308,7 @@ export class Transport implements NatsTransport {
     if (EXECUTABLE === 'bun') writeLargePartsSeparately(socket)
     delayWriteErrors(socket)
     this.encrypted = true
+    if (duringHandshake) setImmediate(duringHandshake)
     await this.use(socket, 'secureConnect')
     passed?.('tls', {
       certificate: socket.getPeerCertificate(),

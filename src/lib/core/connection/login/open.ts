@@ -9,6 +9,8 @@ export type OpenLogin = {
   login: Login
   /** Reads the current secrets, and signs the nonce of a server. */
   authenticate(nonce?: string): Auth
+  /** Derives the key from the seed, which the build caches. This makes `authenticate` faster. */
+  prepareKey(): void
 }
 
 /**
@@ -44,6 +46,13 @@ async function openLogin(readSettings: () => Settings, server: Server): Promise<
     const omitted = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
     return {user, pass, auth_token, ...signed, ...omitted} as Auth
   }
-  const opened: OpenLogin = {login: first, authenticate}
+  const prepareKey = () => {
+    try {
+      sign?.('unused')
+    } catch {
+      // `authenticate` reads the secrets again, and reports their errors.
+    }
+  }
+  const opened: OpenLogin = {login: first, authenticate, prepareKey}
   return opened
 }

@@ -26,8 +26,8 @@ export function readClientCertificate(pem: string): ClientCertificate {
 }
 
 /** @throws UsageError that names the file with the wrong content */
-export async function checkContents(given: Contents, {tlsca, tlscert, tlskey}: Settings) {
-  const {createSecureContext} = await import('node:tls')
+export function checkContents(given: Contents, {tlsca, tlscert, tlskey}: Settings) {
+  const {createSecureContext} = process.getBuiltinModule('node:tls')
   const isValid = (options: SecureContextOptions) => {
     try {
       createSecureContext(options)

@@ -44,7 +44,7 @@ export async function openTls(settings: Settings, reporter: Reporter): Promise<O
     if (loaded && isSame) return loaded.options
 
     const {checkContents} = await import('./files.ts')
-    if (contents.ca || contents.cert) await checkContents(contents, settings)
+    if (contents.ca || contents.cert) checkContents(contents, settings)
     const {Authorities} = await import('./authorities.ts')
     const {createCertificateCheck} = await import('./verify.ts')
     authorities ??= new Authorities()

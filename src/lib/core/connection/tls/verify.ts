@@ -1,5 +1,5 @@
 import {isIP} from 'node:net'
-import {type DetailedPeerCertificate, type PeerCertificate, rootCertificates} from 'node:tls'
+import type {DetailedPeerCertificate, PeerCertificate} from 'node:tls'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
@@ -32,7 +32,10 @@ const warnedHosts = new Set<string>()
  * @param authorities the trusted certificates as PEM, unless they are those of the runtime
  */
 export function createCertificateCheck(authorities: string[] | undefined, reporter: Reporter) {
-  const trusted = decodeCertificates(authorities ?? rootCertificates)
+  // An import would read the authorities of the runtime in any case, which delays the start.
+  const trusted = decodeCertificates(
+    authorities ?? process.getBuiltinModule('node:tls').rootCertificates,
+  )
 
   return (host: string, peer: PeerCertificate): Error | undefined => {
     try {
