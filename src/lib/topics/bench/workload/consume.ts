@@ -184,6 +184,9 @@ class Puller implements Workload, Receiver<void> {
     if (!delayed) {
       recordLatency(run, stored, this.chunkTime)
       this.handle(chunk, replyStart, replyEnd, sequence, bytes)
+      // One chunk can hold the whole batch, and the server would be idle until its end.
+      const isHalfDone = inbox.expected === Math.floor(this.batch / 2)
+      if (isHalfDone && !this.fetches) this.acknowledgeAndRequest()
     } else {
       const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
       delayed.add({reply, sequence, bytes, stored, deliveries: delivery.deliveries}, run.signal)
@@ -242,8 +245,12 @@ class Puller implements Workload, Receiver<void> {
   }
 
   private acknowledgeAndRequest(): void {
+    // The server reads in order, so a request behind the acknowledgements would wait for them.
+    if (!this.fetches) this.request()
     this.acks.send()
-    if (this.inbox.expected === 0) this.endFetch(this.options.client.currentRun, clock())
+    if (!this.fetches || this.inbox.expected > 0) return
+
+    this.endFetch(this.options.client.currentRun, clock())
     this.request()
   }
 
