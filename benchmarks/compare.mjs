@@ -1,8 +1,9 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
-// interleaved runs against one server, first with plain TCP and then with TLS and credentials. It
-// needs openssl, and GNU time for the memory.
+// interleaved runs: on one server, on a cluster with three replicas, and with TLS and credentials.
+// It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster` or `TLS`.
 //
-//   npm run bench -- compare /path/to/other/nats       ROUNDS=7 npm run bench -- compare ../before/bin/nats.js
+//   npm run bench -- compare /path/to/other/nats
+//   ROUNDS=7 npm run bench -- compare ../before/bin/nats.js cluster
 import {execFile, execFileSync, spawnSync} from 'node:child_process'
 import {randomBytes} from 'node:crypto'
 import {closeSync, openSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
@@ -23,10 +24,15 @@ import {
 import {createOrders} from './orders.mjs'
 import {prepareTls} from './tls.mjs'
 
-const [path] = process.argv.slice(2)
+const [path, ...selected] = process.argv.slice(2)
 if (!path) {
   throw new Error('name the program to compare with: npm run bench -- compare /path/to/other/nats')
 }
+/** TLS comes last, because its variables stay set. */
+const PARTS = ['plain', 'cluster', 'TLS']
+if (selected.some((part) => !PARTS.includes(part)))
+  throw new Error(`select from ${PARTS.join(', ')}`)
+
 const other = resolve(path)
 /** By the title of its column. The other programs are compared with the first. */
 const programs = new Map([
@@ -89,11 +95,27 @@ const COMMANDS = [
   {args: ['object', 'get', 'FILES', 'object', '--output', 'copy', '--force', '--no-progress']},
 ]
 
+/** Left alone, the clients might create different consumers. */
+const SAME_CONSUMER = {
+  msgs: 100_000,
+  before: () => nats('consumer reset benchstream C --sequence 1 --force'),
+}
+
+const REPLICATED_BENCHMARKS = [
+  {args: ['js', 'pub', 'sync', 'j', '--purge'], msgs: 4000},
+  {args: ['js', 'pub', 'async', 'j', '--purge'], msgs: 100_000},
+  {args: ['js', 'consume', '--consumer', 'C'], ...SAME_CONSUMER},
+  {args: ['js', 'fetch', '--consumer', 'C'], ...SAME_CONSUMER},
+  {args: ['kv', 'put', '--bucket', 'CONFIG'], msgs: 4000},
+  {args: ['kv', 'get', '--bucket', 'CONFIG'], msgs: 4000},
+]
+
 const OBJECT_BYTES = 300 * 1024 * 1024
 const execute = promisify(execFile)
 
 /** The rate that a benchmark prints, in messages per second. */
-async function measureRate([name, ...first], {args, msgs, sender, responder}) {
+async function measureRate([name, ...first], {args, msgs, sender, responder, before}) {
+  before?.()
   const start = (words) =>
     execute(name, [...first, 'bench', ...words, '--msgs', String(msgs), '--no-progress'], {
       env,
@@ -185,6 +207,13 @@ function createData() {
   nats('object add FILES')
 }
 
+function createReplicatedData() {
+  nats('stream add benchstream --subjects j --replicas 3 --defaults')
+  nats('consumer add benchstream C --pull --max-pending 10000 --defaults')
+  nats('kv add CONFIG --replicas 3')
+  nats('object add FILES --replicas 3')
+}
+
 const moreIsBetter = (theirs, ours) => ours / theirs
 const lessIsBetter = (theirs, ours) => theirs / ours
 const hasGnuTime = spawnSync('time', ['--version']).status === 0
@@ -194,7 +223,8 @@ writeFileSync(join(folder, 'object'), randomBytes(OBJECT_BYTES))
 console.log(`${machine}, medians of ${ROUNDS} interleaved runs, ${MANY_ROUNDS} for short commands`)
 
 let server
-for (const link of ['plain', 'TLS']) {
+
+async function compareOnServer(link) {
   server = await startServer(link === 'TLS' ? prepareTls() : undefined)
   createData()
   await table(`${link}: bench, messages per second`, BENCHMARKS, measureRate, moreIsBetter)
@@ -203,7 +233,24 @@ for (const link of ['plain', 'TLS']) {
   const once = COMMANDS.map((command) => ({...command, rounds: 1}))
   if (hasGnuTime) await table(`${link}: command, peak MiB`, once, measureMemory, lessIsBetter)
   else console.log('\nMemory was not measured: it needs GNU time.')
+}
 
+async function compareOnCluster() {
+  server = await startServer({cluster: 3})
+  createReplicatedData()
+  await table(
+    '3 replicas: bench, messages per second',
+    REPLICATED_BENCHMARKS,
+    measureRate,
+    moreIsBetter,
+  )
+  const transfers = COMMANDS.filter(({args}) => args[0] === 'object')
+  await table('3 replicas: command, milliseconds', transfers, measureTime, lessIsBetter)
+}
+
+for (const part of PARTS) {
+  if (selected.length > 0 && !selected.includes(part)) continue
+  await (part === 'cluster' ? compareOnCluster() : compareOnServer(part))
   await server.close()
-  for (const name of ['store', 'saved']) rmSync(join(folder, name), {recursive: true})
+  for (const name of ['store', 'saved']) rmSync(join(folder, name), {recursive: true, force: true})
 }

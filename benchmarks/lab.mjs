@@ -53,9 +53,9 @@ function watch(child) {
 /**
  * Starts a server, and connects to it. Commands use it by default.
  *
- * @param secured the result of `prepareTls`
+ * @param settings the result of `prepareTls`, or the size of a `cluster`, whose first server is used
  */
-export async function startServer(secured) {
+export async function startServer({config, options, cluster} = {}) {
   const flags = [
     '--port',
     '0',
@@ -66,7 +66,8 @@ export async function startServer(secured) {
     join(folder, 'store'),
     '--install',
   ]
-  if (secured) flags.push('--config', secured.config)
+  if (config) flags.push('--config', config)
+  if (cluster) flags.push('--cluster', String(cluster))
 
   const args = [BIN, 'server', 'run', '--json', ...flags]
   const host = watch(spawnOnLeash(process.execPath, args, {env, cwd: folder, stderr: 'ignore'}))
@@ -74,7 +75,7 @@ export async function startServer(secured) {
   host.stdout.resume()
   env.NATS_URL = server.url
 
-  const nc = await connect({servers: server.url, ...secured?.options})
+  const nc = await connect({servers: server.url, ...options})
   const monitor = async (page) => (await fetch(`${server.http_url}/${page}`)).json()
   return {
     url: server.url,
