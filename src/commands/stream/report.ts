@@ -20,7 +20,6 @@ import {
   renderReport,
   renderReportCsv,
   sortStreams,
-  toDot,
 } from '#topics/stream/report.ts'
 
 export default class StreamReport extends NatsCommand {
@@ -70,6 +69,7 @@ export default class StreamReport extends NatsCommand {
     const {text, result, warnings, unreachable} = await round()
     if (flags.dot) {
       const {writeNamedFile} = await import('#core/os/output-file.ts')
+      const {toDot} = await import('#topics/stream/dot.ts')
       writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
     }
     const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1

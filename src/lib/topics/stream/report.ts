@@ -98,7 +98,7 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
     kind,
     state.external?.api ?? '',
     state.name,
-    filters(state).join(', '),
+    describeFilters(state).join(', '),
     lastSeen(state.active, raw ? (active) => goDuration(Number(active) / 1e6) : span),
     (raw ? String : number)(state.lag ?? 0),
     state.error?.description ?? '',
@@ -125,35 +125,12 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
   })
 }
 
-function filters({filter_subject: src, subject_transforms: transforms}: SourceState): string[] {
+export function describeFilters({
+  filter_subject: src,
+  subject_transforms: transforms,
+}: SourceState): string[] {
   if (transforms?.length) return transforms.map(renderTransform)
   return src ? [renderTransform({src})] : []
-}
-
-/** Renders mirrors and sources as a Graphviz graph. */
-export function toDot(list: Replication[]): string {
-  const names = [...new Set(list.flatMap(({stream, state}) => [stream, state.name]))].sort()
-  const ids = new Map(names.map((name, i) => [name, `n${i + 1}`]))
-  const nodes = names.map((name) => `\t${ids.get(name)}[label=${JSON.stringify(name)}];`)
-  const edges = list.map(({stream, kind, state}) => {
-    const label = [
-      kind === 'Mirror' ? kind : '',
-      state.filter_subject || filters(state).join(', '),
-    ].filter(Boolean)
-    const kindColor = kind === 'Mirror' ? 'blue' : 'green'
-    const color = state.error ? 'red' : kindColor
-    const attributes = `color="${color}"${label.length > 0 ? `,label=${JSON.stringify(label.join(' '))}` : ''}`
-    return `\t${ids.get(state.name)}->${ids.get(stream)}[${attributes}];`
-  })
-
-  return [
-    'digraph  {',
-    '\tlabel="Stream Replication Structure";',
-    ...nodes,
-    ...edges,
-    '}',
-    '',
-  ].join('\n')
 }
 
 /** Renders streams for `stream ls` and `stream find`, the smallest first. */

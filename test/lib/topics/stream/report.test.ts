@@ -1,13 +1,13 @@
 import {describe, expect, test} from 'vitest'
 import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
+import {toDot} from '#topics/stream/dot.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 import {
   listReplications,
   renderReplication,
   renderReport,
   renderSubjects,
-  toDot,
 } from '#topics/stream/report.ts'
 
 const stream = (config: object, rest: object = {}): StreamInfo =>
