@@ -12,13 +12,13 @@ const fill = (name: string) => [
   `stream add ${name} --subjects ${name} --defaults`,
   `pub ${name} x --count 10 --jetstream`,
 ]
-const STREAMS = [...['EU', 'US', 'WHOLE', 'USED', 'LATER'].flatMap(fill), 'stream rmm USED 1 -f']
-await nats.each([
-  ...STREAMS,
-  'stream add EMPTY --subjects EMPTY --defaults',
-  ...['A', 'B', 'C'].flatMap((name) => [`kv add ${name} --history 5`, `kv put ${name} ${name} 1`]),
-  'kv put C C 2',
-])
+const STREAMS = ['EU', 'US', 'WHOLE', 'USED', 'LATER'].flatMap(fill)
+STREAMS.push('stream rmm USED 1 -f')
+await nats.each(STREAMS)
+for (const name of ['A', 'B', 'C']) {
+  await nats.each([`kv add ${name} --history 5`, `kv put ${name} ${name} 1`])
+}
+await nats.each(['kv put C C 2', 'stream add EMPTY --subjects EMPTY --defaults'])
 
 const source = (fields: object) => `--source '${JSON.stringify({name: 'US', ...fields})}'`
 const PAST = source({opt_start_time: '2020-01-01T00:00:00Z'})
