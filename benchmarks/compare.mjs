@@ -30,8 +30,9 @@ if (!path) {
 }
 /** TLS comes last, because its variables stay set. */
 const PARTS = ['plain', 'cluster', 'TLS']
-if (selected.some((part) => !PARTS.includes(part)))
+if (selected.some((part) => !PARTS.includes(part))) {
   throw new Error(`select from ${PARTS.join(', ')}`)
+}
 
 const other = resolve(path)
 /** By the title of its column. The other programs are compared with the first. */
@@ -176,7 +177,11 @@ async function table(title, cases, measure, ratio) {
   for (const each of cases) {
     const results = [...programs.values()].map((program) => ({program, values: []}))
     for (let round = 0; round < (each.rounds ?? ROUNDS); round++) {
-      for (const {program, values} of results) values.push(await measure(program, each))
+      // The order rotates, because a run can leave work for the server or the disk.
+      for (let turn = 0; turn < results.length; turn++) {
+        const {program, values} = results[(round + turn) % results.length]
+        values.push(await measure(program, each))
+      }
     }
     const [theirs, ...ours] = results.map(({values}) => median(values))
     const cells = ours.map((value) => `${human(value)} (${ratio(theirs, value).toFixed(2)})`)
