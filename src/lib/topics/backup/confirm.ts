@@ -3,153 +3,30 @@
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {least, minus} from '#core/base/integers.ts'
+import {least} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import {type ConsumerConfig, consumerNames} from '#core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {seemsSingle} from '#core/jetstream/change/single-server.ts'
-import {isTime, number, shortList} from '#core/output/human.ts'
+import {shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {withStatusLine} from '#core/output/status-line.ts'
 import type {BackupDescription} from './folder.ts'
-import {isReplacedByPeers} from './plan/existing.ts'
+import {
+  isReplicated,
+  judgeRestore,
+  lacksQuorum,
+  listUnlisted,
+  type Restored,
+  type Sample,
+  type Verdict,
+} from './judge-restore.ts'
 
 const POLL_MS = 250
 /** The wait ends after this time without progress. */
 const GIVE_UP_MS = 30_000
-/** Directly after a restore, 2.15 can call empty replicas current. */
-const CURRENT_MS = 1000
-/**
- * The leader can miss the first request of a replica for the messages. The replica counts as current
- * until it asks again, after this time.
- */
-const CATCH_UP_RETRY_MS = 5000
-/** A replica whose disk was full stays current, but misses the heartbeat of each second. */
-const SILENT_MS = 2000
-/** Servers take minutes to call a killed peer offline. */
-const OFFLINE_MS = 5000
-/** The inactive threshold of a consumer without a durable name, in nanoseconds. */
-const EPHEMERAL_NS = 5e9
-
-export type Restored = {backup: BackupDescription; consumers: ConsumerConfig[]}
-
-export type Sample = {
-  /** The time since the server has confirmed the restore. */
-  ms: number
-  /** Undefined if they were not requested, or the user may not list them. */
-  consumers?: string[]
-  /** Undefined likewise. */
-  stream?: StreamInfo | 'no answer'
-}
-
-/** What a cluster still lacks of one stream. `amount` falls with progress. */
-type Lack = {text: string; amount: number}
-
-type Verdict = {
-  status: 'confirmed' | 'open' | 'replaced'
-  lacks: Lack[]
-  /** The servers of replicas that are not waited for. */
-  offline: string[]
-}
-
-/** Decides from the samples so far what the cluster still lacks. */
-export function judgeRestore(restored: Restored, samples: Sample[]): Verdict {
-  const {backup} = restored
-  const unlisted = listUnlisted(restored, samples)
-  const names = shortList(unlisted.map(({name}) => name!)).join(', ')
-  const amount = unlisted.length
-  const lacks = amount > 0 ? [{text: `its consumers are not listed yet: ${names}`, amount}] : []
-  if (!isReplicated(restored, samples)) {
-    return {status: amount > 0 ? 'open' : 'confirmed', lacks, offline: []}
-  }
-
-  const last = samples.at(-1)
-  if (!last) return {status: 'open', lacks, offline: []}
-  if (isReplaced(backup, last)) return {status: 'replaced', lacks: [], offline: []}
-
-  const lastLed = samples.findLast((sample) => getLeader(sample))
-  lacks.push(...listLags(backup, last, lastLed))
-  const firstCurrent = samples[samples.findLastIndex((one) => listLags(backup, one).length > 0) + 1]
-  const trustedSince = Math.max(firstCurrent?.ms ?? Infinity, CATCH_UP_RETRY_MS)
-  const isConfirmed = lacks.length === 0 && last.ms - trustedSince >= CURRENT_MS
-  return {
-    status: isConfirmed ? 'confirmed' : 'open',
-    lacks,
-    offline: lastLed ? listOffline(lastLed) : [],
-  }
-}
-
-/** The consumers that no sample has, and that cannot have expired. */
-function listUnlisted({consumers}: Restored, samples: Sample[]): ConsumerConfig[] {
-  return consumers.filter(({name, durable_name: durable, inactive_threshold: threshold}) => {
-    const lifetimeMs = (Number(threshold) || (durable ? Infinity : EPHEMERAL_NS)) / 1e6
-    return samples.every(
-      ({ms, consumers: listed}) => listed && !listed.includes(name!) && ms <= lifetimeMs,
-    )
-  })
-}
-
-/** False also if the replicas cannot be seen. */
-const isReplicated = ({backup}: Restored, samples: Sample[]): boolean =>
-  (backup.config.num_replicas ?? 1) > 1 &&
-  samples.every(({stream}) => stream === 'no answer' || (stream?.config.num_replicas ?? 1) > 1)
-
-const getInfo = (sample?: Sample) => (sample?.stream === 'no answer' ? undefined : sample?.stream)
-const getLeader = (sample?: Sample) => getInfo(sample)?.cluster?.leader
-
-function isReplaced(backup: BackupDescription, sample: Sample): boolean {
-  const info = getInfo(sample)
-  // Without a time in the backup, its messages look like newer ones.
-  if (!info || (info.state.messages > 0 && !isTime(backup.state.last_ts))) return false
-  // A healthy stream has no consumers at first either.
-  return isReplacedByPeers(info, {backup, consumers: []})
-}
-
-/** @param lastLed the last sample with a leader */
-function listLags(backup: BackupDescription, sample: Sample, lastLed?: Sample): Lack[] {
-  const info = getInfo(sample)
-  if (!info?.cluster?.leader) {
-    const leader = getLeader(lastLed)
-    const former = leader ? ` (start ${leader}, which may have the only copy)` : ''
-    // As if no replica had anything.
-    const amount = Number(backup.state.last_seq) * backup.config.num_replicas! + 1
-    return [{text: `no leader answers${former}`, amount}]
-  }
-
-  // Beside publishers, a replica may never be current, although it has the restored messages.
-  const published = minus(info.state.last_seq, backup.state.last_seq)
-  const isBehind = (peer: PeerInfo) =>
-    isSilent(peer) || (peer.lag ? peer.lag > published : !peer.current)
-  const offline = listOffline(sample)
-  return (info.cluster.replicas ?? [])
-    .filter((peer) => !offline.includes(peer.name) && isBehind(peer))
-    .map(({name, lag = 0}) => ({
-      text: `the replica on ${name} ${lag > 0 ? `has a lag of ${number(lag)}` : 'is not current'}`,
-      amount: Number(lag) + 1,
-    }))
-}
-
-const isSilent = ({active}: PeerInfo): boolean => Number(active) / 1e6 > SILENT_MS
-
-function listOffline(sample: Sample): string[] {
-  const isOffline = ({offline, current, active}: PeerInfo) => {
-    // `active` is 0 if the peer has never answered.
-    if (!active) return offline || (!current && sample.ms > OFFLINE_MS)
-    return offline || Number(active) / 1e6 > OFFLINE_MS
-  }
-  return (getInfo(sample)?.cluster?.replicas ?? []).filter(isOffline).map(({name}) => name)
-}
-
-/** Whether the last sample shows a replicated stream without a leader, or without a majority. */
-export function lacksQuorum(restored: Restored, samples: Sample[]): boolean {
-  const last = samples.at(-1)
-  if (!last || !isReplicated(restored, samples)) return false
-  const size = 1 + (getInfo(last)?.cluster?.replicas?.length ?? 0)
-  return !getLeader(last) || listOffline(last).length >= size / 2
-}
 
 /** Takes samples of a restored stream until the cluster has it. */
 export class RestoredStream {
@@ -185,6 +62,30 @@ export class RestoredStream {
   }
 }
 
+/**
+ * A cluster makes progress when its lag reaches a new low since its peak. The lag is unknown at first,
+ * so it can rise before it falls. A lag that only goes up and down is no progress.
+ */
+class CatchUpProgress {
+  private peak = 0
+  private lowSincePeak = 0
+  private progressAt = performance.now()
+
+  record(lag: number): void {
+    if (lag > this.peak) {
+      this.peak = lag
+      this.lowSincePeak = lag
+    } else if (lag < this.lowSincePeak) {
+      this.lowSincePeak = lag
+      this.progressAt = performance.now()
+    }
+  }
+
+  get hasStalled(): boolean {
+    return performance.now() - this.progressAt >= GIVE_UP_MS
+  }
+}
+
 const isOpen = ({verdict}: RestoredStream) => verdict.status === 'open'
 
 /**
@@ -205,19 +106,14 @@ export async function waitForCluster(
 
   let open = restored.filter(isOpen)
   await withStatusLine(async (show) => {
-    // The lag is unknown at first, so it can rise before it falls.
-    let [highest, lowest, progressAt] = [0, 0, performance.now()]
-    while (open.length > 0 && !signal.aborted && performance.now() - progressAt < GIVE_UP_MS) {
+    const progress = new CatchUpProgress()
+    while (open.length > 0 && !signal.aborted && !progress.hasStalled) {
       const updates = mapConcurrently(open, CONCURRENCY.tasks, (stream) => stream.update(api))
       await untilAborted(updates, signal)
       open = open.filter(isOpen)
 
-      const amount = open
-        .flatMap(({verdict}) => verdict.lacks)
-        .reduce((sum, {amount}) => sum + amount, 0)
-      if (amount < lowest) progressAt = performance.now()
-      lowest = amount > highest ? amount : Math.min(lowest, amount)
-      highest = Math.max(highest, amount)
+      const lacks = open.flatMap(({verdict}) => verdict.lacks)
+      progress.record(lacks.reduce((sum, {amount}) => sum + amount, 0))
 
       const first = open.find(({verdict}) => verdict.lacks.length > 0)
       show(

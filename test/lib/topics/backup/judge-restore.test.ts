@@ -1,5 +1,10 @@
 import {expect, test} from 'vitest'
-import {judgeRestore, lacksQuorum, type Restored, type Sample} from '#topics/backup/confirm.ts'
+import {
+  judgeRestore,
+  lacksQuorum,
+  type Restored,
+  type Sample,
+} from '#topics/backup/judge-restore.ts'
 
 const SAVED = '2026-01-01T00:00:00Z'
 const LATER = '2026-01-02T00:00:00Z'
