@@ -56,7 +56,7 @@ const behind: Scenario = {
       /WARNING Consumers that are behind/,
       /SLOW of ORDERS/,
       GROWING,
-      /→ nats stream cat ORDERS --consumer SLOW --limit 5\n +as a user of account APP/,
+      /→ nats stream cat ORDERS --consumer SLOW --limit 5\n +Run this as a user of account APP/,
     ],
     lint: [
       GROWING,

@@ -8,7 +8,7 @@ import {countRedeliveries, type Deliveries, isAcknowledging} from './consumer.ts
 
 /** One thing that can end a problem. */
 export type Advice = {
-  /** What the commands do and cost. Without commands: what a person has to do. */
+  /** What the commands do and cost, in whole sentences. Without commands: what a person has to do. */
   text: string
   /** Each as a list of words without `nats`. */
   commands?: string[][]
@@ -64,7 +64,7 @@ export function adviseOnTimeouts(stream: string, info: State): Advice {
   if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
   const wait = Math.max(ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
   return advise(
-    'if clients need longer; retries come later',
+    'This helps if clients need more time for a message. Redeliveries then come later.',
     edit(stream, info, ...toWaitFlags(info.config, wait)),
   )
 }
@@ -91,7 +91,7 @@ export function adviseOnLimit(stream: string, info: State, allowed: number): Adv
     }
   }
   return advise(
-    `feeds the waiting clients; ${cost}`,
+    `The waiting clients then get messages, but ${cost}.`,
     edit(stream, info, '--max-pending', String(higher)),
   )
 }

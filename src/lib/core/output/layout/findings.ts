@@ -156,7 +156,9 @@ function renderLine(line: string): Text {
   const isCommand = line.startsWith('→ nats ')
   if (!isCommand) return paragraph('  ', line, 4)
   const [command, ...remarks] = line.split(' # ')
-  return join([`  ${command}`, ...remarks.map((remark) => paragraph('    ', remark, 4))], '\n')
+  // In the JSON, this remark is a comment behind the command.
+  const sentences = remarks.map((remark) => remark.replace(/^as a user .*/, 'Run this $&.'))
+  return join([`  ${command}`, ...sentences.map((text) => paragraph('    ', text, 4))], '\n')
 }
 
 const formatWays = ({ways = []}: Note): string[] =>

@@ -76,7 +76,7 @@ export const DELIVERY_CHECKS = {
           !isAcknowledging(consumer) &&
           !repeatsFinishedWork(situation) &&
           advise(
-            'delivers them again now; some may be processed twice',
+            'This redelivers the unacknowledged messages now. Some may be processed twice.',
             onConsumer(situation, 'reset'),
           ),
       ]

@@ -47,8 +47,10 @@ function toFlags({config}: Consumer): string[] {
 
 function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   const {stream, consumer} = situation
-  const cost = 'some messages may be processed twice'
-  if (canRewind(situation)) return [advise(cost, rewind(situation))]
+  const cost = 'Some messages may be processed twice.'
+  if (canRewind(situation)) {
+    return [advise(`This moves the consumer back. ${cost}`, rewind(situation))]
+  }
   if (!consumer.config.durable_name) return [advise('restart its client, which creates it again')]
 
   const remove = onConsumer(situation, 'rm')
@@ -59,7 +61,13 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
       ? ['--target', subject, ...(group ? ['--deliver-group', group] : [])]
       : ['--pull']
     const add = onConsumer(situation, 'add', ...mode, ...toFlags(consumer), '--defaults')
-    return [advise(`creates it again, with defaults for other settings; ${cost}`, remove, add)]
+    return [
+      advise(
+        `This creates the consumer again, with defaults for other settings. ${cost}`,
+        remove,
+        add,
+      ),
+    ]
   }
 
   // The copy has all settings, and makes an interest stream keep its messages.
@@ -71,7 +79,7 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   const toTarget = (subject: string) => (target ? ['--target', subject] : [])
   return [
     advise(
-      `creates it again; ${cost}`,
+      `This creates the consumer again. ${cost}`,
       command(
         'consumer',
         'copy',

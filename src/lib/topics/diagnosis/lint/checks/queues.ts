@@ -54,7 +54,7 @@ function endUnmatched({stream: {config}, consumers, subjects}: Situation): Advic
   }
 
   return [
-    advise('then start clients for them', ...unmatched.map(add)),
+    advise('Then start clients for the new consumers.', ...unmatched.map(add)),
     !config.deny_purge && adviseWithGuide('a purge of their subjects deletes them unprocessed'),
   ]
 }
@@ -67,8 +67,11 @@ function endExhausted(situation: Situation): AdviceList {
   const replay = ['dead-letters', 'replay', '--stream', stream.config.name]
   return [
     reset
-      ? advise('delivers them again; fix the clients first', reset)
-      : advise('publishes those that have a dead letter again; fix the clients first', replay),
+      ? advise('This redelivers the failed messages, so fix the clients first.', reset)
+      : advise(
+          'This publishes the messages of the dead letters again, so fix the clients first.',
+          replay,
+        ),
     advise(
       'read each with `nats stream get`, publish it again, and remove it with `nats stream rmm`',
     ),
@@ -93,7 +96,7 @@ export const QUEUE_CHECKS = {
           '--pull',
           '--defaults',
         )
-        return [advise('then start clients for it', add)]
+        return [advise('Then start clients for the new consumer.', add)]
       }
       return [
         ...(problem.causes?.includes('unmatched') ? endUnmatched(situation) : []),
@@ -117,7 +120,7 @@ export const QUEUE_CHECKS = {
     advice: ({stream}) => {
       const replay = ['dead-letters', 'replay', '--all', '--store', stream.config.name]
       return [
-        advise('all consumers of their subjects get them', replay),
+        advise('Every consumer of these subjects receives the messages again.', replay),
         adviseWithGuide('dead letters that you drop are never processed', 'poison-messages'),
       ]
     },

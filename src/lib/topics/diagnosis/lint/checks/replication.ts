@@ -48,7 +48,7 @@ export const REPLICATION_CHECKS = {
       advise('start the server that it waits for, or read its log'),
       !problem.consumer &&
         has('moveControl') &&
-        advise('it stays on its old servers', [
+        advise('The stream then stays on its old servers.', [
           'stream',
           ...command('cluster', 'cancel-move', [stream.config.name]),
         ]),

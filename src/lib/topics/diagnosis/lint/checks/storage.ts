@@ -50,7 +50,9 @@ export function keepLonger(stream: LintedStream): AdviceList {
     ...raiseSize(stream, 'all'),
     ...(age > 0 && !findBucketKind(name) ? ['--max-age', formatNanoseconds(double(age))] : []),
   ])
-  return raise ? [advise('gives clients more time; needs more storage', raise)] : []
+  return raise
+    ? [advise('Clients then have more time, but the stream needs more storage.', raise)]
+    : []
 }
 
 function makeRoom({config}: LintedStream): AdviceList {
@@ -78,7 +80,7 @@ function allowConsumers({stream, has}: Situation): AdviceList {
   const limit = double(stream.config.max_consumers, stream.state.consumer_count)
   const raise = has('changesMaxConsumers') && edit(stream, ['--max-consumers', String(limit)])
   return [
-    raise ? advise('more consumers need more memory', raise) : false,
+    raise ? advise('More consumers need more memory on the server.', raise) : false,
     advise('remove consumers that are not needed; `nats consumer report` shows their activity'),
   ]
 }
@@ -96,7 +98,11 @@ export const STORAGE_CHECKS = {
       if (problem.causes?.includes('max consumers')) return allowConsumers(situation)
 
       const raise = edit(stream, raiseSize(stream, 'near'))
-      return [raise !== undefined && advise('needs more storage', raise), ...makeRoom(stream)]
+      return [
+        raise !== undefined &&
+          advise('With the higher limit, the stream needs more storage.', raise),
+        ...makeRoom(stream),
+      ]
     },
   },
 
