@@ -133,6 +133,10 @@ export const guideGroups: {[title: string]: Guides} = {
       page: 'reference/connections.md',
       summary: 'Rules for certificates and reconnects',
     },
+    deletions: {
+      page: 'reference/deletions.md',
+      summary: 'All changes that delete messages, and their prompts',
+    },
     restores: {
       page: 'reference/restores.md',
       summary: 'Rules for restores on clusters and with sources',

@@ -5,23 +5,53 @@ import {temporaryFolder} from '#support/lifetime.ts'
 import {typeInto} from '#support/pages/code-blocks.ts'
 import {findMissingLines, readExamples} from '#support/pages/shown-output.ts'
 import {ROOT} from '#support/program/build.ts'
+import {type Nats, nats, type Options} from '#support/run/cli.ts'
 import {startServer} from '#support/servers/server.ts'
+import {runMoreTasks} from './more-tasks.ts'
 
 const hideDurations = (text: string) => text.replace(/\S+ ago$|\([\d.hm]+s\)$/gm, '<duration>')
 
+const readGuide = (name: string) => readFileSync(join(ROOT, 'docs', 'guides', `${name}.md`), 'utf8')
+
+function createOptions(): Options {
+  const home = temporaryFolder()
+  return {home, cwd: home, env: {EDITOR: 'true'}}
+}
+
+async function followBlocks(text: string, program: Nats, options: Options) {
+  // The first example opens a shell. The folder is empty already.
+  const [, ...examples] = readExamples(text.replace('cd "$(mktemp -d)"\n', ''))
+  expect(examples.filter(({shown}) => shown.length > 0).length).toBeGreaterThan(5)
+
+  const steps = examples.flatMap(({commands, shown}) => [
+    ...commands,
+    (output: string) => findMissingLines(shown.map(hideDurations), hideDurations(output)),
+  ])
+  await typeInto(steps, options, program)
+}
+
 test.each(['messaging', 'streams', 'consumers', 'key-value', 'objects'])(
-  'the commands of docs/guides/%s.md print what it shows',
+  'the commands of docs/guides/%s.md print what it shows, and its tasks succeed',
   async (name) => {
     const server = await startServer({jetstream: true})
-    const page = readFileSync(join(ROOT, 'docs', 'guides', `${name}.md`), 'utf8')
-    // The first example starts a server.
-    const [, ...examples] = readExamples(page)
-    expect(examples.filter(({shown}) => shown.length > 0).length).toBeGreaterThan(5)
-
-    const steps = examples.flatMap(({commands, shown}) => [
-      ...commands,
-      (output: string) => findMissingLines(shown.map(hideDurations), hideDurations(output)),
-    ])
-    await typeInto(steps, {cwd: temporaryFolder(), env: {TMPDIR: temporaryFolder()}}, server.nats)
+    const options = createOptions()
+    await followBlocks(readGuide(name), server.nats, options)
+    await runMoreTasks(readGuide(name), server.url, server.nats, options)
   },
 )
+
+test('the first commands of docs/guides/connecting.md print what it shows, and its tasks succeed', async () => {
+  const page = readGuide('connecting')
+  const options = createOptions()
+  await followBlocks(page.slice(0, page.indexOf('## Show the context')), nats, options)
+
+  const {url} = await startServer({jetstream: true})
+  await nats(`context edit dev --server ${url}`, options)
+  await runMoreTasks(page, url, nats, options)
+  expect((await nats('context ls --names', options)).stdout).toBe('dev\nlive\n')
+})
+
+test('the tasks of docs/guides/bench.md succeed', async () => {
+  const server = await startServer({jetstream: true})
+  await runMoreTasks(readGuide('bench'), server.url, server.nats, createOptions())
+})
