@@ -3,7 +3,7 @@ import {describeError, ExitCode} from '#core/base/errors.ts'
 import {writePlainError} from '#core/output/plain-error.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import {isErrorTerminal, leaveTerminal} from '#core/output/terminal.ts'
-import type {Session} from '#core/program.ts'
+import type {ShellSession} from '#core/program.ts'
 import {load as loadByName, readBuildFile} from '#loader'
 import {mayHidePlugin} from '#topics/plugins/first-names.ts'
 import {
@@ -43,12 +43,12 @@ const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
  * @param session the shell that runs the command, if any
  * @returns the exit code
  */
-export async function main(argv: string[], session?: Session): Promise<number> {
+export async function main(argv: string[], session?: ShellSession): Promise<number> {
   const ending = await runLine(argv, session)
   return chooseExitCode(typeof ending === 'number' ? {exitCode: ending} : ending)
 }
 
-async function runLine(argv: string[], session?: Session): Promise<Ending | number> {
+async function runLine(argv: string[], session?: ShellSession): Promise<Ending | number> {
   try {
     if (argv.length === 1 && argv[0] === '--version') return await showVersion(argv)
     if (argv[0] === '__complete' || argv[0] === '--completion-bash') return await completeLine(argv)

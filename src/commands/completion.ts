@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, Flags, override} from '#core/flags/flags.ts'
+import {Args, Flags, forceOverrideFlag} from '#core/flags/flags.ts'
 import {install} from '../completion/install.ts'
 import {currentShell, shells} from '../completion/shells.ts'
 
@@ -20,7 +20,7 @@ export default class Completion extends NatsCommand {
   }
   static override flags = {
     install: Flags.boolean({summary: 'Install the script for the shell'}),
-    force: override('Replace an existing file with different content'),
+    force: forceOverrideFlag('Replace an existing file with different content'),
   }
 
   /** `next` describes the remaining step after `--install`. */

@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {
   durationFlag,
   Flags,
-  filterFlag,
+  optionalTextFlag,
   textFlag,
   withFallbacks,
   withGroups,
@@ -68,7 +68,7 @@ export default class Events extends NatsCommand<Json> {
           multipleNonGreedy: true,
           summary: 'Events on this subject, for example service latencies (repeatable)',
         }),
-        stream: filterFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
+        stream: optionalTextFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
         since: durationFlag({summary: 'With --stream: start with events of this long ago'}),
         'terminate-at-end': Flags.boolean({
           char: 'T',
@@ -79,7 +79,10 @@ export default class Events extends NatsCommand<Json> {
         severity: Flags.option({options: EVENT_SEVERITIES})({
           summary: 'Only events of this severity or higher',
         }),
-        filter: filterFlag('REGEX', 'Only events with JSON that matches this regular expression'),
+        filter: optionalTextFlag(
+          'REGEX',
+          'Only events with JSON that matches this regular expression',
+        ),
         short: Flags.boolean({summary: 'Print one line per event'}),
         cloudevent: Flags.boolean({summary: 'Print events in the CloudEvents 1.0 format'}),
       },

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {type Settings, servers} from '#core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withFallbacks} from '#core/flags/flags.ts'
-import {streamAt} from '#core/os/files.ts'
+import {findPipeOrDevice} from '#core/os/files.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
 import {assert, randomPayload, rateFlag, size} from '#topics/bench/plan/flags.ts'
 import type {EngineEnvironment} from '#topics/bench/run/engine.ts'
@@ -83,7 +83,7 @@ export default class Latency extends BenchCommand {
 
 /** Adds the suffix .histogram, except to pipes and devices. */
 const toHistogramPath = (path: string): string =>
-  streamAt(path) === undefined ? `${path}.histogram` : path
+  findPipeOrDevice(path) === undefined ? `${path}.histogram` : path
 
 /**
  * Reduces the servers in the settings to the one that the connection has chosen, because the

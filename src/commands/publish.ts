@@ -9,9 +9,10 @@ import {
   type PublishFlags,
   publishFlags,
   redundantFlags,
+  usesJetStream,
 } from '#topics/publish/flags.ts'
 import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
-import {send} from '#topics/publish/send.ts'
+import {publishCore} from '#topics/publish/send.ts'
 import type {PublishRecord} from '#topics/publish/store.ts'
 
 export default class Publish extends NatsCommand<PublishRecord> {
@@ -52,16 +53,16 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
   async run() {
     const {args, flags} = await this.parse(Publish)
     if (flags.count === 0 && followsGoClient()) flags.count = 1
-    const storing = checkPublish(args, flags)
+    checkPublish(args, flags)
     const composer = await createComposer(args, flags, this.codecs, this.reporter)
-    if (storing) {
+    if (usesJetStream(flags)) {
       return this.store(composer, flags).catch((error) =>
         throwWithStreamHint(error, args.subject, () => this.jetstream()),
       )
     }
 
     const nc = await this.connect()
-    const {messages, bytes, elapsed} = await send(nc, composer, flags, {
+    const {messages, bytes, elapsed} = await publishCore(nc, composer, flags, {
       timeout: (await this.settings()).timeout.value,
       signal: this.interrupt,
       reporter: this.reporter,
@@ -71,7 +72,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
     this.changes.begin()
-    const {store} = await import('#topics/publish/store.ts')
+    const {publishToStream: store} = await import('#topics/publish/store.ts')
     const api = await this.jetstream()
     const output = {
       reporter: this.reporter,

@@ -6,13 +6,13 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {COMMAND_HELP} from '#topics/subscribe/command-flags.ts'
 import {openDelivery} from '#topics/subscribe/delivery.ts'
 import {
-  checkRequest,
+  checkSubscribeFlags,
   contradictions,
   listIgnoredSubjects,
   readsStream,
   subscribeFlags,
 } from '#topics/subscribe/flags.ts'
-import type {Host} from '#topics/subscribe/host.ts'
+import type {SubscribeEnvironment} from '#topics/subscribe/host.ts'
 import {explainTimeout} from '#topics/subscribe/limits.ts'
 import {receiveFromStream, receiveFromSubjects} from '#topics/subscribe/receive.ts'
 import {redundantFlags} from '#topics/subscribe/redundant.ts'
@@ -62,7 +62,7 @@ ${COMMAND_HELP}`
     // Except for a stream, the Go client prints only these records, and scripts merge stderr into them.
     const isQuiet = flags.dump === '-' && followsGoClient() && !readsStream(flags)
     const host = this.createHost(isQuiet ? this.reporter.withoutOptional() : this.reporter)
-    checkRequest(subjects, flags)
+    checkSubscribeFlags(subjects, flags)
     warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.reporter)
     explainTimeout(this.globals.timeout, flags, host.reporter)
 
@@ -73,7 +73,7 @@ ${COMMAND_HELP}`
     return delivery.finish(receiving)
   }
 
-  private createHost(reporter: Reporter): Host {
+  private createHost(reporter: Reporter): SubscribeEnvironment {
     return {
       connections: this.connections,
       jetstream: () => this.jetstream(),

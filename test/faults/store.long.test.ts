@@ -10,7 +10,7 @@ import {putObject} from '#topics/object/put.ts'
 import {readObject} from '#topics/object/read.ts'
 import type {UploadSource} from '#topics/object/source.ts'
 import type {PublishFlags} from '#topics/publish/flags.ts'
-import {type PublishRecord, store} from '#topics/publish/store.ts'
+import {type PublishRecord, publishToStream} from '#topics/publish/store.ts'
 
 const BODIES = ['m1', 'm2', 'm3', 'm4']
 
@@ -46,7 +46,7 @@ async function publish(trial: Trial, given: Partial<PublishFlags>) {
   const records: PublishRecord[] = []
   await trial.run(({api, reporter, interrupt}) => {
     const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
-    return store(api, composer, flags, {output, signal: interrupt})
+    return publishToStream(api, composer, flags, {output, signal: interrupt})
   })
   return {records, stored: await trial.stream.read()}
 }

@@ -3,7 +3,7 @@ import type {GoClient} from '#core/base/compat.ts'
 import {CliError, Exit, ExitCode, UsageError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, examples, Flags, filterFlag, force} from '#core/flags/flags.ts'
+import {Args, count, examples, Flags, force, optionalTextFlag} from '#core/flags/flags.ts'
 import {isStdout, readNamedFile} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
@@ -46,8 +46,11 @@ export default class AuditAnalyze extends NatsCommand {
       multipleNonGreedy: true,
       summary: 'Skip this check, or this suite of checks (repeatable)',
     }),
-    load: filterFlag('FILE', 'Show a report written by --save instead of checking an archive'),
-    save: filterFlag('FILE', 'Also write the report to a JSON file'),
+    load: optionalTextFlag(
+      'FILE',
+      'Show a report written by --save instead of checking an archive',
+    ),
+    save: optionalTextFlag('FILE', 'Also write the report to a JSON file'),
     force: {...force, summary: 'Replace the file of --save without confirmation'},
     markdown: Flags.boolean({summary: 'Print the report as Markdown'}),
     verbose: Flags.boolean({

@@ -1,6 +1,6 @@
 import type {KeyPair} from '@nats-io/nkeys'
 import {UsageError} from '#core/base/errors.ts'
-import {Args, examples, override} from '#core/flags/flags.ts'
+import {Args, examples, forceOverrideFlag} from '#core/flags/flags.ts'
 import {planAccountImport, planUserImport} from '#topics/auth/change/import.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import {readKey, readText, shownFile} from '#topics/auth/files.ts'
@@ -20,7 +20,10 @@ export default class AuthImport extends AccountCommand {
     file: Args.string({required: true, description: 'File with the JWT or the credentials'}),
     key: Args.string({multiple: true, description: 'Files with the seeds of its keys'}),
   }
-  static override flags = {operator: operatorFlag, force: override('Replace another version')}
+  static override flags = {
+    operator: operatorFlag,
+    force: forceOverrideFlag('Replace another version'),
+  }
 
   async run() {
     const {args, flags} = await this.parse(AuthImport)

@@ -5,7 +5,14 @@ import {NatsCommand} from '#core/command.ts'
 import {checkName, emptyContext} from '#core/connection/context-store/context.ts'
 import {contextExists, readContext} from '#core/connection/context-store/store.ts'
 import {updateContext} from '#core/connection/context-store/write.ts'
-import {Args, examples, Flags, override, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {
+  Args,
+  examples,
+  Flags,
+  forceOverrideFlag,
+  textFlag,
+  withFallbacks,
+} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {applyAccountFlags, UNLIMITED} from '#topics/auth/account/limits.ts'
@@ -54,7 +61,7 @@ export default class AuthInit extends NatsCommand {
       }),
       url: textFlag('URLS', 'URLs of the servers, for the operator and the contexts'),
       output: textFlag('FILE', 'Configuration file to write (default: NAME.conf)'),
-      force: override('Replace an existing configuration file'),
+      force: forceOverrideFlag('Replace an existing configuration file'),
     },
     {url: URL},
   )

@@ -5,13 +5,13 @@ import {Args, Flags, lossFlags, textFlag, withGroups} from '#core/flags/flags.ts
 import {namesOfGiven} from '#core/flags/usage.ts'
 import type {ConsumerConfig, ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import type {LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
-import {all, type PickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, type PickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   checkStreamOfFile,
   readConfigFile,
-  withFile,
+  withConfigFileChecks,
 } from '#core/jetstream/change/edit.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
@@ -53,7 +53,7 @@ export default class ConsumerAdd extends NatsCommand {
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
     withGroups(consumerGroups, {
-      all,
+      all: allStreamsFlag,
       ...addFlags,
       config: textFlag(
         'FILE',
@@ -106,7 +106,7 @@ export default class ConsumerAdd extends NatsCommand {
     checkStreamOfFile(file, place.stream)
     if (file && !flags.ephemeral) this.warnIfEphemeral(file, config)
 
-    const added = await withFile(place.api, file, CONSUMER_FIELDS, async () => {
+    const added = await withConfigFileChecks(place.api, file, CONSUMER_FIELDS, async () => {
       const wanted = await toWantedConsumer(place, built, flags, given, file?.config)
       return addConsumer(this.changes, place.api, wanted, flags)
     }).catch((error) => {

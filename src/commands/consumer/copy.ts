@@ -5,7 +5,7 @@ import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
 import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
@@ -35,7 +35,7 @@ export default class ConsumerCopy extends NatsCommand {
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
     withGroups(consumerGroups, {
-      all,
+      all: allStreamsFlag,
       ...consumerFlags,
       ...lossFlags,
       force: {

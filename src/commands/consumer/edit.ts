@@ -4,7 +4,7 @@ import {namesOfGiven} from '#core/flags/usage.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {isName} from '#core/jetstream/api/name.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {
   CONSUMER,
@@ -46,7 +46,7 @@ export default class ConsumerEdit extends NatsCommand {
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
     withGroups(consumerGroups, {
-      all,
+      all: allStreamsFlag,
       ...editableFlags,
       ...changeFlags('consumer'),
     }),

@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {count, examples, withGroups} from '#core/flags/flags.ts'
 import {describeMissingConsumers, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
-import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {
@@ -18,7 +18,7 @@ export default class ConsumerFind extends NatsCommand {
   static override args = {stream: streamArg}
   static override commonFlags = ['pending', 'ack-pending', 'idle', 'pull', 'push', 'invert']
   static override flags = withGroups(findGroups, {
-    all,
+    all: allStreamsFlag,
     ...findFlags,
     'api-level': count({
       summary: 'Only consumers that need at least this level of the JetStream API',

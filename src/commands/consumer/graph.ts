@@ -2,7 +2,7 @@ import {growth} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
 
 export default class ConsumerGraph extends NatsCommand {
@@ -10,7 +10,7 @@ export default class ConsumerGraph extends NatsCommand {
   static override summary = "Plot a consumer's activity"
   static override examples = examples('ORDERS DISPATCH')
   static override args = consumerArgs
-  static override flags = {all}
+  static override flags = {all: allStreamsFlag}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerGraph)

@@ -2,7 +2,7 @@ import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
 import {LIMIT_BUFFERS, mayBufferTooMuch} from '#core/jetstream/health/advice.ts'
 import {
   consumerWarnings,
@@ -18,7 +18,7 @@ export default class ConsumerInfo extends NatsCommand {
   static override aliases = ['consumer:nfo']
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --json | jq .num_pending')
   static override args = consumerArgs
-  static override flags = {all, 'no-select': noSelect}
+  static override flags = {all: allStreamsFlag, 'no-select': noSelect}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerInfo)

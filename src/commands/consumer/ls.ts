@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {consumerNames} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
-import {all, noSelect, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, noSelect, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {styled} from '#core/output/sanitize.ts'
 import {
   filterConsumers,
@@ -27,7 +27,7 @@ export default class ConsumerLs extends NatsCommand {
   static override args = {stream: streamArg}
   static override commonFlags = ['all-streams', 'unhealthy', 'names', 'sort', 'json']
   static override flags = {
-    all,
+    all: allStreamsFlag,
     ...listFlags,
     names: Flags.boolean({
       char: 'n',

@@ -4,7 +4,7 @@ import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, count, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
 import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import type {Acknowledgement} from '#core/jetstream/consume/acknowledger.ts'
 import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
@@ -41,7 +41,7 @@ ${COMMAND_HELP}`
   }
   static override commonFlags = ['count', 'wait', 'raw', 'ack', 'nak', 'command']
   static override flags = withGroups(GROUPS, {
-    all,
+    all: allStreamsFlag,
     ack: Flags.boolean({allowNo: true, summary: 'Acknowledge the messages (the default)'}),
     nak: Flags.boolean({summary: 'Reject the messages; they are delivered again'}),
     term: Flags.boolean({summary: 'Reject the messages permanently'}),

@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, type FlagValues} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
-import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
@@ -28,7 +28,7 @@ export default class ConsumerReport extends NatsCommand {
   static override args = {stream: streamArg}
   static override commonFlags = ['all-streams', 'unhealthy', 'sort', 'top', 'watch']
   static override flags = {
-    all,
+    all: allStreamsFlag,
     ...listFlags,
     raw: Flags.boolean({
       char: 'r',

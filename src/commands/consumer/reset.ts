@@ -5,7 +5,7 @@ import {confirmation, examples, sequence} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {pickBoth} from '#core/jetstream/api/consumers.ts'
 import {resetConsumer} from '#core/jetstream/api/destructive/requests.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {checkReset} from '#core/jetstream/change/refusals/reset.ts'
@@ -27,7 +27,7 @@ export default class ConsumerReset extends NatsCommand {
   )
   static override args = consumerArgs
   static override flags = {
-    all,
+    all: allStreamsFlag,
     sequence: sequence({summary: 'Stream sequence of the next message to deliver'}),
     from: positionFlag({
       summary: 'Deliver from this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',

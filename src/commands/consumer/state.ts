@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
 import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
 import {renderConsumerState} from '#topics/consumer/info.ts'
 
@@ -10,7 +10,7 @@ export default class ConsumerState extends NatsCommand {
   static override summary = "Show a consumer's state"
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --json | jq .num_pending')
   static override args = consumerArgs
-  static override flags = {all, 'no-select': noSelect}
+  static override flags = {all: allStreamsFlag, 'no-select': noSelect}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerState)

@@ -2,7 +2,7 @@ import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {emptyIsNone, examples, Flags} from '#core/flags/flags.ts'
 import {isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {goDuration} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
@@ -23,7 +23,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
   static override args = consumerArgs
   static override commonFlags = ['ack', 'raw', 'command', 'deliver-group', 'json']
   static override flags = {
-    all,
+    all: allStreamsFlag,
     ack: Flags.boolean({allowNo: true, default: true, summary: 'Acknowledge the messages'}),
     raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
     ...printFlags,

@@ -2,7 +2,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, force} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {askChoice} from '#core/output/prompt/ask.ts'
 
 export default class ConsumerUnpin extends NatsCommand {
@@ -13,7 +13,7 @@ export default class ConsumerUnpin extends NatsCommand {
     ...consumerArgs,
     group: Args.string({description: 'Priority group whose client is unpinned'}),
   }
-  static override flags = {all, force}
+  static override flags = {all: allStreamsFlag, force}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerUnpin)

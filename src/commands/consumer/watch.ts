@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
 import {examples, positiveDuration} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 import {
@@ -25,7 +25,10 @@ export default class ConsumerWatch extends NatsCommand<AnswerEvent | OverdueEven
 In a terminal, a busy consumer gets one line a second, and single lines only for what went wrong.`
   static override examples = examples('ORDERS DISPATCH', 'ORDERS DISPATCH --duration 2m --json')
   static override args = consumerArgs
-  static override flags = {all, duration: positiveDuration({summary: 'Stop after this time'})}
+  static override flags = {
+    all: allStreamsFlag,
+    duration: positiveDuration({summary: 'Stop after this time'}),
+  }
 
   /** One line for each event. The last line is the summary. */
   async run() {

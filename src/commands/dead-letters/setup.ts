@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {count, durationLimit, examples, sizeLimit, withFallbacks} from '#core/flags/flags.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
-import {listOpen} from '#core/jetstream/change/wanted.ts'
+import {listUnsetFields} from '#core/jetstream/change/wanted.ts'
 import {newStream} from '#core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
@@ -81,7 +81,7 @@ Any other stream with the same subjects works as well, for example one in a file
       max_bytes: flags['max-bytes'] ?? SIZE,
       num_replicas: flags.replicas ?? (hasClusterName ? 3 : 1),
     }
-    const open = listOpen({max_bytes: flags['max-bytes'], num_replicas: flags.replicas})
+    const open = listUnsetFields({max_bytes: flags['max-bytes'], num_replicas: flags.replicas})
     const {info} = await addStream(this.changes, api, {config, open}, {})
 
     this.log(`Stream ${info.config.name} was created`)

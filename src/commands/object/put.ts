@@ -5,10 +5,10 @@ import {NatsCommand} from '#core/command.ts'
 import {
   Args,
   bytesFlag,
-  filterFlag,
   force,
   header,
   metadataMap,
+  optionalTextFlag,
   repeatable,
   textFlag,
 } from '#core/flags/flags.ts'
@@ -22,7 +22,7 @@ import {bytes as formatBytes} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {checkObjectName, findStored, nameOfFile} from '#topics/object/meta.ts'
-import {checkChunkSize, putObject} from '#topics/object/put.ts'
+import {putObject, resolveChunkSize} from '#topics/object/put.ts'
 import {renderObject} from '#topics/object/render.ts'
 import {openUploadSource, pipeSource, type UploadSource} from '#topics/object/source.ts'
 
@@ -43,7 +43,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
   }
   static override flags = {
     name: textFlag('NAME', 'Name of the object; required for stdin'),
-    description: filterFlag('TEXT', 'Description of the object'),
+    description: optionalTextFlag('TEXT', 'Description of the object'),
     header,
     metadata: repeatable('KEY=VALUE', 'Metadata of the object'),
     'chunk-size': bytesFlag({summary: 'Chunk size (default 128k)'}),
@@ -69,7 +69,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
 
     try {
       const api = await this.jetstream()
-      const chunkSize = checkChunkSize(api, flags['chunk-size'])
+      const chunkSize = resolveChunkSize(api, flags['chunk-size'])
       const before = await findStored(api, bucket, name, {mayBeNew: true})
       const old = before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
       if (old && !flags.force && shouldAsk('required')) {

@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import {Args, examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
 import {writeOwnFile} from '#core/os/files.ts'
 import {findProgram, pluginNameFault, registrationFile} from '#topics/plugins/find.ts'
 
@@ -25,7 +25,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
     }),
   }
   static override flags = {
-    summary: filterFlag('TEXT', 'Summary for nats --help'),
+    summary: optionalTextFlag('TEXT', 'Summary for nats --help'),
     force: Flags.boolean({summary: 'Replace a plugin of the same name'}),
   }
 

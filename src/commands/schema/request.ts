@@ -4,7 +4,7 @@ import {isObject, toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {parseDocument} from '#core/documents/json-file.ts'
-import {Args, examples, Flags, filterFlag, mayBeEmpty} from '#core/flags/flags.ts'
+import {Args, examples, Flags, mayBeEmpty, optionalTextFlag} from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {Requester} from '#core/message/requester.ts'
 import {openStdin, readBody} from '#core/message/stdin.ts'
@@ -31,7 +31,7 @@ export default class SchemaRequest extends NatsCommand {
     }),
   }
   static override flags = {
-    schema: filterFlag('TYPE', 'Response type, or its last part'),
+    schema: optionalTextFlag('TYPE', 'Response type, or its last part'),
     show: Flags.boolean({summary: 'Print the response'}),
   }
 

@@ -4,16 +4,16 @@ import {
   durationFlag,
   examples,
   Flags,
-  filterFlag,
   header,
   mayBeEmpty,
+  optionalTextFlag,
   withFallback,
 } from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
 import type {Message} from '#core/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '#core/message/record.ts'
-import {clock} from '#core/output/human.ts'
+import {formatTimeOfDay} from '#core/output/human.ts'
 import {write} from '#core/output/stdout.ts'
 import {compileAnswer, MAX_COMMANDS} from '#topics/service/responder.ts'
 import {checkServiceName, serve} from '#topics/service/serve.ts'
@@ -49,7 +49,7 @@ Instances with the same name share the requests. Headers of the reply identify t
         summary: 'Reply with the body and headers of the request',
       }),
     ),
-    command: filterFlag('COMMAND', 'Reply with the output of this command'),
+    command: optionalTextFlag('COMMAND', 'Reply with the output of this command'),
     sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
     ...encodeFlags,
@@ -102,6 +102,6 @@ Instances with the same name share the requests. Headers of the reply identify t
 
   private show(request: Message): void {
     if (this.jsonOutput) write(`${encodeRecord(request, Date.now())}\n`)
-    else this.log(`${clock()} Handling request on subject ${request.subject}`)
+    else this.log(`${formatTimeOfDay()} Handling request on subject ${request.subject}`)
   }
 }

@@ -15,7 +15,7 @@ import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
-  withFile,
+  withConfigFileChecks,
 } from '#core/jetstream/change/edit.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
@@ -87,7 +87,7 @@ export default class StreamAdd extends NatsCommand {
     if (isDraft) return this.writeDraft(wanted.config, file, flags)
 
     const api = await this.jetstream()
-    const added = await withFile(api, file, STREAM_FIELDS, () =>
+    const added = await withConfigFileChecks(api, file, STREAM_FIELDS, () =>
       addStream(this.changes, api, {...wanted, assumesDefaults: Boolean(note)}, flags),
     ).catch((error) => {
       if (command) this.notice(command)

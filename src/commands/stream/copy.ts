@@ -2,11 +2,11 @@ import {InvalidArgument, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {all} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import {pickStreamInfo} from '#core/jetstream/api/streams.ts'
 import {describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
-import {listOpenInFile} from '#core/jetstream/change/wanted.ts'
+import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
@@ -37,7 +37,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
   static override commonFlags = ['subjects', 'storage', 'replicas', 'max-age', 'max-bytes']
   static override flags = withFieldNames(
     STREAM_FIELDS,
-    withGroups(streamGroups, {all, ...newStreamFlags, ...lossFlags}),
+    withGroups(streamGroups, {all: allStreamsFlag, ...newStreamFlags, ...lossFlags}),
   )
   static override takesPrintedValues = true
   static override keepsSettings = true
@@ -72,7 +72,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
       )
     }
 
-    const open = listOpenInFile(config, flags['max-bytes'])
+    const open = listUnsetInFile(config, flags['max-bytes'])
     const added = await addStream(this.changes, api, {config, open}, flags)
 
     const {info} = added

@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
-import {all, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   changeConfig,
@@ -12,7 +12,7 @@ import {
   wantsEditor,
 } from '#core/jetstream/change/edit.ts'
 import {editStream} from '#core/jetstream/change/save-stream.ts'
-import {listOpenInFile} from '#core/jetstream/change/wanted.ts'
+import {listUnsetInFile} from '#core/jetstream/change/wanted.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
@@ -53,7 +53,7 @@ export default class StreamEdit extends NatsCommand {
   static override flags = withFieldNames(
     STREAM_FIELDS,
     withGroups(streamGroups, {
-      all,
+      all: allStreamsFlag,
       ...streamFlags,
       ...editOnlyFlags,
       ...changeFlags('stream'),
@@ -77,7 +77,7 @@ export default class StreamEdit extends NatsCommand {
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildStream(edited, flags)
       checkConfig(config, STREAM_FIELDS, before)
-      const open = file && listOpenInFile(config, flags['max-bytes'])
+      const open = file && listUnsetInFile(config, flags['max-bytes'])
       return editStream(this.changes, api, present, {config, open}, options)
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present

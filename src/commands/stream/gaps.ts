@@ -2,7 +2,7 @@ import {compareValues, type Integer, minus, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, force} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {all, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {canListDeleted, mayCrossLeaf} from '#core/jetstream/api/response-size.ts'
 import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
@@ -27,7 +27,7 @@ export default class StreamGaps extends NatsCommand {
   static override examples = examples('ORDERS --force')
   static override args = {stream: streamArg}
   static override flags = {
-    all,
+    all: allStreamsFlag,
     force: {...force, summary: 'Read a large stream without confirmation'},
     progress: Flags.boolean({allowNo: true, default: true, summary: 'Show progress'}),
   }

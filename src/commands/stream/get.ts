@@ -1,9 +1,9 @@
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {decodeFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, filterFlag, sequenceArg, textFlag} from '#core/flags/flags.ts'
+import {Args, examples, Flags, optionalTextFlag, sequenceArg, textFlag} from '#core/flags/flags.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import {all, askSequence, pickStream} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, askSequence, pickStream} from '#core/jetstream/api/pick.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage, withMessage} from '#core/jetstream/read/stored-message.ts'
 import {Translation} from '#core/message/program.ts'
@@ -24,12 +24,12 @@ export default class StreamGet extends NatsCommand {
   }
   static override commonFlags = ['last-for', 'raw', 'decode', 'json']
   static override flags = {
-    all,
+    all: allStreamsFlag,
     'last-for': textFlag('SUBJECT', 'Get the last message on this subject (wildcards allowed)', {
       char: 'S',
     }),
     raw: Flags.boolean({summary: 'Print only the body, without a newline'}),
-    translate: filterFlag('COMMAND', 'Command that converts the body, run without a shell'),
+    translate: optionalTextFlag('COMMAND', 'Command that converts the body, run without a shell'),
     ...decodeFlags,
   }
   static override contradictions = [{translate: ['decode', 'schema'], raw: ['json']} as const]

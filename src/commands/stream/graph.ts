@@ -1,7 +1,7 @@
 import {growth, minus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
 
@@ -10,7 +10,7 @@ export default class StreamGraph extends NatsCommand {
   static override summary = "Plot a stream's activity"
   static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
-  static override flags = {all}
+  static override flags = {all: allStreamsFlag}
 
   async run() {
     const {args, flags} = await this.parse(StreamGraph)

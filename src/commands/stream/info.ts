@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
-import {all, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
 import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {renderStreamInfo, renderStreamState} from '#topics/stream/info.ts'
@@ -12,7 +12,7 @@ export default class StreamInfo extends NatsCommand {
   static override examples = examples('ORDERS', 'ORDERS --json > orders.json')
   static override args = {stream: streamArg}
   static override flags = {
-    all,
+    all: allStreamsFlag,
     state: Flags.boolean({summary: 'Show only the state'}),
     'no-select': noSelect,
   }

@@ -1,10 +1,10 @@
 import type {GoClient} from '#core/base/compat.ts'
 import {followsGoClient} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {checkComplete, describeMissing} from '#core/jetstream/api/pages.ts'
-import {all} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import {listReachableStreams, streamNames} from '#core/jetstream/api/streams.ts'
 import {styled} from '#core/output/sanitize.ts'
 import {renderStreams} from '#topics/stream/report.ts'
@@ -17,8 +17,8 @@ export default class StreamLs extends NatsCommand {
   static override aliases = ['stream:list', 'stream:l']
   static override examples = examples('', '--names --subject orders.new')
   static override flags = {
-    all,
-    subject: filterFlag('SUBJECT', 'Only streams that store this subject'),
+    all: allStreamsFlag,
+    subject: optionalTextFlag('SUBJECT', 'Only streams that store this subject'),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   }
   static override argumentAdvice = {invalid: '`nats stream info STREAM` shows one stream'}

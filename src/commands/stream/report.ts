@@ -1,6 +1,6 @@
 import type {GoClient} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, type FlagValues, filterFlag, textFlag} from '#core/flags/flags.ts'
+import {examples, Flags, type FlagValues, optionalTextFlag, textFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {checkComplete, describeMissing} from '#core/jetstream/api/pages.ts'
@@ -9,7 +9,7 @@ import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 import {listConsumerWarnings} from '#core/jetstream/health/all-consumers.ts'
 import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
-import {streamAt} from '#core/os/files.ts'
+import {findPipeOrDevice} from '#core/os/files.ts'
 import {shortList} from '#core/output/human.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
@@ -34,8 +34,8 @@ export default class StreamReport extends NatsCommand {
       default: true,
       summary: 'Include the streams of key-value buckets and object stores',
     }),
-    subject: filterFlag('SUBJECT', 'Only streams that store this subject'),
-    cluster: filterFlag('NAME', 'Only streams in this cluster'),
+    subject: optionalTextFlag('SUBJECT', 'Only streams that store this subject'),
+    cluster: optionalTextFlag('NAME', 'Only streams in this cluster'),
     consumers: Flags.boolean({char: 'o', summary: 'Sort by number of consumers'}),
     messages: Flags.boolean({char: 'm', summary: 'Sort by number of messages'}),
     name: Flags.boolean({char: 'n', summary: 'Sort by name'}),
@@ -72,7 +72,8 @@ export default class StreamReport extends NatsCommand {
       const {toDot} = await import('#topics/stream/dot.ts')
       writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
     }
-    const usesStdout = !this.jsonOutput && flags.dot !== undefined && streamAt(flags.dot) === 1
+    const usesStdout =
+      !this.jsonOutput && flags.dot !== undefined && findPipeOrDevice(flags.dot) === 1
     if (flags.csv) {
       if (usesStdout) this.warn('--csv and --dot both write to stdout; give a file name')
       this.log(renderReportCsv(result.streams).trimEnd())

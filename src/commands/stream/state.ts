@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {all, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, noSelect, streamArg} from '#core/jetstream/api/pick.ts'
 import {pickStreamInfo, readOrigin} from '#core/jetstream/api/streams.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
 import {renderStreamState} from '#topics/stream/info.ts'
@@ -10,7 +10,7 @@ export default class StreamState extends NatsCommand {
   static override summary = "Show a stream's state"
   static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
-  static override flags = {all, 'no-select': noSelect}
+  static override flags = {all: allStreamsFlag, 'no-select': noSelect}
 
   async run() {
     const {args, flags} = await this.parse(StreamState)

@@ -1,7 +1,7 @@
 import {compareValues} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
-import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
 import {number} from '#core/output/human.ts'
 import {styled} from '#core/output/sanitize.ts'
@@ -18,7 +18,7 @@ export default class StreamSubjects extends NatsCommand {
     filter: Args.string({description: 'Only subjects that match this filter', default: '>'}),
   }
   static override flags = {
-    all,
+    all: allStreamsFlag,
     names: Flags.boolean({allowNo: true, summary: 'Print only subjects, one per line'}),
     sort: Flags.string({
       options: ['name', 'subjects', 'messages', 'count'],

@@ -7,10 +7,10 @@ import {
   durationFlag,
   examples,
   Flags,
-  filterFlag,
+  optionalTextFlag,
   sequence,
 } from '#core/flags/flags.ts'
-import {all, pickStream} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
 import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
 import type {Position} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
@@ -46,12 +46,12 @@ export default class StreamView extends NatsCommand<StoredRecord> {
   }
   static override commonFlags = ['subject', 'since', 'id', 'raw']
   static override flags = {
-    all,
+    all: allStreamsFlag,
     id: sequence({summary: 'Start at this sequence'}),
     since: durationFlag({summary: 'Start with messages stored this long ago'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
-    translate: filterFlag('COMMAND', 'Command that converts each body, run without a shell'),
-    subject: filterFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+    translate: optionalTextFlag('COMMAND', 'Command that converts each body, run without a shell'),
+    subject: optionalTextFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
     consumer: consumerFlag,
     ...printFlags,
   }

@@ -7,16 +7,16 @@ export type RunningProgram = {
   /** Reads a file of the build, such as the help of a command. */
   readFile: (name: string) => string
   /** Runs a command line in this process, and returns its exit code. */
-  run: (argv: string[], session: Session) => Promise<number>
+  run: (argv: string[], session: ShellSession) => Promise<number>
   /** Completes the last word. Returns `files` or `folders` if it can be one. */
   complete: (words: string[]) => Promise<{value: string}[] | 'files' | 'folders'>
   /** Starts this program: `node bin/nats.js`. */
   command: string[]
-  session?: Session
+  session?: ShellSession
 }
 
 /** The session of `nats shell`, which its commands share. */
-export type Session = ConnectionPool & {
+export type ShellSession = ConnectionPool & {
   /** The words that it puts in front of each command line. */
   readonly flags: string[]
   /** Runs a command line in its own process. */

@@ -5,7 +5,7 @@ import type {Options} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
-import {waitBefore} from '#topics/publish/flags.ts'
+import {createPacer} from '#topics/publish/flags.ts'
 
 let count = 0
 const server = await startServer()
@@ -92,7 +92,7 @@ test('--jitter waits between messages without --sleep', async () => {
 })
 
 test('each wait is --sleep plus a random time below --jitter', () => {
-  const getDelay = waitBefore({sleep: 100, jitter: 50})
+  const getDelay = createPacer({sleep: 100, jitter: 50})
   const message = {number: 1, subject: 'a', data: new Uint8Array()}
   const [first, ...waits] = Array.from({length: 1000}, () => getDelay(message))
 

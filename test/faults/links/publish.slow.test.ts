@@ -4,7 +4,7 @@ import {Composer} from '#core/message/composer.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {type LinkScenario, overLinks} from '#support/faults/links/matrix.ts'
 import type {PublishFlags} from '#topics/publish/flags.ts'
-import {type PublishRecord, store} from '#topics/publish/store.ts'
+import {type PublishRecord, publishToStream} from '#topics/publish/store.ts'
 
 const pipelined = (name: string, given: Partial<PublishFlags>): LinkScenario => ({
   name,
@@ -30,7 +30,7 @@ const pipelined = (name: string, given: Partial<PublishFlags>): LinkScenario => 
     const records: PublishRecord[] = []
     await trial.run(({api, reporter, interrupt}) => {
       const output = {reporter, emit: (record: PublishRecord) => records.push(record)}
-      return store(api, composer, flags, {output, signal: interrupt})
+      return publishToStream(api, composer, flags, {output, signal: interrupt})
     })
 
     const wanted = Array.from({length: load.count}, (_, i) => [i + 1, `${stream.prefix}.m${i + 1}`])

@@ -1,5 +1,5 @@
 import FakeTimers from '@sinonjs/fake-timers'
-import {failure} from '#core/base/errors.ts'
+import {deferredRejection} from '#core/base/errors.ts'
 import {RealWork} from './real-work.ts'
 
 const {setTimeout: setRealTimeout, clearTimeout: clearRealTimeout} = globalThis
@@ -11,7 +11,7 @@ export const sleep = (ms: number): Promise<void> =>
 
 /** Rejects after real milliseconds. */
 export function failAfter(ms: number): {failed: Promise<never>; cancel(): void} {
-  const {failed, fail} = failure()
+  const {failed, fail} = deferredRejection()
   const timer = setRealTimeout(() => fail(new Error(`no end within ${ms} real ms`)), ms)
   return {failed, cancel: () => clearRealTimeout(timer)}
 }

@@ -1,4 +1,4 @@
-import {Args, examples, Flags, override, textFlag} from '#core/flags/flags.ts'
+import {Args, examples, Flags, forceOverrideFlag, textFlag} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {planAccountImport} from '#topics/auth/change/import.ts'
 import {writeNew} from '#topics/auth/files.ts'
@@ -24,7 +24,7 @@ export default class AuthAccountQuery extends ResolverCommand {
   static override flags = {
     operator: textFlag('OPERATOR', 'Operator whose stored account has this name'),
     save: Flags.boolean({summary: 'Save it in the store; asks before replacing another version'}),
-    force: override('Replace an existing file, or the stored account'),
+    force: forceOverrideFlag('Replace an existing file, or the stored account'),
   }
 
   async run() {

@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, override, textFlag} from '#core/flags/flags.ts'
+import {Args, examples, Flags, forceOverrideFlag, textFlag} from '#core/flags/flags.ts'
 import {readInput, refuseExisting, writeNew} from '#topics/auth/files.ts'
 import {
   getSeed,
@@ -31,7 +31,7 @@ export default class AuthNkeyGen extends NatsCommand {
       'LETTERS',
       'Search for a public key with these letters from the third on (at most 4, which takes minutes)',
     ),
-    force: override('Replace an existing --output file'),
+    force: forceOverrideFlag('Replace an existing --output file'),
   }
   static override contradictions = [{entropy: ['vanity']}]
 

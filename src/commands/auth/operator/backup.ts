@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {Args, override, textFlag} from '#core/flags/flags.ts'
+import {Args, forceOverrideFlag, textFlag} from '#core/flags/flags.ts'
 import {isStdout, readWhole, statIfExists} from '#core/os/files.ts'
 import {createBackup, isEncrypted, MAX_BACKUP_SIZE, readBackup} from '#topics/auth/change/backup.ts'
 import {readKey, writeNew} from '#topics/auth/files.ts'
@@ -21,7 +21,7 @@ export default class AuthOperatorBackup extends NatsCommand {
   }
   static override flags = {
     key: textFlag('FILE', 'Encrypt it for this curve key'),
-    force: override('Replace any existing file'),
+    force: forceOverrideFlag('Replace any existing file'),
   }
 
   async run() {

@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, durationFlag, examples, override} from '#core/flags/flags.ts'
+import {Args, durationFlag, examples, forceOverrideFlag} from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {changeUser, userJwtUntil} from '#topics/auth/change/user.ts'
 import {writeCredentials} from '#topics/auth/files.ts'
@@ -26,7 +26,7 @@ export default class AuthUserCredential extends NatsCommand {
     expire: durationFlag({
       summary: 'How long these credentials are valid (default: as long as the user)',
     }),
-    force: override('Replace an existing file'),
+    force: forceOverrideFlag('Replace an existing file'),
   }
 
   async run() {

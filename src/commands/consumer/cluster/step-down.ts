@@ -1,7 +1,7 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, force, textFlag} from '#core/flags/flags.ts'
 import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
-import {all, consumerArgs} from '#core/jetstream/api/pick.ts'
+import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {consumerGroup, stepDown} from '#core/jetstream/cluster/step-down.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
@@ -12,7 +12,7 @@ export default class ConsumerClusterStepDown extends NatsCommand {
   static override examples = examples('ORDERS DISPATCH')
   static override args = consumerArgs
   static override flags = {
-    all,
+    all: allStreamsFlag,
     preferred: textFlag('SERVER', 'Server to elect as leader'),
     force: {...force, summary: 'Do not prompt for a consumer'},
   }

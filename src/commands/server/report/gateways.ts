@@ -1,5 +1,5 @@
 import {type Integer, plus} from '#core/base/integers.ts'
-import {examples, filterFlag} from '#core/flags/flags.ts'
+import {examples, optionalTextFlag} from '#core/flags/flags.ts'
 import {bytes, number, span} from '#core/output/human.ts'
 import type {Answer} from '#core/system-api/answer.ts'
 import {conform, conformEach, integers, texts} from '#core/system-api/conform.ts'
@@ -83,7 +83,7 @@ export default class ServerReportGateways extends ReportCommand {
   static override args = reportArgs
   static override commonFlags = ['filter-name', 'sort', 'watch', 'json']
   static override flags = {
-    'filter-name': filterFlag('NAME', 'Only gateways to this cluster'),
+    'filter-name': optionalTextFlag('NAME', 'Only gateways to this cluster'),
     sort: sortFlag(SORTS, 'cluster'),
     ...reportFlags,
   }

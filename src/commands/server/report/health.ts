@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {examples, Flags, filterFlag, withGroups} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
 import {conform, texts} from '#core/system-api/conform.ts'
 import {
   type AskForReport,
@@ -47,9 +47,9 @@ export default class ServerReportHealth extends ReportCommand {
       allowNo: true,
       summary: 'Check no streams and consumers',
     }),
-    account: filterFlag('ACCOUNT', 'Check only the streams of this account'),
-    stream: filterFlag('STREAM', 'Check only this stream of the account'),
-    consumer: filterFlag('CONSUMER', 'Check only this consumer of the stream'),
+    account: optionalTextFlag('ACCOUNT', 'Check only the streams of this account'),
+    stream: optionalTextFlag('STREAM', 'Check only this stream of the account'),
+    consumer: optionalTextFlag('CONSUMER', 'Check only this consumer of the stream'),
     ...reportFlags,
   })
 

@@ -1,4 +1,4 @@
-import {examples, filterFlag} from '#core/flags/flags.ts'
+import {examples, optionalTextFlag} from '#core/flags/flags.ts'
 import {bytes, span} from '#core/output/human.ts'
 import type {Answer} from '#core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
@@ -67,7 +67,7 @@ export default class ServerReportLeafnodes extends ReportCommand {
   static override args = reportArgs
   static override commonFlags = ['account', 'sort', 'watch', 'json']
   static override flags = {
-    account: filterFlag('ACCOUNT', 'Only leaf nodes connected to this account'),
+    account: optionalTextFlag('ACCOUNT', 'Only leaf nodes connected to this account'),
     sort: sortFlag(SORTS, 'server'),
     ...reportFlags,
   }

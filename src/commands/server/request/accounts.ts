@@ -1,4 +1,4 @@
-import {examples, filterFlag} from '#core/flags/flags.ts'
+import {examples, optionalTextFlag} from '#core/flags/flags.ts'
 import type {Accountz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
@@ -10,7 +10,7 @@ export default class ServerRequestAccounts extends ServerRequest<Accountz> {
   static override args = {wait}
   static override flags = {
     ...serverRequestFlags,
-    account: filterFlag('ACCOUNT', 'Show the details of this account'),
+    account: optionalTextFlag('ACCOUNT', 'Show the details of this account'),
   }
   static override contradictions = [{archive: ['limit', 'offset']}]
 

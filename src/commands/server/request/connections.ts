@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {examples, Flags, filterFlag, sequence, withGroups} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag, sequence, withGroups} from '#core/flags/flags.ts'
 import type {Connz} from '#topics/server/answers.ts'
 import {pagedFlags, ServerRequest, serverRequestGroups, wait} from '#topics/server/request.ts'
 
@@ -45,9 +45,9 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       options: Object.keys(STATES),
       summary: 'Only connections in this state (default open)',
     }),
-    'filter-user': filterFlag('USER', 'Only connections of this user'),
-    'filter-account': filterFlag('ACCOUNT', 'Only connections of this account'),
-    'filter-subject': filterFlag(
+    'filter-user': optionalTextFlag('USER', 'Only connections of this user'),
+    'filter-account': optionalTextFlag('ACCOUNT', 'Only connections of this account'),
+    'filter-subject': optionalTextFlag(
       'SUBJECT',
       'Only connections with a subscription that matches this subject; needs --filter-account',
     ),

@@ -1,4 +1,4 @@
-import {Args, examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import {Args, examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
 import type {Gatewayz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
@@ -18,7 +18,7 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   static override commonFlags = ['name', 'cluster', 'accounts', 'subscriptions']
   static override flags = {
     ...serverRequestFlags,
-    'filter-account': filterFlag('ACCOUNT', 'Include the subject interest of this account'),
+    'filter-account': optionalTextFlag('ACCOUNT', 'Include the subject interest of this account'),
     accounts: Flags.boolean({summary: 'Include the subject interest of all accounts'}),
     subscriptions: withFallback(
       'true',

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
 import type {Ipqueuesz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
@@ -10,7 +10,7 @@ export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   static override flags = {
     ...serverRequestFlags,
     all: withFallback('true', Flags.boolean({allowNo: true, summary: 'Include empty queues'})),
-    filter: filterFlag('TEXT', 'Only queues with this text in their name'),
+    filter: optionalTextFlag('TEXT', 'Only queues with this text in their name'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'all', 'no-all', 'filter']}]
 

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag, withFallback} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
 import type {Healthz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
 
@@ -21,9 +21,9 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
       allowNo: true,
       summary: 'Check the server, not streams and consumers',
     }),
-    account: filterFlag('ACCOUNT', 'Check only this account'),
-    stream: filterFlag('STREAM', 'Check only this stream; needs --account'),
-    consumer: filterFlag('CONSUMER', 'Check only this consumer; needs --stream'),
+    account: optionalTextFlag('ACCOUNT', 'Check only this account'),
+    stream: optionalTextFlag('STREAM', 'Check only this stream; needs --account'),
+    consumer: optionalTextFlag('CONSUMER', 'Check only this consumer; needs --stream'),
     details: withFallback(
       'true',
       Flags.boolean({

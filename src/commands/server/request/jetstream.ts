@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag, withGroups} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
 import type {Answer} from '#core/system-api/answer.ts'
 import {conform} from '#core/system-api/conform.ts'
 import type {Jsz} from '#topics/server/answers.ts'
@@ -17,7 +17,7 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   static override commonFlags = ['streams', 'consumer', 'config', 'account', 'leader', 'name']
   static override flags = withGroups(serverRequestGroups, {
     ...pagedFlags,
-    account: filterFlag('ACCOUNT', 'Only this account'),
+    account: optionalTextFlag('ACCOUNT', 'Only this account'),
     accounts: Flags.boolean({summary: 'Include accounts'}),
     streams: Flags.boolean({summary: 'Include streams'}),
     consumer: Flags.boolean({summary: 'Include consumers'}),

@@ -1,4 +1,4 @@
-import {examples, Flags, filterFlag} from '#core/flags/flags.ts'
+import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
 import type {Subsz} from '#topics/server/answers.ts'
 import {pagedFlags, ServerRequest, wait} from '#topics/server/request.ts'
 
@@ -15,8 +15,8 @@ export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
   static override flags = {
     ...pagedFlags,
     detail: Flags.boolean({summary: 'Include each subscription'}),
-    'filter-account': filterFlag('ACCOUNT', 'Only subscriptions of this account'),
-    'filter-subject': filterFlag('SUBJECT', 'Only subscriptions that match this subject'),
+    'filter-account': optionalTextFlag('ACCOUNT', 'Only subscriptions of this account'),
+    'filter-subject': optionalTextFlag('SUBJECT', 'Only subscriptions that match this subject'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'detail', 'filter-subject']}]
 

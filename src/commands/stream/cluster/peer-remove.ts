@@ -1,7 +1,7 @@
 import {CliError, MissingArgument, NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples, override, yes} from '#core/flags/flags.ts'
+import {Args, confirmation, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
 import type {LossPlan, LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeReplica} from '#core/jetstream/api/destructive/requests.ts'
 import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
@@ -34,7 +34,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   static override flags = {
     all: offerAll,
     ...confirmation,
-    force: override('Skip the confirmation, and remove even the only copy'),
+    force: forceOverrideFlag('Skip the confirmation, and remove even the only copy'),
     yes,
   }
 

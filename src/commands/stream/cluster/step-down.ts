@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
-import {examples, filterFlag, force} from '#core/flags/flags.ts'
-import {all, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {examples, force, optionalTextFlag} from '#core/flags/flags.ts'
+import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {stepDown, streamGroup} from '#core/jetstream/cluster/step-down.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
@@ -14,8 +14,8 @@ export default class StreamClusterStepDown extends NatsCommand {
   static override examples = examples('ORDERS')
   static override args = {stream: streamArg}
   static override flags = {
-    all,
-    preferred: filterFlag('SERVER', 'Preferred new leader'),
+    all: allStreamsFlag,
+    preferred: optionalTextFlag('SERVER', 'Preferred new leader'),
     force: {...force, summary: 'Do not prompt for a stream'},
   }
 

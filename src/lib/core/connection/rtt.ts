@@ -1,5 +1,5 @@
 import {lookup} from 'node:dns/promises'
-import {failure} from '#core/base/errors.ts'
+import {deferredRejection} from '#core/base/errors.ts'
 import {largest, smallest} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {formatUrl, isIpAddress, type Server} from '#core/wire/server.ts'
@@ -34,7 +34,7 @@ export async function measureRoundTrips(
   reporter: Reporter,
 ): Promise<RoundTrips> {
   const only = {...settings, server: {...settings.server, value: [server]}}
-  const {failed: lost, fail: lose} = failure()
+  const {failed: lost, fail: lose} = deferredRejection()
 
   const connection = await openConnection(only, {reporter, lost: lose}, {onlyGiven: true})
   const measure = async () => {

@@ -4,7 +4,7 @@ import type {
   QueuedIterator,
   Status,
 } from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
 import {getLink} from '#core/wire/link.ts'
 
@@ -24,7 +24,7 @@ export type LifeEvents = {
 }
 
 /** Reports connection events until the returned function is called. */
-export function watchLife(connection: NatsConnection, events: LifeEvents): () => void {
+export function watchConnection(connection: NatsConnection, events: LifeEvents): () => void {
   const statuses = connection.status() as QueuedIterator<Status>
   let stopped = false
   let silence = 0
@@ -71,10 +71,10 @@ export async function whileConnected(
   options: WatchedWork,
 ) {
   const {interrupt, check, interval = 250, ...events} = options
-  const {failed, fail} = failure()
+  const {failed, fail} = deferredRejection()
   const closed = () =>
     fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
-  const stopWatching = watchLife(connection, {...events, closed})
+  const stopWatching = watchConnection(connection, {...events, closed})
   const runCheck = async () => check?.()
   const timer = check && setCheckInterval(() => runCheck().catch(fail), interval)
   let end = () => {}

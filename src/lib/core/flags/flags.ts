@@ -127,7 +127,7 @@ export const bytesFlag = valueFlag(
 )
 
 /** A duration in nanoseconds, like the server's. */
-export const nanoseconds = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION)
+export const durationNsFlag = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION)
 
 /** A whole number from 0; accepts `10k` and `1M`. */
 export const count = valueFlag('COUNT', A_COUNT, parseNumber, NUMBER)
@@ -210,7 +210,7 @@ export const dryRunFlag = (summary: string) => withFacts(boolean({summary}), {is
  * A flag `force` that overrides a refusal, such as that to replace a file. Unlike with a prompt,
  * --yes is no alias of this flag.
  */
-export const override = (summary: string) => boolean({char: 'f', summary})
+export const forceOverrideFlag = (summary: string) => boolean({char: 'f', summary})
 
 /** For a command that asks, and whose --force also overrides a refusal. */
 export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
@@ -437,7 +437,7 @@ export const repeatable = (helpValue: string, summary: string, options: TextOpti
   })
 
 /** A text that selects what a command works on; empty text counts as not given. */
-export const filterFlag = (helpValue: string, summary: string) =>
+export const optionalTextFlag = (helpValue: string, summary: string) =>
   string({...emptyIsNone, helpValue, summary})
 
 /** The examples of a command, by what follows its name: `examples('ORDERS --keep 100')`. */

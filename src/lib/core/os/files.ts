@@ -55,7 +55,7 @@ export function readIfExists(path: string): string | undefined {
  * Pipes and devices are written to.
  */
 export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
-  const stream = streamAt(path)
+  const stream = findPipeOrDevice(path)
   if (stream !== undefined) {
     writeToStream(stream, text)
     return
@@ -90,7 +90,7 @@ export function writeToStream(stream: string | number, text: string | Uint8Array
  * The path or descriptor to write to if a path is a pipe, a device or an open file of this process
  * (`-`, `/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
  */
-export function streamAt(path: string): string | number | undefined {
+export function findPipeOrDevice(path: string): string | number | undefined {
   const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD.get(path)
   if (descriptor !== undefined) return Number(descriptor)
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)

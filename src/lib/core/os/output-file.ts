@@ -21,7 +21,14 @@ import {tmpdir} from 'node:os'
 import {basename, dirname, join} from 'node:path'
 import {CliError, describeError} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {followLink, makeFolder, statIfExists, streamAt, writeToStream, writeWhole} from './files.ts'
+import {
+  findPipeOrDevice,
+  followLink,
+  makeFolder,
+  statIfExists,
+  writeToStream,
+  writeWhole,
+} from './files.ts'
 import {partialPath, removeAbandoned} from './partial-file.ts'
 import {renameFile} from './platform.ts'
 import {writeToDescriptor} from './write.ts'
@@ -157,7 +164,7 @@ function copyContent(draft: string, target: string): void {
  * @param mode of a new file
  */
 export function writeReport(path: string, text: string | Uint8Array, mode: number): void {
-  const stream = streamAt(path)
+  const stream = findPipeOrDevice(path)
   if (stream !== undefined) {
     writeToStream(stream, text)
     return
@@ -199,7 +206,7 @@ export function watchReplacement(path: string, reporter: Reporter): () => void {
 
 function hasContent(path: string): boolean {
   try {
-    return streamAt(path) === undefined && statSync(path).size > 0
+    return findPipeOrDevice(path) === undefined && statSync(path).size > 0
   } catch {
     // If the path is invalid, writing fails with a better error.
     return false

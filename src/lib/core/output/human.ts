@@ -9,7 +9,7 @@ const toLocal = (date: Date): Date =>
   isSystemInUtc() ? date : new Date(date.getTime() - 60_000 * date.getTimezoneOffset())
 
 /** Local time of day: `HH:MM:SS`. */
-export function clock(date = new Date()): string {
+export function formatTimeOfDay(date = new Date()): string {
   const local = toLocal(date)
   return `${two(local.getUTCHours())}:${two(local.getUTCMinutes())}:${two(local.getUTCSeconds())}`
 }
@@ -17,7 +17,7 @@ export function clock(date = new Date()): string {
 /** Local date and time: `2026-11-21 21:13:05`. */
 export function dateTime(date: Date): string {
   const local = toLocal(date)
-  return `${local.getUTCFullYear()}-${two(local.getUTCMonth() + 1)}-${two(local.getUTCDate())} ${clock(date)}`
+  return `${local.getUTCFullYear()}-${two(local.getUTCMonth() + 1)}-${two(local.getUTCDate())} ${formatTimeOfDay(date)}`
 }
 
 /** For file names: `20261121-211305`. */

@@ -1,4 +1,4 @@
-import {type ErrorDescription, failure} from '#core/base/errors.ts'
+import {deferredRejection, type ErrorDescription} from '#core/base/errors.ts'
 import {closeQueues, findQueue, waitForReaders} from '#core/os/pipe-queue.ts'
 import {isClosed, isWindows} from '#core/os/platform.ts'
 import {writeToOutput} from '#core/os/write.ts'
@@ -21,7 +21,7 @@ let ignored: {error?: unknown; closed?: () => void} | undefined
  * written.
  */
 export function watchOutput(): Promise<never> {
-  const watched = failure()
+  const watched = deferredRejection()
   ignored = undefined
   lastLines = []
   takeUnseen()

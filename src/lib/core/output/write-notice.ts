@@ -1,4 +1,4 @@
-import {clock} from './human.ts'
+import {formatTimeOfDay} from './human.ts'
 import {paragraph} from './paragraph.ts'
 import type {Notice} from './reporter.ts'
 import {styled} from './sanitize.ts'
@@ -6,7 +6,7 @@ import {writeError} from './stdout.ts'
 
 /** Prints a line with the time on stderr. A terminal wraps warnings. */
 export function writeNotice({text, isWarning}: Notice): void {
-  const start = `${clock()} `
+  const start = `${formatTimeOfDay()} `
   // Commands on their own lines are not wrapped, so that they can be copied.
   const [prose = ''] = text.split('\n  nats ')
   const line = isWarning ? paragraph(start, prose, start.length) : start + prose

@@ -1,13 +1,13 @@
 import {parseDuration} from '#core/base/units.ts'
-import {emptyIsNone, Flags, filterFlag, textFlag, valueFlag} from '#core/flags/flags.ts'
+import {emptyIsNone, Flags, optionalTextFlag, textFlag, valueFlag} from '#core/flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>
   Flags.string({...emptyIsNone, helpValue: 'TAG', multiple: true, multipleNonGreedy: true, summary})
 
 export const selection = {
-  host: filterFlag('NAME', 'Only the server with this name'),
-  cluster: filterFlag('NAME', 'Only servers in this cluster'),
+  host: optionalTextFlag('NAME', 'Only the server with this name'),
+  cluster: optionalTextFlag('NAME', 'Only servers in this cluster'),
   tags: tagsFlag('Only servers with this tag (repeatable: all must match)'),
 }
 

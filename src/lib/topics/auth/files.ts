@@ -4,7 +4,7 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {readInputBytes, readInputText} from '#core/message/stdin.ts'
-import {streamAt, writeOwnFile} from '#core/os/files.ts'
+import {findPipeOrDevice, writeOwnFile} from '#core/os/files.ts'
 import {extractKey, getSeed, kindOfKey} from './jwt/nkeys.ts'
 import {findKey, keyFile, type User} from './store/store.ts'
 
@@ -39,7 +39,7 @@ export const readPublicKey = async (keyOrFile: string): Promise<KeyPair> =>
 
 /** Refuses to replace a file, which may be the only copy of a key, without --force. */
 export function refuseExisting(file: string, force = false): void {
-  if (force || streamAt(file) !== undefined || !existsSync(file)) return
+  if (force || findPipeOrDevice(file) !== undefined || !existsSync(file)) return
   throw new CliError(`${quote(file)} exists`, {
     exitCode: ExitCode.Conflict,
     hint: '--force replaces it',

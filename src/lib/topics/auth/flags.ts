@@ -3,8 +3,8 @@ import {maskUrls} from '#core/base/secrets.ts'
 import {
   Flags,
   type FlagValues,
+  forceOverrideFlag,
   mayBeEmpty,
-  override,
   repeatable,
   textFlag,
 } from '#core/flags/flags.ts'
@@ -19,7 +19,7 @@ export const sealFlags = {
     default: true,
     summary: 'Encrypted data is base64; --no-b64 for bytes',
   }),
-  force: override('Replace an existing --output file'),
+  force: forceOverrideFlag('Replace an existing --output file'),
 }
 
 export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyIsNone: true})

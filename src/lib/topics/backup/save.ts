@@ -1,11 +1,11 @@
 import {closeSync, openSync, writeFileSync} from 'node:fs'
 import {createInbox} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, describeError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject} from '#core/base/json.ts'
 import {poll, retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
@@ -217,7 +217,7 @@ async function takeSnapshot(
 
   const file = openSync(path, 'w')
   const download = startDownload(api, file, hooks)
-  const unwatch = watchLife(api.connection, {
+  const unwatch = watchConnection(api.connection, {
     lost: () => download.fail(new TransferError('the connection was lost')),
   })
   const stopMeasuring = getLink(api.connection).watchSpeed()
@@ -294,7 +294,7 @@ function watchLeader(api: JetStreamApi, stream: string, fail: (error: Error) => 
 /** Writes the chunks of a snapshot to a file. */
 function startDownload({connection, timeout}: JetStreamApi, file: number, hooks: SaveHooks) {
   const meter = new ArchiveMeter()
-  const {failed, fail: reject} = failure()
+  const {failed, fail: reject} = deferredRejection()
   let resolveComplete = () => {}
   const complete = new Promise<void>((resolve) => {
     resolveComplete = resolve

@@ -1,7 +1,7 @@
 import {createInbox, type Msg} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {isObject, type Json, tryJson} from '#core/base/json.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {INTEREST} from '#core/jetstream/api/interest.ts'
 import {waitedTime} from '#core/output/human.ts'
@@ -62,7 +62,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   const chunkSize = Math.min(CHUNK_BYTES, connection.info?.max_payload ?? CHUNK_BYTES)
   const link = getLink(connection)
   const inbox = createInbox(inboxPrefix(connection))
-  const {failed, fail} = failure()
+  const {failed, fail} = deferredRejection()
   let resolveConcluded = () => {}
   const concluded = new Promise<void>((resolve) => {
     resolveConcluded = resolve
@@ -132,7 +132,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
       new CliError('the connection was lost during the restore', {exitCode: ExitCode.Unreachable}),
     )
 
-  const unwatch = watchLife(connection, {
+  const unwatch = watchConnection(connection, {
     // A server with the complete archive continues without the connection.
     lost: () => isEnded || lost(),
     renewed: () => isEnded && end(),

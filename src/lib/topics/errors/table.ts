@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {parseDocument} from '#core/documents/json-file.ts'
-import {filterFlag} from '#core/flags/flags.ts'
+import {optionalTextFlag} from '#core/flags/flags.ts'
 import {readNamedFile} from '#core/os/files.ts'
 import {conform} from '#core/system-api/conform.ts'
 import codes from './codes.json'
@@ -30,7 +30,7 @@ export const NO_ERROR: ErrorCode = {
   help: '',
 }
 
-export const errorsFlag = filterFlag(
+export const errorsFlag = optionalTextFlag(
   'FILE',
   'Table to use instead of the built-in one, as errors.json of the server',
 )

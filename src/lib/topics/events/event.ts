@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
-import {clock, dateTime} from '#core/output/human.ts'
+import {dateTime, formatTimeOfDay} from '#core/output/human.ts'
 import {renderRecord, type Section} from '#core/output/layout/record.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import {type Styles, styled, styles, type Text} from '#core/output/sanitize.ts'
@@ -200,7 +200,7 @@ const toRows = (facts: EventFacts): Section['rows'] =>
 
 /** The time of day, and the date unless it is today. */
 const formatTime = (time: Date): string =>
-  time.toDateString() === new Date().toDateString() ? clock(time) : dateTime(time)
+  time.toDateString() === new Date().toDateString() ? formatTimeOfDay(time) : dateTime(time)
 
 const SCHEMAS = 'https://raw.githubusercontent.com/nats-io/jsm.go/master/schemas'
 

@@ -3,7 +3,7 @@ import {type Integer, least, plus} from '#core/base/integers.ts'
 import {atMost, type Loss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {look} from '#core/jetstream/change/refusals/dry-run.ts'
+import {tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '#core/jetstream/change/refusals/writes.ts'
 import {storedSize} from '#core/jetstream/loss/publication.ts'
 import {checkDeletable} from '#core/jetstream/loss/remove.ts'
@@ -91,7 +91,11 @@ export class ImportCheck {
     const {api, info} = this.bucket
     if (stored === 0 || this.hasUncounted || !info) return stored
 
-    const subjects = await look('which keys exist', findSubjects(api, info), api.reporter)
+    const subjects = await tryDryRunRequest(
+      'which keys exist',
+      findSubjects(api, info),
+      api.reporter,
+    )
     if (!subjects) return stored
 
     const history = Number(info.config.max_msgs_per_subject)

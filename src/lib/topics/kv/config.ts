@@ -4,7 +4,7 @@ import {
   durationLimit,
   Flags,
   type FlagValues,
-  filterFlag,
+  optionalTextFlag,
   repeatable,
   sizeLimit,
   textFlag,
@@ -50,8 +50,8 @@ const kvFlags = {
     meaning: 'no markers',
   }),
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
-  'republish-source': filterFlag('SUBJECT', 'Republish values of these keys (default: all)'),
-  'republish-destination': filterFlag('SUBJECT', 'Subject to republish values to'),
+  'republish-source': optionalTextFlag('SUBJECT', 'Republish values of these keys (default: all)'),
+  'republish-destination': optionalTextFlag('SUBJECT', 'Subject to republish values to'),
   'republish-headers': Flags.boolean({summary: 'Republish only headers'}),
   source: repeatable('BUCKET', 'Also copy the keys of this bucket'),
 }
@@ -69,7 +69,7 @@ export const addFlags = {
   ...newBucketFlags,
   ...withFallbacks(kvFlags, {history: '1'}),
   mirror: textFlag('BUCKET', 'Mirror this bucket'),
-  'mirror-domain': filterFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
+  'mirror-domain': optionalTextFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
 }
 
 type Options = FlagValues<typeof addFlags & typeof editFlags>

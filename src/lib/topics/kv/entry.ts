@@ -4,7 +4,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {parseJson, parsePlainJson, toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {isoTime} from '#core/base/units.ts'
-import {Args, mayBeEmpty, nanoseconds} from '#core/flags/flags.ts'
+import {Args, durationNsFlag, mayBeEmpty} from '#core/flags/flags.ts'
 import {type Bucket, type KeyOperation, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {decodeHeaders, type HeaderList, omittedSize} from '#core/message/headers.ts'
 import {encodeHeaderMembers} from '#core/message/record.ts'
@@ -71,7 +71,7 @@ export const valueArg = Args.string({
 })
 
 export const ttl = (what: string) =>
-  nanoseconds({summary: `${what} after this time, in whole seconds`})
+  durationNsFlag({summary: `${what} after this time, in whole seconds`})
 
 /** Help text of the commands that write a new value of an existing key. */
 export const TTL_NOTE =

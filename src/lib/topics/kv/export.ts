@@ -4,7 +4,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {writeMessages} from '#core/jetstream/read/output.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
-import {followLink, streamAt} from '#core/os/files.ts'
+import {findPipeOrDevice, followLink} from '#core/os/files.ts'
 import {chooseDraft, replaceWithDraft, watchReplacement} from '#core/os/output-file.ts'
 import {removeAbandoned} from '#core/os/partial-file.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
@@ -59,7 +59,7 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
  * directly.
  */
 async function writeFileAtomically<T>(path: string, work: (fd: number) => Promise<T>): Promise<T> {
-  const stream = streamAt(path)
+  const stream = findPipeOrDevice(path)
   if (typeof stream === 'number') return work(stream)
 
   const target = stream ?? followLink(path)

@@ -12,12 +12,12 @@ import type {HeaderList} from '#core/message/headers.ts'
 import {
   chunkSubject,
   getChunkSubject,
+  getMetaBySubject,
   metaSubject,
   type ObjectMeta,
   removeChunks,
   type StoredMeta,
   type StoredObject,
-  storedAt,
 } from './meta.ts'
 
 /** It is unknown whether the metadata is stored, so the chunks must be kept. */
@@ -52,7 +52,7 @@ export async function commit(
 
   const message = {subject, headers, data: Buffer.from(toJson(meta))}
   const publish = () => publishOne(api, message, {isInDomain: true})
-  const current = async () => (await storedAt(api, bucket, subject))?.revision ?? 0
+  const current = async () => (await getMetaBySubject(api, bucket, subject))?.revision ?? 0
   let unknown: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {
     try {
@@ -65,7 +65,7 @@ export async function commit(
       else if (error instanceof UnclearAnswerError) unknown = toUnknown(error)
       else if (!isConflict && !unknown) throw error
 
-      const found = await storedAt(api, bucket, subject).catch(() => undefined)
+      const found = await getMetaBySubject(api, bucket, subject).catch(() => undefined)
       // It was stored, but the acknowledgement was lost.
       if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) {
         return {...found, meta}

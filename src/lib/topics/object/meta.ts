@@ -138,7 +138,7 @@ export async function findStored(
 ): Promise<StoredObject | undefined> {
   const findOthers = () => findOnOtherSubjects(api, bucket, name)
   const [usual, early] = await allInOrder([
-    storedAt(api, bucket, metaSubject(bucket, name)),
+    getMetaBySubject(api, bucket, metaSubject(bucket, name)),
     mayBeNew ? findOthers() : undefined,
   ])
   if (exists(usual)) return usual
@@ -161,7 +161,7 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
   const lookups = [...subjects].map(async (subject) => {
     try {
       const {total} = await requestSubjects(api.asOptional, toStreamName(OBJECT, bucket), subject)
-      const stored = total > 0 ? await storedAt(api.asOptional, bucket, subject) : undefined
+      const stored = total > 0 ? await getMetaBySubject(api.asOptional, bucket, subject) : undefined
       return stored?.meta?.name === name ? stored : undefined
     } catch (error) {
       if (!isDeniedOrAbsent(api, error)) throw error
@@ -169,13 +169,13 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
     }
   })
   if (/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) {
-    lookups.unshift(storedAt(api, bucket, metaSubject(bucket, name, 'latin1')))
+    lookups.unshift(getMetaBySubject(api, bucket, metaSubject(bucket, name, 'latin1')))
   }
   return (await Promise.all(lookups)).filter((stored) => stored !== undefined)
 }
 
 /** The newest metadata on a subject; undefined if there is none. */
-export async function storedAt(
+export async function getMetaBySubject(
   api: JetStreamApi,
   bucket: string,
   subject: string,

@@ -58,7 +58,7 @@ type PutHooks = {
 }
 
 /** @throws UsageError for chunks that are larger than the server accepts */
-export function checkChunkSize(api: JetStreamApi, chunkSize: number | undefined): number {
+export function resolveChunkSize(api: JetStreamApi, chunkSize: number | undefined): number {
   const limit = getServerInfo(api.connection).max_payload
   if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
   if (chunkSize <= limit) return chunkSize
@@ -78,7 +78,7 @@ const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, Chun
  * chunks of the replaced object are removed. If two uploads use one name, the one that stores its
  * metadata first wins. A failed upload removes its chunks.
  *
- * @throws UsageError as checkChunkSize; CliError if the bucket is full (1), the name has changed
+ * @throws UsageError as resolveChunkSize; CliError if the bucket is full (1), the name has changed
  *   (8), or chunks of the replaced object remain (9); as Source.read
  */
 export async function putObject(
@@ -87,7 +87,7 @@ export async function putObject(
   object: NewObject,
   hooks: PutHooks,
 ) {
-  const chunkSize = checkChunkSize(api, object.chunkSize)
+  const chunkSize = resolveChunkSize(api, object.chunkSize)
   /** Subjects of failed attempts whose chunks could not be removed yet. */
   const remaining = new Set<string>()
 

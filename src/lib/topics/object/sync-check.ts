@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
-import {look} from '#core/jetstream/change/refusals/dry-run.ts'
+import {tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '#core/jetstream/change/refusals/writes.ts'
 import {bytes} from '#core/output/human.ts'
 import type {SyncAction} from './sync.ts'
@@ -16,7 +16,7 @@ export async function findRefused(
   actions: SyncAction[],
 ): Promise<Map<SyncAction, unknown>> {
   const refused = new Map<SyncAction, unknown>()
-  const info = await look(
+  const info = await tryDryRunRequest(
     `the settings of bucket ${bucket}`,
     bucketInfo(api, OBJECT, bucket),
     api.reporter,

@@ -226,16 +226,15 @@ export const redundantFlags: RedundantFlags[] = [
   {flags: ['sleep', 'jitter'], beside: ['atomic'], why: 'a batch is sent at once'},
 ]
 
+export const usesJetStream = (flags: PublishFlags): boolean =>
+  Boolean(flags.jetstream || flags.atomic || isScheduled(flags))
+
 /**
  * Checks the command line before connecting.
  *
- * @returns whether messages are for streams, because of --jetstream, --atomic or a schedule
  * @throws UsageError
  */
-export function checkPublish(
-  args: {subject?: string; body?: string},
-  flags: PublishFlags,
-): boolean {
+export function checkPublish(args: {subject?: string; body?: string}, flags: PublishFlags): void {
   if (args.subject === undefined && !flags.ndjson) {
     throw new MissingArgument("required argument 'subject' not provided")
   }
@@ -252,7 +251,6 @@ export function checkPublish(
   if (flags.reply !== undefined) checkSubject(flags.reply, '--reply')
   checkSchedule(flags, parseHeaders(flags.header))
 
-  const storing = flags.jetstream || flags.atomic || isScheduled(flags)
   const severalBodies =
     flags.ndjson || (flags['send-on'] === 'newline' && readsStdin(args.body, flags['force-stdin']))
   if (flags.atomic && !severalBodies) {
@@ -267,7 +265,7 @@ export function checkPublish(
       'without --count, messages are published until stdin ends',
     )
   }
-  if (flags['keep-going'] && !storing) {
+  if (flags['keep-going'] && !usesJetStream(flags)) {
     throw new UsageError(
       '--keep-going needs --jetstream: without it the server does not report rejected messages',
     )
@@ -278,8 +276,6 @@ export function checkPublish(
       'without a pause, the list of refused messages could fill the memory',
     )
   }
-
-  return storing === true
 }
 
 export type Pacing = {sleep?: number; jitter?: number; pace?: number}
@@ -292,7 +288,7 @@ export const hasPauses = ({sleep, jitter}: Pacing): boolean =>
  * Returns the milliseconds to wait before a message, for --sleep, --jitter and --pace. To be called
  * once per message.
  */
-export function waitBefore({
+export function createPacer({
   sleep = 0,
   jitter = 0,
   pace,

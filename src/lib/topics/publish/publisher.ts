@@ -9,7 +9,7 @@ import {openStdin} from '#core/message/stdin.ts'
 import {counted} from '#core/output/human.ts'
 import {flood, frame} from '#core/wire/flood.ts'
 import {encodedHeaders} from '#core/wire/internals.ts'
-import {hasPauses, type Pacing, waitBefore} from './flags.ts'
+import {createPacer, hasPauses, type Pacing} from './flags.ts'
 
 type PublisherOptions = {
   reply?: string
@@ -65,7 +65,7 @@ export class Publisher {
         await this.flood(composer.message(undefined, 1), count, signal, progress)
       } else {
         const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
-        const getDelay = waitBefore(options)
+        const getDelay = createPacer(options)
         for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
           for (const message of composer.messages(bodies, count)) {
             signal.throwIfAborted()

@@ -20,7 +20,7 @@ type SendOptions = {
  *
  * @returns `elapsed` is in nanoseconds
  */
-export async function send(
+export async function publishCore(
   nc: NatsConnection,
   composer: Composer,
   flags: PublishFlags,

@@ -12,16 +12,16 @@ import {parseHeaders} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {openStdin} from '#core/message/stdin.ts'
 import {outputBusy, waitForOutput} from '#core/os/pipe-queue.ts'
-import {clock, counted, duration, number} from '#core/output/human.ts'
+import {counted, duration, formatTimeOfDay, number} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
 import {
+  createPacer,
   hasPauses,
   isScheduled,
   MAX_LOGGED_MESSAGES,
   type PublishFlags,
-  waitBefore,
   withSchedule,
 } from './flags.ts'
 import {publishNeeds} from './needs.ts'
@@ -50,7 +50,7 @@ export type StoreOutput = {
  *
  * @throws CliError if not everything is stored, after a warning with the number of stored messages
  */
-export async function store(
+export async function publishToStream(
   api: JetStreamApi,
   composer: Composer,
   flags: PublishFlags,
@@ -169,7 +169,7 @@ class StoreRun {
     const {composer, flags, publisher, progress, schedules} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
     const isOneByOne = hasPauses(flags) || (composer.single && !this.isMany)
-    const getDelay = waitBefore(flags)
+    const getDelay = createPacer(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
@@ -258,7 +258,7 @@ class StoreRun {
 
   private printLines(): void {
     if (this.lines.length === 0) return
-    const text = this.lines.join(`\n${clock()} `)
+    const text = this.lines.join(`\n${formatTimeOfDay()} `)
     this.lines = []
     this.output.reporter.notice(text)
   }

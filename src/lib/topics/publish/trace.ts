@@ -1,5 +1,5 @@
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {tryJson} from '#core/base/json.ts'
 import {firstVersion, serverHas} from '#core/base/server-versions.ts'
@@ -41,7 +41,7 @@ export async function traceMessage(
   }
 
   const inbox = createInbox(inboxPrefix(nc))
-  const refused = failure()
+  const refused = deferredRejection()
   let count = 0
   let started = 0
   let onHop: (hop: Hop) => void = () => {}

@@ -4,7 +4,7 @@ import type {Json} from '#core/base/json.ts'
 import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {objectType} from '#core/expression/types.ts'
-import {Flags, filterFlag} from '#core/flags/flags.ts'
+import {Flags, optionalTextFlag} from '#core/flags/flags.ts'
 import {bytes, number, span} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {join} from '#core/output/sanitize.ts'
@@ -39,12 +39,12 @@ type State = keyof typeof STATES
 
 export const connectionFlags = {
   sort: sortFlag(SORTS, 'subs'),
-  subject: filterFlag('SUBJECT', 'Only connections with a subscription to this subject'),
-  username: filterFlag('USER', 'Only connections of this user'),
+  subject: optionalTextFlag('SUBJECT', 'Only connections with a subscription to this subject'),
+  username: optionalTextFlag('USER', 'Only connections of this user'),
   state: Flags.option({options: Object.keys(STATES) as State[]})({
     summary: 'Open connections, closed ones, or both (default open)',
   }),
-  'closed-reason': filterFlag(
+  'closed-reason': optionalTextFlag(
     'REASON',
     'Only closed connections whose reason contains this text, ignoring case',
   ),

@@ -2,7 +2,7 @@ import type {GoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, Flags, type FlagValues, filterFlag, valueFlag} from '#core/flags/flags.ts'
+import {count, Flags, type FlagValues, optionalTextFlag, valueFlag} from '#core/flags/flags.ts'
 import {openStdin, readObjects} from '#core/message/stdin.ts'
 import {number} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
@@ -28,7 +28,7 @@ const seconds = valueFlag(
 )
 
 export const checkFlags = {
-  'raft-group': filterFlag('NAME', 'Only this Raft group'),
+  'raft-group': optionalTextFlag('NAME', 'Only this Raft group'),
   health: Flags.boolean({summary: 'Check the health of the servers too'}),
   expected: count({summary: 'Expected number of servers; fewer are an error'}),
   unsynced: Flags.boolean({summary: 'Show only replicas that are out of sync'}),

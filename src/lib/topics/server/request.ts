@@ -2,7 +2,7 @@ import type {GoClient} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
 import {parseJson, toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, countArg, type FlagValues, filterFlag} from '#core/flags/flags.ts'
+import {count, countArg, type FlagValues, optionalTextFlag} from '#core/flags/flags.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {write} from '#core/output/stdout.ts'
 import type {Answer} from '#core/system-api/answer.ts'
@@ -23,8 +23,8 @@ export const wait = countArg({
 /** For responses with a paged list. */
 export const pagedFlags = {
   // For other commands, --host selects a server by its name.
-  name: filterFlag('NAME', 'Only the server with this name'),
-  host: filterFlag('HOST', 'Only servers that listen on this host name or address'),
+  name: optionalTextFlag('NAME', 'Only the server with this name'),
+  host: optionalTextFlag('HOST', 'Only servers that listen on this host name or address'),
   cluster: selection.cluster,
   tags: selection.tags,
   limit: count({summary: 'Print one page with this many entries instead of the whole list'}),

@@ -2,7 +2,7 @@ import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {plus, readInteger} from '#core/base/integers.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {copyObject} from '#core/base/objects.ts'
-import {Args, filterFlag} from '#core/flags/flags.ts'
+import {Args, optionalTextFlag} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {age, counted, localTime, number, span} from '#core/output/human.ts'
 import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
@@ -213,7 +213,7 @@ export const instanceArgs = {
   id: Args.string({description: 'Only the instance with this id'}),
 }
 export const instanceFlags = {
-  id: filterFlag('ID', 'Only the instance with this id; the same as the argument'),
+  id: optionalTextFlag('ID', 'Only the instance with this id; the same as the argument'),
 }
 
 /** @throws UsageError for an invalid name, or if the id is given as argument and flag */

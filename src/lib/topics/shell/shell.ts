@@ -16,7 +16,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {clearScreen} from '#core/output/sanitize.ts'
 import {flush, printError, write} from '#core/output/stdout.ts'
 import {columns} from '#core/output/terminal.ts'
-import {type RunningProgram, type Session, SHELL_FLAGS} from '#core/program.ts'
+import {type RunningProgram, SHELL_FLAGS, type ShellSession} from '#core/program.ts'
 import {findProgram, listPlugins} from '#topics/plugins/find.ts'
 import {refuseAmbiguous} from './ambiguity.ts'
 import {CmdScript} from './cmd.ts'
@@ -83,7 +83,7 @@ type Options = {
 }
 
 /** Runs command lines with common settings over one connection. */
-export class Shell implements Session {
+export class Shell implements ShellSession {
   private readonly options: Options
   private readonly pool: ConnectionPool
   private readonly settings: ShellSettings
@@ -294,13 +294,13 @@ export class Shell implements Session {
   /** Sockets that were opened by the running command. */
   private sockets: unknown[] = []
 
-  async connect(...[settings, events]: Parameters<Session['connect']>) {
+  async connect(...[settings, events]: Parameters<ShellSession['connect']>) {
     const connection = await this.pool.connect(settings, events)
     this.sockets = await this.pool.sockets()
     return connection
   }
 
-  async release(...[connection, isReusable]: Parameters<Session['release']>): Promise<void> {
+  async release(...[connection, isReusable]: Parameters<ShellSession['release']>): Promise<void> {
     await this.pool.release(connection, isReusable)
     this.sockets = await this.pool.sockets()
   }

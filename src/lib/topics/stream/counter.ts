@@ -4,7 +4,7 @@ import {isObject, tryJson} from '#core/base/json.ts'
 import {toObject} from '#core/base/objects.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
-import {Args, filterFlag} from '#core/flags/flags.ts'
+import {Args, optionalTextFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
@@ -161,7 +161,7 @@ export const subjectArg = Args.string({
   parse: async (text) => checkSubject(refusePartialWildcards(text, 'subject')),
 })
 export const valueArg = Args.string({required: true, description: 'Whole number of any size'})
-export const counterStreamFlag = filterFlag(
+export const counterStreamFlag = optionalTextFlag(
   'STREAM',
   'Stream of the counter; by default it is found by its subject',
 )

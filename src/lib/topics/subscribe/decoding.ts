@@ -1,10 +1,10 @@
 import type {Decoder} from '#core/codecs/decoder.ts'
 import type {Format} from '#core/message/format.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
-import {type Received, StreamWriter, Writer} from './writers.ts'
+import {type Received, StdoutWriter, Writer} from './writers.ts'
 
 /** Writes messages with --format. */
-export class FormatWriter extends StreamWriter {
+export class FormatWriter extends StdoutWriter {
   private readonly format: Format
 
   constructor(output: OutputStream, format: Format) {

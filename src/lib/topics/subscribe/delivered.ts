@@ -7,7 +7,7 @@ import {type Acknowledgement, Acknowledger} from '#core/jetstream/consume/acknow
 import {Pull} from '#core/jetstream/consume/pull.ts'
 import {Push} from '#core/jetstream/consume/push.ts'
 import {headerLines, type MessageRecord, renderBody} from '#core/message/record.ts'
-import {clock, goDuration} from '#core/output/human.ts'
+import {formatTimeOfDay, goDuration} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
@@ -18,7 +18,7 @@ import {
   type MessageOrigin,
   RawWriter,
   type Received,
-  StreamWriter,
+  StdoutWriter,
   type Writer,
 } from './writers.ts'
 
@@ -32,7 +32,7 @@ export type DeliveredRecord = MessageRecord & {
 }
 
 /** The text format of `consumer next`. */
-class DeliveryWriter extends StreamWriter {
+class DeliveryWriter extends StdoutWriter {
   write({message: {subject, headers, data}, place}: Received): void {
     const {deliveries, consumerSequence, sequence, pending} = place!
     const where = `tries: ${deliveries} / cons seq: ${consumerSequence} / str seq: ${sequence} / pending: ${pending}`
@@ -40,7 +40,7 @@ class DeliveryWriter extends StreamWriter {
       ? ['', 'Headers:', '', ...headerLines(headers).map((line) => `  ${line}`), '', 'Data:']
       : []
     this.output.writeText(
-      `${[`[${clock()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`,
+      `${[`[${formatTimeOfDay()}] subj: ${subject} / ${where}`, ...lines].join('\n')}\n\n`,
     )
     this.output.write(renderBody(data, {raw: true}))
     this.output.writeText('\n')

@@ -5,7 +5,7 @@ import type {CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkEnd, checkExpected} from './expect.ts'
 import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
-import type {Host} from './host.ts'
+import type {SubscribeEnvironment} from './host.ts'
 import {planLimits} from './limits.ts'
 import type {LimitOptions} from './reception.ts'
 import type {ReportResult} from './report.ts'
@@ -18,7 +18,7 @@ const INTERRUPTED_MS = 300
 /** How long an interrupted command may take to write its backup to the disk. */
 const BACKUP_GRACE_MS = 30_000
 
-export type Delivery = {
+export type MessagePipeline = {
   sink: MessageSink
   limits: LimitOptions
   /** Aborted by an interrupt, or when the command of --trigger fails. */
@@ -29,10 +29,10 @@ export type Delivery = {
 
 /** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
 export async function openDelivery(
-  host: Host,
+  host: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
-): Promise<Delivery> {
+): Promise<MessagePipeline> {
   const {interrupt, interruption, reporter} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
@@ -80,7 +80,7 @@ export async function openDelivery(
 }
 
 async function openBackup(
-  {interruption, reporter}: Host,
+  {interruption, reporter}: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
   acknowledger?: Acknowledger,
@@ -93,7 +93,7 @@ async function openBackup(
 }
 
 async function openWorker(
-  {connections, interruption, reporter}: Host,
+  {connections, interruption, reporter}: SubscribeEnvironment,
   flags: SubscribeFlags,
   stop: AbortSignal,
 ) {
@@ -110,7 +110,10 @@ async function openWorker(
   })
 }
 
-async function openAcknowledger({jetstream}: Host, {expect, count = expect}: SubscribeFlags) {
+async function openAcknowledger(
+  {jetstream}: SubscribeEnvironment,
+  {expect, count = expect}: SubscribeFlags,
+) {
   const {Acknowledger} = await import('#core/jetstream/consume/acknowledger.ts')
   const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()

@@ -5,7 +5,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import type {Message} from '#core/message/headers.ts'
 import {makeFolder, writeWhole} from '#core/os/files.ts'
-import {type Received, StreamWriter, Writer} from './writers.ts'
+import {type Received, StdoutWriter, Writer} from './writers.ts'
 
 /** Messages may be private. */
 const FOLDER_MODE = 0o700
@@ -65,7 +65,7 @@ export class FolderDump extends Writer {
 }
 
 /** Writes the records to stdout, each followed by NUL, for `xargs -0`. */
-export class StreamDump extends StreamWriter {
+export class StreamDump extends StdoutWriter {
   write({message, reply}: Received): void {
     this.output.writeText(`${encodeDump({...message, reply})}\0`)
   }

@@ -230,7 +230,7 @@ export const listIgnoredSubjects = ({'ignore-subject': values}: SubscribeFlags):
  *
  * @throws UsageError
  */
-export function checkRequest(subjects: string[], flags: SubscribeFlags): void {
+export function checkSubscribeFlags(subjects: string[], flags: SubscribeFlags): void {
   for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
   for (const subject of listIgnoredSubjects(flags)) {
     checkSubject(subject, '--ignore-subject:', {wildcards: true})

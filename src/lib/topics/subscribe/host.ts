@@ -5,7 +5,7 @@ import type {Interruption} from '#core/os/signals.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /** The members of NatsCommand that subscribing uses. */
-export type Host = {
+export type SubscribeEnvironment = {
   connections: Connections
   jetstream: () => Promise<JetStreamApi>
   codecs: Codecs

@@ -1,6 +1,6 @@
 import type {Reporter} from '#core/output/reporter.ts'
 import {listIgnoredSubjects, type SubscribeFlags} from './flags.ts'
-import type {Host} from './host.ts'
+import type {SubscribeEnvironment} from './host.ts'
 import type {LimitOptions} from './reception.ts'
 
 /** Says that --timeout does not end the command, unless another flag does. */
@@ -18,7 +18,7 @@ export function explainTimeout(
 
 /** Which messages count, and when the command ends. */
 export async function planLimits(
-  {connections, interrupt}: Host,
+  {connections, interrupt}: SubscribeEnvironment,
   flags: SubscribeFlags,
 ): Promise<LimitOptions> {
   const {expect, count = expect ?? 0} = flags

@@ -1,16 +1,16 @@
 import type {Reporter} from '#core/output/reporter.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
-import type {Delivery} from './delivery.ts'
+import type {MessagePipeline} from './delivery.ts'
 import type {SubscribeFlags} from './flags.ts'
-import type {Host} from './host.ts'
+import type {SubscribeEnvironment} from './host.ts'
 import {Reception, type ReceptionOptions} from './reception.ts'
 
 /** Subscribes to the subjects, or to a new inbox if there are none. */
 export async function receiveFromSubjects(
-  {connections, reporter}: Host,
+  {connections, reporter}: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
-  {sink, limits, stop}: Delivery,
+  {sink, limits, stop}: MessagePipeline,
 ): Promise<void> {
   const nc = await connections.connect()
   const prefix = inboxPrefix(nc)
@@ -27,10 +27,10 @@ export async function receiveFromSubjects(
 
 /** Reads the stream of --stream, or the one that stores the subjects. */
 export async function receiveFromStream(
-  {jetstream, reporter}: Host,
+  {jetstream, reporter}: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
-  {sink, limits, stop}: Delivery,
+  {sink, limits, stop}: MessagePipeline,
 ): Promise<void> {
   const {readStream} = await import('./stream/read.ts')
   const log = writesFiles(flags) ? reporter.withoutOptional() : reporter

@@ -1,7 +1,7 @@
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay, setDeadline} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {matcher} from '#core/message/subject.ts'
 import {duration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -210,7 +210,7 @@ export class Reception implements Listener {
     let total = 0
     let since = 0
 
-    const stopWatching = watchLife(nc, {
+    const stopWatching = watchConnection(nc, {
       lost: (silence) => {
         if (this.closed) return
 

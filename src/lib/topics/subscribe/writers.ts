@@ -117,7 +117,7 @@ export function toReceived(frame: Frame, {number, isReply, from}: Details): Rece
   return {message, number, isReply, time: readWallClock(), reply, acknowledgeTo}
 }
 
-export abstract class StreamWriter extends Writer {
+export abstract class StdoutWriter extends Writer {
   protected readonly output: OutputStream
   protected readonly parts: Parts
   private readonly start = readWallClock()
@@ -147,7 +147,7 @@ export abstract class StreamWriter extends Writer {
 }
 
 /** Writes only bodies, one per line. Creates no object per message, for speed. */
-export class RawWriter extends StreamWriter {
+export class RawWriter extends StdoutWriter {
   private readonly emptyLine: string
 
   /** @param empty stands for an empty body */
@@ -167,7 +167,7 @@ export class RawWriter extends StreamWriter {
   }
 }
 
-export class TextWriter extends StreamWriter {
+export class TextWriter extends StdoutWriter {
   write(received: Received): void {
     const {message, number, isReply, place} = received
     const {subject, reply} = message
@@ -200,7 +200,7 @@ function formatOrigin({subject}: Message, place: MessageOrigin & Delivered): str
 /** The JSON of a message. */
 export type MessageLine = Partial<MessageRecord & PlaceMembers> & {delta?: number}
 
-export class JsonWriter extends StreamWriter {
+export class JsonWriter extends StdoutWriter {
   write(received: Received): void {
     const {message, time, place} = received
     const {headersOnly, subjectsOnly, deltaTime} = this.parts

@@ -1,9 +1,9 @@
 import {expect, onTestFinished, test, vi} from 'vitest'
 import {
   bytes,
-  clock,
   dateTime,
   duration,
+  formatTimeOfDay,
   goDuration,
   number,
   shortList,
@@ -75,7 +75,7 @@ test('numbers have thousands separators', () => expect(number(1234567)).toBe('1,
 
 test('clock and dateTime are local', () => {
   const date = new Date(2026, 10, 21, 9, 3, 5)
-  expect(clock(date)).toBe('09:03:05')
+  expect(formatTimeOfDay(date)).toBe('09:03:05')
   expect(dateTime(date)).toBe('2026-11-21 09:03:05')
 })
 

@@ -4,14 +4,14 @@ import {dropRedundantFlags} from '#core/flags/redundant.ts'
 import {refuseContradictions} from '#core/flags/usage.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {
-  checkRequest,
+  checkSubscribeFlags,
   contradictions,
   readsStream,
   type SubscribeFlags,
 } from '#topics/subscribe/flags.ts'
 import {redundantFlags} from '#topics/subscribe/redundant.ts'
 
-type Flags = Parameters<typeof checkRequest>[1]
+type Flags = Parameters<typeof checkSubscribeFlags>[1]
 
 const STARTS: Record<string, SubscribeFlags> = {
   all: {all: true},
@@ -69,7 +69,7 @@ describe('refused', () => {
   ])('%j %j', (subjects, flags, message) => {
     const refused = expect(() => {
       dropRedundantFlags(redundantFlags, flags, SILENT)
-      checkRequest(subjects, flags)
+      checkSubscribeFlags(subjects, flags)
     })
     refused.toThrow(UsageError)
     refused.toThrow(message)
@@ -87,6 +87,6 @@ test.each<[string[], SubscribeFlags, boolean]>([
   [[], {...DURABLE, last: true}, true],
   [['a', 'b'], {last: true}, true],
 ])('%j %j is fine, and reads a stream: %s', (subjects, flags, isStream) => {
-  expect(() => checkRequest(subjects, flags)).not.toThrow()
+  expect(() => checkSubscribeFlags(subjects, flags)).not.toThrow()
   expect(readsStream(flags)).toBe(isStream)
 })

@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {examples, Flags, override, positiveDuration, textFlag} from '#core/flags/flags.ts'
+import {examples, Flags, forceOverrideFlag, positiveDuration, textFlag} from '#core/flags/flags.ts'
 import {checkSubject, covers} from '#core/message/subject.ts'
 import {findExported, sharedArgs} from '#topics/auth/change/exports.ts'
 import {signActivation} from '#topics/auth/change/imports.ts'
@@ -25,7 +25,7 @@ export default class AuthAccountExportsActivation extends AccountCommand {
     subject: textFlag('SUBJECT', 'Limit the token to this part of an export with wildcards'),
     expiry: positiveDuration({summary: 'How long the token is valid (default: always)'}),
     output: textFlag('FILE', 'Write to this file instead of stdout'),
-    force: override('Replace an existing --output file'),
+    force: forceOverrideFlag('Replace an existing --output file'),
   }
 
   async run() {

@@ -1,7 +1,14 @@
 import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {tryJson} from '#core/base/json.ts'
-import {count, durationFlag, examples, Flags, filterFlag, withFallbacks} from '#core/flags/flags.ts'
+import {
+  count,
+  durationFlag,
+  examples,
+  Flags,
+  optionalTextFlag,
+  withFallbacks,
+} from '#core/flags/flags.ts'
 import {dateTime, goDuration, number} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {conform} from '#core/system-api/conform.ts'
@@ -21,7 +28,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
   static override aliases = ['server:watch:api:req']
   static override examples = examples('--account APP', '--no-record-consumer --rate 10s')
   static override flags = {
-    account: filterFlag('NAME', 'Only requests of this account'),
+    account: optionalTextFlag('NAME', 'Only requests of this account'),
     top: count({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
     ...withFallbacks(
       {rate: durationFlag({summary: 'Count the requests of this last period'})},

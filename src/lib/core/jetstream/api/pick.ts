@@ -123,7 +123,7 @@ export async function askSequence(question: string, answer: string): Promise<Int
   return parseCount(await askText(question, answer, '', check))!
 }
 
-export const all = Flags.boolean({
+export const allStreamsFlag = Flags.boolean({
   char: 'a',
   summary: 'Include the streams of key-value buckets and object stores',
 })

@@ -5,8 +5,8 @@ import {
   emptyIsNone,
   Flags,
   type FlagValues,
-  filterFlag,
   mayBeEmpty,
+  optionalTextFlag,
   repeatable,
   sizeLimit,
   withFacts,
@@ -37,7 +37,7 @@ export const bucketFlags = {
     ...emptyIsNone,
     aliases: ['tag'],
   }),
-  cluster: filterFlag('NAME', 'Placement: in this cluster'),
+  cluster: optionalTextFlag('NAME', 'Placement: in this cluster'),
   compress: withFacts(Flags.boolean({allowNo: true, summary: 'Compress the data on disk'}), {
     spellings: {s2: 'true', none: 'false'},
   }),

@@ -131,7 +131,7 @@ export async function changeConfig<T extends Json, Info>(
     )
   }
 
-  return withFile(api, file, fields, () => change(config))
+  return withConfigFileChecks(api, file, fields, () => change(config))
 }
 
 /**
@@ -307,7 +307,7 @@ export function checkKnownFields({path, config}: ConfigFile, fields: Fields): vo
  *
  * @param file undefined if the configuration has another origin
  */
-export async function withFile<T>(
+export async function withConfigFileChecks<T>(
   api: JetStreamApi,
   file: ConfigFile | undefined,
   fields: Fields,

@@ -13,7 +13,7 @@ import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
-import {look} from './refusals/dry-run.ts'
+import {tryDryRunRequest} from './refusals/dry-run.ts'
 import {
   type Added,
   type ChangeDialog,
@@ -25,7 +25,7 @@ import {
 import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
 import {checkAddedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
-import {chooseWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
+import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
 
 /**
@@ -69,7 +69,10 @@ export async function addStream(
     effect: `create ${title}`,
     operation: existing ? undefined : operation,
     fields: getFields(given),
-    warnings: [...findStreamWarnings(title, {...config, ...chooseWindow(given)}), ...skipped],
+    warnings: [
+      ...findStreamWarnings(title, {...config, ...chooseDuplicateWindow(given)}),
+      ...skipped,
+    ],
     forecast: await forecastNewStream(api, title, config, existing !== undefined),
   }
   const announcement = await reviewAddition(changes, api, plan, flags)
@@ -88,7 +91,7 @@ export async function addStream(
  */
 function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false, isReported = false) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
-  if (isDry) return look(`Stream ${config.name}`, find(api.asOptional), api.reporter)
+  if (isDry) return tryDryRunRequest(`Stream ${config.name}`, find(api.asOptional), api.reporter)
   if (listOrigins(config).length > 0) return api.safetyCheck(find)
   return isReported ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
 }

@@ -25,7 +25,13 @@ import {checkSameStream} from './compare.ts'
 import {AccountDefaults, reportChosen} from './complete.ts'
 import {checkReplicaChange} from './single-server.ts'
 import {findDropped, listIgnored, warnOfIgnored} from './verify.ts'
-import {chooseWindow, formatTitle, getFields, type OpenField, type WantedStream} from './wanted.ts'
+import {
+  chooseDuplicateWindow,
+  formatTitle,
+  getFields,
+  type OpenField,
+  type WantedStream,
+} from './wanted.ts'
 
 /**
  * Creates a stream. An existing one with the same configuration is left unchanged.
@@ -45,7 +51,12 @@ export async function createStream(
   const needs = configNeeds(config, fields)
   await checkFeatures(api, needs)
 
-  const {info, sent, isExisting} = await create(api, wanted, chooseWindow(wanted), announcement)
+  const {info, sent, isExisting} = await create(
+    api,
+    wanted,
+    chooseDuplicateWindow(wanted),
+    announcement,
+  )
 
   const outcome = {sent, saved: info.config, fields}
   const error = findDropped('could not create Stream:', needs, outcome, ExitCode.Failed)

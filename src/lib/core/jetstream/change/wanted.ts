@@ -49,13 +49,16 @@ export const formatTitle = ({config: {name}, bucket}: WantedStream): string =>
   bucket ? `${bucket.noun} ${toBucketName(bucket, name)}` : `Stream ${name}`
 
 /** For a new stream with sources, the default of the server is to detect no duplicates. */
-export function chooseWindow({config, open}: WantedStream): Pick<StreamConfig, 'duplicate_window'> {
+export function chooseDuplicateWindow({
+  config,
+  open,
+}: WantedStream): Pick<StreamConfig, 'duplicate_window'> {
   const needsWindow = open?.includes('duplicate_window') && getsFirstWindow(config)
   return needsWindow ? {duplicate_window: defaultWindow(config)} : {}
 }
 
 /** Those of the fields that have no value. */
-export const listOpen = (given: {[field in OpenField]?: unknown}): OpenField[] =>
+export const listUnsetFields = (given: {[field in OpenField]?: unknown}): OpenField[] =>
   (Object.keys(given) as OpenField[]).filter((field) => given[field] === undefined)
 
 export const toWantedBucket = (
@@ -65,12 +68,12 @@ export const toWantedBucket = (
 ): WantedStream => ({
   config,
   bucket,
-  open: listOpen({max_bytes: size, num_replicas: replicas, duplicate_window: undefined}),
+  open: listUnsetFields({max_bytes: size, num_replicas: replicas, duplicate_window: undefined}),
 })
 
 /** Files have -1 for a size that nobody chose, such as those of `--output` and `info --json`. */
-export const listOpenInFile = (config: StreamConfig, sizeFlag?: Integer): OpenField[] =>
-  listOpen({
+export const listUnsetInFile = (config: StreamConfig, sizeFlag?: Integer): OpenField[] =>
+  listUnsetFields({
     max_bytes: Number(config.max_bytes) > 0 ? config.max_bytes : sizeFlag,
     num_replicas: config.num_replicas,
   })

@@ -1,7 +1,7 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {within} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {counted} from '#core/output/human.ts'
 import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
 import {EXIT_MS} from '#core/output/pipe/reader-probe.ts'
@@ -106,9 +106,9 @@ export class Acknowledger {
     })
     this.retries = setInterval(() => this.resendLate(), RETRY_MS)
 
-    const {failed, fail} = failure()
+    const {failed, fail} = deferredRejection()
     this.refused = failed
-    this.stopWatching = watchLife(connection, {
+    this.stopWatching = watchConnection(connection, {
       renewed: () => this.resend(),
       refused: (error) => error.subject.startsWith(ACK_PREFIX) && fail(error),
     })

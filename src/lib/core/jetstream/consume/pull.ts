@@ -1,5 +1,5 @@
 import {createInbox, type Subscription} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure, isDenied, NotFoundError} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
@@ -88,7 +88,7 @@ export class Pull implements Listener {
   private over = false
   private isDeleted = false
   private end: (how: Outcome) => void = () => {}
-  private readonly failure = failure()
+  private readonly failure = deferredRejection()
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PullOptions) {
     this.api = api

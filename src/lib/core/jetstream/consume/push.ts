@@ -1,5 +1,5 @@
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
-import {CliError, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {whileConnected} from '#core/connection/watch.ts'
 import {counted} from '#core/output/human.ts'
@@ -58,7 +58,7 @@ export class Push implements Listener {
   private readonly isFlowAcknowledged: boolean
   /** The command that redelivers messages. */
   private readonly reset: string
-  private readonly failure = failure()
+  private readonly failure = deferredRejection()
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PushOptions) {
     this.api = api

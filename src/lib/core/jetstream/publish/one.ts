@@ -3,7 +3,7 @@ import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '#core/message/outgoing.ts'
 import type {Connection} from '#core/wire/connection.ts'
 import {encodedHeaders, headerBlock} from '#core/wire/internals.ts'
@@ -87,7 +87,7 @@ async function requestAck(
           hint,
         ),
       )
-    stopWatching = watchLife(connection, {lost: fail, closed: fail})
+    stopWatching = watchConnection(connection, {lost: fail, closed: fail})
   })
 
   const {subject, data} = message

@@ -3,7 +3,7 @@ import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
 import {RECONNECT_HINT} from '#core/connection/flush.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {createHeaderBlock, type Outgoing} from '#core/message/outgoing.ts'
 import {goDuration} from '#core/output/human.ts'
 import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
@@ -116,7 +116,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
     const timer = setCheckInterval(() => this.tick(), TICK_MS)
     this.cleanups.push(
-      watchLife(connection, {
+      watchConnection(connection, {
         lost: () => this.lost(),
         renewed: () => this.renewed(),
         refused: (error) => this.denied(error),

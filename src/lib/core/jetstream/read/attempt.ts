@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
 import {within} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {covers} from '#core/message/subject.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {getLink} from '#core/wire/link.ts'
@@ -265,7 +265,10 @@ class Attempt implements OrderedReader {
     })
 
     const disconnected = () => this.lost('the connection was lost', ExitCode.Unreachable)
-    const stopWatching = watchLife(api.connection, {lost: disconnected, renewed: disconnected})
+    const stopWatching = watchConnection(api.connection, {
+      lost: disconnected,
+      renewed: disconnected,
+    })
     const stopMeasuring = getLink(api.connection).watchSpeed()
     const timer = setInterval(() => this.beat(), HEARTBEAT_MS)
     const abort = () => this.error(session.signal.reason)

@@ -1,5 +1,5 @@
 import {createInbox} from '@nats-io/nats-core'
-import {CliError, ExitCode, failure} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {greatest, type Integer, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {serverHas} from '#core/base/server-versions.ts'
@@ -136,7 +136,7 @@ class Batch implements Listener {
   private readonly isSingle: boolean
   /** Whether the number of pending messages includes the one that carries it. */
   private readonly countsOwn: boolean
-  private readonly failure = failure()
+  private readonly failure = deferredRejection()
   private resolve = () => {}
   private outcome: Outcome | undefined
   /** Sequence of the last message. */

@@ -8,7 +8,7 @@ import {
 import {CliError} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
 import {within} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {expectRefusal} from '#core/wire/connection.ts'
 import {inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {getLink, type Link} from '#core/wire/link.ts'
@@ -150,7 +150,7 @@ export class OrderedConsumer {
       error: reader.error,
     })
 
-    this.stopWatching = watchLife(connection, {
+    this.stopWatching = watchConnection(connection, {
       refused: (error) => this.handleRefusal(error),
     })
   }

@@ -3,11 +3,11 @@ import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {
   count,
+  durationNsFlag,
   Flags,
   type FlagValues,
-  filterFlag,
   limit,
-  nanoseconds,
+  optionalTextFlag,
   repeatable,
   sizeLimit,
 } from '#core/flags/flags.ts'
@@ -42,7 +42,7 @@ export const permissionFlags = {
     summary: 'Allow replies to received requests; other subjects then need --pub-allow',
   }),
   'max-responses': count({summary: 'Allow this many replies to each request (default 1)'}),
-  'response-ttl': nanoseconds({summary: 'Allow replies for this long (default 2m)'}),
+  'response-ttl': durationNsFlag({summary: 'Allow replies for this long (default 2m)'}),
 }
 
 /** Splits a list of subjects at the commas outside of functions such as `{{tag(a,b)}}`. */
@@ -83,7 +83,7 @@ export const userFlags = {
     parse: async (text) => parseHours(text),
     summary: 'Allowed time of day, such as 08:00-17:30 (repeatable)',
   })(),
-  locale: filterFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
+  locale: optionalTextFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
 }
 export type UserFlags = FlagValues<typeof userFlags>
 

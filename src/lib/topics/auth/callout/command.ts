@@ -1,6 +1,6 @@
 import {once} from 'node:events'
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
-import {failure} from '#core/base/errors.ts'
+import {deferredRejection} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {flush} from '#core/output/stdout.ts'
@@ -11,7 +11,7 @@ type Listener = {subject: string; queue?: string; receive(message: Msg): void}
 
 /** The base of the commands that run as the user of a callout service. */
 export abstract class CalloutCommand extends NatsCommand<LoginRecord> {
-  private readonly failure = failure()
+  private readonly failure = deferredRejection()
   private connection: NatsConnection | undefined
 
   /** Subscribes until the command is interrupted. */

@@ -1,4 +1,4 @@
-import {clock, goDuration} from '#core/output/human.ts'
+import {formatTimeOfDay, goDuration} from '#core/output/human.ts'
 import {nameClient} from './request.ts'
 import type {CalloutRequest} from './response.ts'
 
@@ -31,7 +31,7 @@ export const elapsedSince = (start: number): number => Math.round((performance.n
 export function renderLogin(login: LoginRecord): string {
   const {time, user, host, verdict, account, elapsed, reason, hint} = login
   const parts = [
-    `${clock(new Date(time))} ${user} from ${host}: ${verdict}`,
+    `${formatTimeOfDay(new Date(time))} ${user} from ${host}: ${verdict}`,
     account && ` ${verdict === 'admitted' ? 'to' : 'for'} ${account}`,
     elapsed !== undefined && ` in ${goDuration(Math.max(1, Math.round(elapsed / 1e6)))}`,
     reason && `: ${reason}`,

@@ -1,7 +1,7 @@
 import {basename, join} from 'node:path'
 import {CliError, Exit, NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {Args, Flags, filterFlag, repeatable, splitList} from '#core/flags/flags.ts'
+import {Args, Flags, optionalTextFlag, repeatable, splitList} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {streamNames} from '#core/jetstream/api/streams.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
@@ -35,7 +35,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
   static override flags = {
     stream: repeatable('STREAM', 'Restore only this stream'),
     'skip-existing': Flags.boolean({summary: 'Skip the streams that exist'}),
-    cluster: filterFlag('CLUSTER', 'Place the streams in this cluster'),
+    cluster: optionalTextFlag('CLUSTER', 'Place the streams in this cluster'),
     tag: tagsFlag('Place the streams on servers with this tag (repeatable)'),
     ...restoreFlags,
   }

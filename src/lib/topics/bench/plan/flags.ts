@@ -7,12 +7,12 @@ import {
   bytesFlag,
   count,
   durationFlag,
+  durationNsFlag,
   Flags,
   type FlagValues,
   force,
   header,
   lossFlags,
-  nanoseconds,
   repeatable,
   textFlag,
   valueFlag,
@@ -180,7 +180,7 @@ const newStream = {
   replicas: replicas('stream'),
   maxbytes: bytesFlag({summary: 'Maximum size of a new stream'}),
   dedup: Flags.boolean({summary: 'Add a unique message ID for deduplication'}),
-  dedupwindow: nanoseconds({summary: 'Duplicate window of a new stream'}),
+  dedupwindow: durationNsFlag({summary: 'Duplicate window of a new stream'}),
   persistasync: Flags.boolean({summary: 'Let a new stream acknowledge before writing to disk'}),
 }
 export const streamPublishFlags = {...publishFlags, ...stream, ...purge('stream'), ...newStream}

@@ -2,7 +2,7 @@ import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {followLink, statIfExists, streamAt} from '#core/os/files.ts'
+import {findPipeOrDevice, followLink, statIfExists} from '#core/os/files.ts'
 import {isWrittenInPlace, watchReplacement, writeReport} from '#core/os/output-file.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -120,7 +120,7 @@ function checkTarget(flag: string, path: string): string {
 
   const absolute = resolve(path)
   try {
-    if (streamAt(path) === 1) return STDOUT
+    if (findPipeOrDevice(path) === 1) return STDOUT
     if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
     const target = followLink(absolute)
     const folder = dirname(target)

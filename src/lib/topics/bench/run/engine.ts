@@ -80,7 +80,7 @@ export type EngineEnvironment = {
 }
 
 /** The environment, after the user has learned what the benchmarks delete. */
-export type Host = EngineEnvironment & {announcement: Announcement}
+export type ConfirmedEnvironment = EngineEnvironment & {announcement: Announcement}
 
 export type BenchmarkObserver = {
   /** All clients are connected. */
@@ -122,7 +122,7 @@ export type ScheduleRun = (lead: number) => Promise<number>
  */
 export async function runBench(
   task: Task,
-  host: Host,
+  host: ConfirmedEnvironment,
   schedule: ScheduleRun = async (lead) => clock() + lead,
 ): Promise<BenchmarkOutcome> {
   const {plan} = task
@@ -198,14 +198,14 @@ class Bench {
   server: BenchServerFacts | undefined
   private stoppedAt: number | undefined
   private readonly words: string[]
-  private readonly host: Host
+  private readonly host: ConfirmedEnvironment
   private readonly setup: WorkloadSetup
   private readonly schedule: ScheduleRun
   private readonly options: GroupOptions
   /** The messages of each publisher that finished its run. */
   private published = new Map<number, number>()
 
-  constructor(task: Task, host: Host, setup: WorkloadSetup, schedule: ScheduleRun) {
+  constructor(task: Task, host: ConfirmedEnvironment, setup: WorkloadSetup, schedule: ScheduleRun) {
     const {plan, payload, words} = task
     const members = assignRoles(plan).map((role, client) => ({client, role}))
     const isSpread = host.agents !== undefined || host.settings.server.value.length > 1

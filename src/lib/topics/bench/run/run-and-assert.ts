@@ -1,10 +1,16 @@
 // Runs a benchmark or a search, and checks its assertions.
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from './engine.ts'
+import {
+  type BenchmarkOutcome,
+  type ConfirmedEnvironment,
+  runBench,
+  type ScheduleRun,
+  type Task,
+} from './engine.ts'
 
 export async function measure(
   task: Task,
-  host: Host,
+  host: ConfirmedEnvironment,
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
   const run = task.plan.findRate ? (await import('./search/steps.ts')).findRate : runBench

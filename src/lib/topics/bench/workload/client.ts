@@ -1,9 +1,9 @@
 import {deferred, type NatsConnection, nuid, type Subscription} from '@nats-io/nats-core'
-import {failure} from '#core/base/errors.ts'
+import {deferredRejection} from '#core/base/errors.ts'
 import {after} from '#core/base/timer.ts'
 import {closeConnection, openConnection} from '#core/connection/connect.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {sendOperations} from '#core/wire/connection.ts'
@@ -185,14 +185,14 @@ export class BenchClient {
   private constructor(
     connection: NatsConnection,
     settings: Settings,
-    {failed, fail}: ReturnType<typeof failure>,
+    {failed, fail}: ReturnType<typeof deferredRejection>,
   ) {
     this.connection = connection
     this.failed = failed
     this.fail = fail
     this.api = createApi(connection, settings)
 
-    this.stopWatching = watchLife(connection, {
+    this.stopWatching = watchConnection(connection, {
       lost: () => {
         this.isConnected = false
         this.reconnected = deferred()
@@ -207,7 +207,7 @@ export class BenchClient {
 
   /** @param number of the client, from 0, which selects its server */
   static async open(settings: Settings, reporter: Reporter, number = 0): Promise<BenchClient> {
-    const life = failure()
+    const life = deferredRejection()
     let client: BenchClient | undefined
     const refused = (error: Error) => {
       if (client) client.refusal ??= error

@@ -3,12 +3,12 @@ import {
   aboutFlag,
   count,
   durationLimit,
+  durationNsFlag,
   emptyIsNone,
   Flags,
   type FlagValues,
   limit,
   mayBeEmpty,
-  nanoseconds,
   repeatable,
   sizeLimit,
   textFlag,
@@ -48,8 +48,8 @@ export const editableFlags = {
       'backoff-steps': count({
         summary: 'Number of steps of a linear backoff; by default fewer than a low --max-deliver',
       }),
-      'backoff-min': nanoseconds({summary: 'Shortest delay of a linear backoff'}),
-      'backoff-max': nanoseconds({summary: 'Longest delay of a linear backoff'}),
+      'backoff-min': durationNsFlag({summary: 'Shortest delay of a linear backoff'}),
+      'backoff-max': durationNsFlag({summary: 'Longest delay of a linear backoff'}),
     },
     {
       'backoff-steps': '10',
@@ -72,7 +72,7 @@ export const editableFlags = {
     summary: 'Maximum pending acknowledgements before delivery stops',
   }),
   'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
-  'max-pull-expire': nanoseconds({summary: 'Maximum wait of one pull request'}),
+  'max-pull-expire': durationNsFlag({summary: 'Maximum wait of one pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
   sample: percent({
     summary: 'Percentage of acknowledgements to publish metrics for; 0 or -1 for none',
@@ -83,7 +83,7 @@ export const editableFlags = {
     meaning: 'the server default',
   }),
   'inactive-threshold': withFacts(
-    nanoseconds({
+    durationNsFlag({
       summary: 'Inactive threshold: delete the consumer when unused for this long',
     }),
     {isLifetime: true},
@@ -139,7 +139,7 @@ export const consumerFlags = {
     'GROUPS',
     'Priority groups with the policy pinned_client: one client at a time is served',
   ),
-  'pinned-ttl': nanoseconds({
+  'pinned-ttl': durationNsFlag({
     summary: 'Pinned TTL: pin another client when the pinned one is idle for this long',
   }),
   'overflow-groups': repeatable(

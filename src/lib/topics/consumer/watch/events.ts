@@ -1,6 +1,6 @@
 import {toJson} from '#core/base/json.ts'
 import {isoTime} from '#core/base/units.ts'
-import {clock, counted, goDuration, number} from '#core/output/human.ts'
+import {counted, formatTimeOfDay, goDuration, number} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Answer} from './answer.ts'
 import type {Lateness} from './deliveries.ts'
@@ -38,7 +38,8 @@ export function printJson(output: OutputStream): EventPrinter {
   }
 }
 
-const printLine = (output: OutputStream, text: string) => output.writeText(`${clock()}  ${text}\n`)
+const printLine = (output: OutputStream, text: string) =>
+  output.writeText(`${formatTimeOfDay()}  ${text}\n`)
 
 export const printLines = (output: OutputStream): EventPrinter => ({
   answer: (answer, late) => printLine(output, describeAnswer(answer, late)),

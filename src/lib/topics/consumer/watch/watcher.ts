@@ -1,7 +1,7 @@
 import {CliError, describeError, isDenied} from '#core/base/errors.ts'
 import {smallest} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
-import {watchLife} from '#core/connection/watch.ts'
+import {watchConnection} from '#core/connection/watch.ts'
 import {isNotFound, type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {getOwnDomain} from '#core/jetstream/api/domains.ts'
@@ -97,7 +97,7 @@ export class ConsumerWatcher implements Recipient {
           .finally(() => ended.abort()),
     }
 
-    const stopWatching = watchLife(connection, {lost: () => this.interrupt()})
+    const stopWatching = watchConnection(connection, {lost: () => this.interrupt()})
     const timer = setInterval(() => {
       printer.tick?.()
       output.commit()

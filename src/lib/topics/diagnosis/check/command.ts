@@ -6,7 +6,13 @@ import {quote} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
 import {NatsCommand} from '#core/command.ts'
 import {describeReadError} from '#core/connection/login/location.ts'
-import {durationFlag, Flags, filterFlag, withFallbacks, withGroups} from '#core/flags/flags.ts'
+import {
+  durationFlag,
+  Flags,
+  optionalTextFlag,
+  withFallbacks,
+  withGroups,
+} from '#core/flags/flags.ts'
 import {replaceFile} from '#core/os/files.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import {type CheckFormat, FORMATS, NAMESPACE, renderNagios, toRecord} from './render.ts'
@@ -39,7 +45,7 @@ export const outputFlags = (format: CheckFormat) =>
         summary: 'Format of the result',
       }),
       namespace: namespaceFlag({summary: 'Prefix of Prometheus metrics'}),
-      outfile: filterFlag('FILE', 'Write the result to a file instead of stdout'),
+      outfile: optionalTextFlag('FILE', 'Write the result to a file instead of stdout'),
     },
     {format, namespace: NAMESPACE},
   )

@@ -1,5 +1,5 @@
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, failure, UsageError} from '#core/base/errors.ts'
+import {CliError, deferredRejection, describeError, UsageError} from '#core/base/errors.ts'
 import {smallest} from '#core/base/integers.ts'
 import {flushWithin} from '#core/connection/flush.ts'
 import {credentialClaims} from '#core/connection/login/credentials.ts'
@@ -74,7 +74,7 @@ async function measureBestTime(act: () => Promise<void>): Promise<number> {
 /** Sends a request to this connection, so that no service is needed. */
 async function requestSelf(nc: NatsConnection, timeout: number): Promise<void> {
   const subject = createInbox(inboxPrefix(nc))
-  const {failed, fail} = failure()
+  const {failed, fail} = deferredRejection()
   const subscription = nc.subscribe(subject, {
     callback: (error, request) => void (error ? fail(error) : request.respond()),
   })

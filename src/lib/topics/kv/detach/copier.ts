@@ -1,5 +1,5 @@
 import {hash} from 'node:crypto'
-import {failure} from '#core/base/errors.ts'
+import {deferredRejection} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {retry} from '#core/base/retry.ts'
@@ -106,7 +106,7 @@ export class Copier {
    * @returns the revision of the last original
    */
   async copyAll(originals: Bucket, {expired}: Lifetimes): Promise<Integer> {
-    const {failed, fail} = failure()
+    const {failed, fail} = deferredRejection()
     const waiting: Entry[] = []
     let last: Integer = 0
     let working: Promise<void> | undefined

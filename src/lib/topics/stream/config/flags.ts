@@ -12,9 +12,9 @@ import {
   emptyIsNone,
   Flags,
   type FlagValues,
-  filterFlag,
   limit,
   mayBeEmpty,
+  optionalTextFlag,
   repeatable,
   sequence,
   sizeLimit,
@@ -81,7 +81,7 @@ export const streamFlags = {
     aliases: ['tags'],
     ...emptyIsNone,
   }),
-  cluster: filterFlag('NAME', 'Place the stream in this cluster'),
+  cluster: optionalTextFlag('NAME', 'Place the stream in this cluster'),
   ack: withFacts(either('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
   retention: withFacts(
     Flags.string({
@@ -130,14 +130,14 @@ export const streamFlags = {
     summary: 'TTL of the delete markers stored when the last message of a subject expires',
     meaning: 'no markers',
   }),
-  'transform-source': filterFlag('SUBJECT', 'Subject transform: subjects to transform'),
-  'transform-destination': filterFlag(
+  'transform-source': optionalTextFlag('SUBJECT', 'Subject transform: subjects to transform'),
+  'transform-destination': optionalTextFlag(
     'SUBJECT',
     'Subject transform: new subject, such as new.{{wildcard(1)}}',
   ),
   metadata: repeatable('KEY=VALUE', 'Metadata; replaces existing metadata'),
-  'republish-source': filterFlag('SUBJECT', 'Republishing: subjects to republish'),
-  'republish-destination': filterFlag('SUBJECT', 'Republishing: destination subject'),
+  'republish-source': optionalTextFlag('SUBJECT', 'Republishing: subjects to republish'),
+  'republish-destination': optionalTextFlag('SUBJECT', 'Republishing: destination subject'),
   'republish-headers': Flags.boolean({summary: 'Republishing: only headers, without bodies'}),
   'limit-consumer-inactive': durationLimit({
     helpValue: 'THRESHOLD',

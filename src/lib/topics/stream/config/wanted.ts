@@ -1,6 +1,6 @@
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {ConfigFile} from '#core/jetstream/change/edit.ts'
-import {listOpen, listOpenInFile, type WantedStream} from '#core/jetstream/change/wanted.ts'
+import {listUnsetFields, listUnsetInFile, type WantedStream} from '#core/jetstream/change/wanted.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'
 import {newStream, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {describeDefaults, describeFixed} from '#core/output/prompt/ask.ts'
@@ -22,7 +22,7 @@ export function fromFile(
 ): NewStream {
   const base = {...file.config, name: name ?? file.config.name ?? file.name}
   const config = buildStream(base as StreamConfig, flags)
-  return {wanted: {config, open: listOpenInFile(config, flags['max-bytes'])}}
+  return {wanted: {config, open: listUnsetInFile(config, flags['max-bytes'])}}
 }
 
 /** Prompts for the settings that the flags lack. */
@@ -33,7 +33,7 @@ export async function fromFlags(
 ): Promise<NewStream> {
   const {name, options, asked, assumesDefaults} = await askStream(given, flags, openApi)
   const build = (chosen: StreamOptions) => buildStream(newStream(name), chosen)
-  const open = listOpen({
+  const open = listUnsetFields({
     max_bytes: options['max-bytes'],
     num_replicas: options.replicas,
     duplicate_window: options['dupe-window'],

@@ -65,7 +65,7 @@ export class DryRun {
 
   static async begin({asOptional: api}: JetStreamApi): Promise<DryRun> {
     const version = await jetstreamVersion(api)
-    const room = await look(
+    const room = await tryDryRunRequest(
       'the limits of the account',
       AccountRoom.read(api, version),
       api.reporter,
@@ -214,7 +214,7 @@ export class DryRun {
 
   private async listOwners(subject: string): Promise<string[]> {
     const existing = this.checksOwners
-      ? await look(
+      ? await tryDryRunRequest(
           `which stream stores ${subject}`,
           streamNames(this.api, subject),
           this.api.reporter,
@@ -231,8 +231,13 @@ export class DryRun {
 
   private async findStream(name: string): Promise<StreamConfig | undefined> {
     if (this.deleted.has(name)) return undefined
-    return (await look(`Stream ${name}`, ifFound(streamInfo(this.api, name)), this.api.reporter))
-      ?.config
+    return (
+      await tryDryRunRequest(
+        `Stream ${name}`,
+        ifFound(streamInfo(this.api, name)),
+        this.api.reporter,
+      )
+    )?.config
   }
 
   /** Undefined if the stream cannot be read. */
@@ -246,7 +251,7 @@ export class DryRun {
 
     const parent =
       this.parents.get(stream) ??
-      (await look(`the consumers of ${stream}`, read(), this.api.reporter))
+      (await tryDryRunRequest(`the consumers of ${stream}`, read(), this.api.reporter))
     if (parent) this.parents.set(stream, parent)
     return parent
   }
@@ -307,7 +312,7 @@ export class DryRun {
 }
 
 /** A user or an import of the API may allow a change, but not the requests that check it. */
-export async function look<T>(
+export async function tryDryRunRequest<T>(
   what: string,
   request: Promise<T>,
   reporter: Reporter,

@@ -6,7 +6,7 @@ import {ErrorCode} from '../../api/error-codes.ts'
 import {findSequence} from '../../read/find-sequence.ts'
 import {parseMicroseconds} from '../../read/position.ts'
 import {toRefusal} from '../refusal.ts'
-import {look} from './dry-run.ts'
+import {tryDryRunRequest} from './dry-run.ts'
 
 type Reset = {stream: string; consumer: string; sequence?: Integer}
 
@@ -22,7 +22,8 @@ export async function checkReset(
   reporter: Reporter,
 ): Promise<void> {
   const info =
-    sequence && (await look('the deliver policy', consumerInfo(api, stream, consumer), reporter))
+    sequence &&
+    (await tryDryRunRequest('the deliver policy', consumerInfo(api, stream, consumer), reporter))
   if (!info) return
 
   const {

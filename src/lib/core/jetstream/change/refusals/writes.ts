@@ -4,7 +4,7 @@ import {ErrorCode} from '../../api/error-codes.ts'
 import {accountInfo} from '../../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../../api/streams.ts'
 import {toRefusal} from '../refusal.ts'
-import {look} from './dry-run.ts'
+import {tryDryRunRequest} from './dry-run.ts'
 
 /**
  * For a dry run that would publish to a stream.
@@ -28,7 +28,11 @@ export async function findFreeBytes(
   // The account has reserved these bytes.
   if (maxBytes > 0) return config.discard === 'new' ? maxBytes - Number(state.bytes) : Infinity
 
-  const account = await look('the limits of the account', accountInfo(api.asOptional), api.reporter)
+  const account = await tryDryRunRequest(
+    'the limits of the account',
+    accountInfo(api.asOptional),
+    api.reporter,
+  )
   if (!account || lacksTier(account, config)) return Infinity
   return findUnused(account, config) / (config.num_replicas || 1)
 }

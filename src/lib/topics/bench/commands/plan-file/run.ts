@@ -6,7 +6,7 @@ import {kinds} from '../../kinds/index.ts'
 import {clock} from '../../measure/clock.ts'
 import {renderStep} from '../../report/search.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
-import type {BenchmarkObserver, BenchmarkOutcome, Host} from '../../run/engine.ts'
+import type {BenchmarkObserver, BenchmarkOutcome, ConfirmedEnvironment} from '../../run/engine.ts'
 import {judge, measure} from '../../run/run-and-assert.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
@@ -16,7 +16,11 @@ import type {PlanJob, PlanStage} from './read.ts'
  *
  * @param reporter reports each stage before it starts, and the rates afterwards
  */
-export async function runStages(stages: PlanStage[], host: Host, reporter: Reporter) {
+export async function runStages(
+  stages: PlanStage[],
+  host: ConfirmedEnvironment,
+  reporter: Reporter,
+) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
   const stepped: BenchmarkObserver['stepped'] = (step, count) =>
@@ -71,7 +75,10 @@ const DONE = new CliError(STOPPED.message)
 const ENDED_EARLY = 'It ended before the search of its stage, whose later steps ran without it'
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
-async function runStage(stage: PlanStage, host: Host): Promise<Partial<BenchmarkOutcome>[]> {
+async function runStage(
+  stage: PlanStage,
+  host: ConfirmedEnvironment,
+): Promise<Partial<BenchmarkOutcome>[]> {
   const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
   const stop = new AbortController()
   const signal = AbortSignal.any([host.signal, stop.signal])

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
-import {DryRun, look} from '#core/jetstream/change/refusals/dry-run.ts'
+import {DryRun, tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
 import {checkDeletable} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
@@ -30,7 +30,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
     seen.add(name)
     dryRun ??= await DryRun.begin(api)
     const read = ifFound(streamInfo(api, name)).then((info) => ({info}))
-    const found = await look(`Stream ${name}`, read, api.reporter)
+    const found = await tryDryRunRequest(`Stream ${name}`, read, api.reporter)
     if (found) await checkBenchmark({api, dryRun, defaults, plan, info: found.info})
   }
 }

@@ -15,7 +15,13 @@ import type {BenchmarkResult, RateStep} from '../../result/result.ts'
 import {isCreatedByBenchmark} from '../../setup/own-stream.ts'
 import {readWords} from '../agent-arguments.ts'
 import {createPlan} from '../create-plan.ts'
-import {type BenchmarkOutcome, type Host, runBench, type ScheduleRun, type Task} from '../engine.ts'
+import {
+  type BenchmarkOutcome,
+  type ConfirmedEnvironment,
+  runBench,
+  type ScheduleRun,
+  type Task,
+} from '../engine.ts'
 import {hasFullStream} from '../preflight/capacity.ts'
 import {findStreamName} from '../preflight/loss.ts'
 import {limitToReached, StepJudge} from './judge.ts'
@@ -44,7 +50,7 @@ const FIRST_REQUEST_RATE = 6.25
  */
 export async function findRate(
   task: Task,
-  host: Host,
+  host: ConfirmedEnvironment,
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
   const steps = new Steps(task, host, schedule)
@@ -82,7 +88,7 @@ function findFirstRate({kind, way, batch = 1, clients, assertions = []}: Benchma
 
 class Steps {
   private readonly task: Task
-  private readonly host: Host
+  private readonly host: ConfirmedEnvironment
   private readonly judge: StepJudge
   private schedule: ScheduleRun | undefined
   private readonly steps: RateStep[] = []
@@ -90,7 +96,7 @@ class Steps {
   /** The result of the last step that has passed at each rate, unless the rate failed later. */
   private readonly passed = new Map<number, BenchmarkResult>()
 
-  constructor(task: Task, host: Host, schedule: ScheduleRun | undefined) {
+  constructor(task: Task, host: ConfirmedEnvironment, schedule: ScheduleRun | undefined) {
     this.task = task
     // Each step sets the stream up again.
     this.host = {...host, reporter: host.reporter.withoutRepeats()}
@@ -146,7 +152,11 @@ class Steps {
   }
 
   /** Runs the benchmark with other flags. Agents create the same plan from them. */
-  private async runWith(own: string[], host: Host, skipped = /^--(throughput|duration)=/) {
+  private async runWith(
+    own: string[],
+    host: ConfirmedEnvironment,
+    skipped = /^--(throughput|duration)=/,
+  ) {
     const {plan: search, payload, words: given} = this.task
     const end = given.indexOf('--')
     const isKept = (word: string) => !skipped.test(word) && !(this.latest && /^--purge/.test(word))
