@@ -1,4 +1,4 @@
-import {writeFileSync} from 'node:fs'
+import {existsSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect} from 'vitest'
 import type {Nats, Options, Result} from '#support/run/cli.ts'
@@ -23,7 +23,9 @@ export async function runMoreTasks(page: string, url: string, nats: Nats, option
     await until(async () => {
       nc.publish('orders.eu.new', '{"id":1}')
       await nc.request('greet', 'Kim')
-      return running.hasEnded || running.stdout() + running.stderr() !== ''
+      if (running.hasEnded) return true
+      if (command.includes('--dump')) return existsSync(join(options.cwd!, 'messages', '1.json'))
+      return running.stdout() + running.stderr() !== ''
     })
     running.kill('SIGINT')
     return running.done

@@ -113,7 +113,7 @@ export const DELIVERY_CHECKS = {
   paused: {
     severity: 'warning',
     title: 'Paused consumers',
-    why: 'They deliver nothing until then.',
+    why: 'They deliver nothing until the pause ends.',
     isAboutState: true,
     find: inState('paused'),
     command: forConsumer((situation) => onConsumer(situation, 'resume')),
@@ -194,7 +194,7 @@ export const DELIVERY_CHECKS = {
     ),
     advice: () => [
       adviseWithGuide(
-        'its clients stop until they use a pull consumer, which needs the same position',
+        'replace it with a pull consumer at the same position; its clients stop until they use that one',
       ),
     ],
   },

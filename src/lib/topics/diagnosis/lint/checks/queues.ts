@@ -54,7 +54,7 @@ function endUnmatched({stream: {config}, consumers, subjects}: Situation): Advic
   }
 
   return [
-    advise('Then start clients for the new consumers.', ...unmatched.map(add)),
+    advise('Then start clients for each new consumer.', ...unmatched.map(add)),
     !config.deny_purge && adviseWithGuide('a purge of their subjects deletes them unprocessed'),
   ]
 }

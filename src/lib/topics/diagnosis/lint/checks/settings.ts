@@ -103,7 +103,7 @@ export const SETTING_CHECKS = {
       return [
         !problem.commands && advise('correct the filter with `nats consumer edit --filter`'),
         advise(
-          'If the filter is right, this makes the stream store its subjects.',
+          'If the filter is right, this makes the stream store the matching subjects.',
           command('stream', 'edit', [config.name], '--add-subject', wanted),
         ),
       ]

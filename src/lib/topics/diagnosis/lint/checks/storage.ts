@@ -120,7 +120,7 @@ export const STORAGE_CHECKS = {
     }),
     advice: () => [
       adviseWithGuide(
-        'at --max-age or --max-bytes, a stream deletes its oldest messages, read or not',
+        'set --max-age or --max-bytes; the stream then deletes its oldest messages, read or not',
       ),
     ],
   },
