@@ -35,7 +35,8 @@ export function watchPongs(link: Link, disconnect: () => void): () => void {
 
     // Two looks in a row: data may be waiting to be read, and requests report their timeouts first.
     const isSilent = link.isSilent(oldestPing.sentAt)
-    const isStuck = isSilent && wasSilent
+    // If data has arrived between them, this program was busy, and the server was not silent.
+    const isStuck = isSilent && wasSilent && link.received === received
     wasSilent = isSilent
 
     if (oldestPing !== ping) {
