@@ -55,8 +55,8 @@ const BENCHMARKS = [
   {args: ['js', 'pub', 'fast', 'j', '--purge'], msgs: 300_000},
   {args: ['js', 'pub', 'async', 'j', '--purge'], msgs: 300_000},
   {args: ['js', 'ordered'], msgs: 300_000},
-  {args: ['js', 'consume'], msgs: 300_000},
-  {args: ['js', 'fetch'], msgs: 300_000},
+  {args: ['js', 'consume'], msgs: 300_000, before: removeConsumer},
+  {args: ['js', 'fetch'], msgs: 300_000, before: removeConsumer},
   {args: ['js', 'get', 'sync'], msgs: 20_000},
   {args: ['js', 'get', 'batch'], msgs: 300_000},
   {args: ['kv', 'put'], msgs: 20_000},
@@ -190,12 +190,18 @@ async function table(title, cases, measure, ratio) {
 }
 
 function nats(line, input) {
-  execFileSync(process.execPath, [BIN, ...line.split(' ')], {
+  return execFileSync(process.execPath, [BIN, ...line.split(' ')], {
     env,
     cwd: folder,
     input,
     stdio: 'pipe',
   })
+}
+
+/** The Go client leaves its consumer, and its next run would wait forever for more messages. */
+function removeConsumer() {
+  const names = JSON.parse(nats('consumer ls benchstream --json'))
+  if (names.includes('nats-bench')) nats('consumer rm benchstream nats-bench --force')
 }
 
 function createData() {
