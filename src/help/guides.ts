@@ -151,7 +151,10 @@ export const guideGroups: {[title: string]: Guides} = {
       page: 'reference/benchmarks.md',
       summary: 'Speed and memory compared with the Go client',
     },
-    measurements: {page: '../benchmarks/README.md', summary: 'All figures on speed and memory'},
+    measurements: {
+      page: '../benchmarks/README.md',
+      summary: 'Scripts that measure speed and memory',
+    },
     changelog: {page: '../CHANGELOG.md', summary: 'What each version has changed'},
   },
 }
