@@ -86,5 +86,5 @@ test('reports a missing file', () =>
 test('accepts the example in docs/guides/checks.md', async () => {
   const text = readFileSync(join(ROOT, 'docs', 'guides', 'checks.md'), 'utf8')
   const [, example] = /```yaml\n(context[\s\S]*?)```/.exec(text)!
-  expect(await read(example!.replace('prod-system', 'prod'))).toHaveLength(3)
+  expect(await read(example!.replace('prod-sys', 'prod'))).toHaveLength(3)
 })
