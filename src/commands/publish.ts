@@ -72,7 +72,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
     this.changes.begin()
-    const {publishToStream: store} = await import('#topics/publish/store.ts')
+    const {publishToStream} = await import('#topics/publish/store.ts')
     const api = await this.jetstream()
     const output = {
       reporter: this.reporter,
@@ -80,6 +80,6 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     }
     const signal =
       flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
-    await store(api, composer, flags, {output, signal})
+    await publishToStream(api, composer, flags, {output, signal})
   }
 }
