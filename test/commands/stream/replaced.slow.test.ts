@@ -3,7 +3,7 @@ import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import type {Running} from '#support/run/cli.ts'
-import {type Client, connectTo, until} from '#support/servers/client.ts'
+import {type Client, connectTo} from '#support/servers/client.ts'
 import {startCluster, startServer} from '#support/servers/server.ts'
 
 const BUCKET = {subjects: ['$KV.B.>'], max_msgs_per_subject: 1, allow_direct: true}
@@ -96,8 +96,10 @@ test('a watch starts again if a server of a cluster restarts with a memory bucke
 test('sub --backup fails instead of starting again, because sequences would repeat', async () => {
   const {server, client} = await startWithStore('newest')
   const folder = join(temporaryFolder(), 'backup')
-  const reader = server.nats.start(`sub --stream KV_B --backup ${folder}`, {alone: true})
-  await until(async () => (await client.api('CONSUMER.NAMES.KV_B')).total === 1)
+  const reader = server.nats.start(`sub --stream KV_B --backup ${folder} --trace`, {alone: true})
+  // A reader checks the stream twice when it creates its consumer. A check that is answered between
+  // the deletion and the creation would find no stream.
+  await reader.waitFor('stderr', /CONSUMER\.CREATE(.*<<< \S+STREAM\.INFO){2}/s)
 
   reader.kill('SIGSTOP')
   await client.api('STREAM.DELETE.KV_B')
