@@ -31,8 +31,8 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
     'nats publish orders.new "order 17"',
     'nats publish "orders.{{Count}}" "at {{TimeStamp}}" --count 3 --sleep 100ms',
     'nats publish --jetstream orders.new "order 17" -H "Nats-Msg-Id:17"',
-    'tail -f app.log | nats publish logs --send-on newline',
-    'nats subscribe "orders.>" --json | nats publish --context other --ndjson',
+    'tail -f app.log | nats publish logs --send-on newline --timeout 5m',
+    'nats subscribe "orders.>" --json | nats publish --context other --ndjson --timeout 5m',
   ]
   static override args = {
     subject: Args.string({

@@ -1,26 +1,30 @@
 import {expect, test} from 'vitest'
-import {connectTo} from '#support/servers/client.ts'
+import {until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
-test('publishing continues when the server is back, and reports what may be lost', async () => {
-  const shaky = await startServer()
-  const running = shaky.nats.start('pub a --send-on newline --timeout 10s', {stdin: 'one\n'})
-  await running.waitFor('stderr', /Published 3 bytes/)
-  await shaky.stop()
-  await running.waitFor('stderr', /Disconnected/)
-  running.write('lost\n')
-  await shaky.restart()
-  await running.waitFor('stderr', /The connection broke; 1 message may not have arrived/)
+test('a pipe keeps the lines of ten restarts, once and in order', async () => {
+  const shaky = await startServer({jetstream: true})
+  await shaky.nats('stream add LOGS --subjects logs --defaults')
+  const running = shaky.nats.start('pub logs --send-on newline --timeout 30s', {stdin: '0\n'})
+  const waitForTimes = (text: string, times: number) =>
+    until(() => running.stderr().split(text).length > times)
+  const waitForStored = (count: number) =>
+    until(async () => (await shaky.nats.json('stream info LOGS')).state.messages >= count)
 
-  const inbox = await (await connectTo(shaky.url)).listen('a')
-  running.write('three\n')
+  for (let line = 1; line <= 10; line++) {
+    await waitForTimes('Published', line)
+    await waitForStored(line)
+    await shaky.stop()
+    await waitForTimes('Disconnected', line)
+    running.write(`${line}\n`)
+    await shaky.restart()
+  }
   running.end()
-  await inbox.until(1)
 
-  const {stderr, code} = await running.done
-  expect(inbox.bodies()).toEqual(['three'])
-  expect(stderr).toContain('nats: error: 1 message may not have arrived')
-  expect(code).toBe(9)
+  expect((await running.done).code).toBe(0)
+  await waitForStored(11)
+  const {stdout} = await shaky.nats('stream cat LOGS --raw')
+  expect(stdout).toBe('0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n')
 })
 
 test('publishing ends with exit code 5 if the server does not come back before --timeout', async () => {

@@ -1,8 +1,9 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import {RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
 import {goDuration, number, waitedTime} from '#core/output/human.ts'
-import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
+import {encodedHeaders, inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {Wait} from '#core/wire/wait.ts'
 import {fromMsg, type Message} from './headers.ts'
@@ -69,8 +70,13 @@ export class Requester {
     this.inbox = createInbox(inboxPrefix(nc))
   }
 
-  /** Sends a request without waiting for replies. */
-  async send(request: Outgoing): Promise<void> {
+  /**
+   * Sends a request without waiting for replies.
+   *
+   * @param timeout maximum wait for a reconnect, in milliseconds
+   */
+  async send(request: Outgoing, timeout: number): Promise<void> {
+    if (!isConnected(this.nc)) await waitForConnection(this.nc, timeout)
     this.publish(request, this.newInbox())
     await this.nc.flush()
   }
@@ -84,6 +90,7 @@ export class Requester {
    */
   async *request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
     const {replies: wanted, untilEmpty, timeout, gap} = options
+    await this.requireConnection(request, timeout)
     const inbox = this.newInbox()
     const replies: Reply[] = []
 
@@ -174,6 +181,15 @@ export class Requester {
       if (isAnswered) setImmediate(() => this.subscription === subscription && this.unsubscribe())
       else this.unsubscribe()
     }
+  }
+
+  private async requireConnection({subject}: Outgoing, timeout: number): Promise<void> {
+    if (isConnected(this.nc) || (await waitForConnection(this.nc, timeout))) return
+
+    throw new IncompleteAnswer(
+      `no reply on "${subject}" within ${goDuration(timeout)}: the request was not sent, because the connection was lost`,
+      {exitCode: ExitCode.Timeout, kind: 'no reply', hint: RECONNECT_HINT},
+    )
   }
 
   private unsubscribe(): void {

@@ -1,21 +1,22 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
-import {flushWithin, RECONNECT_HINT} from '#core/connection/flush.ts'
+import {flushWithin, RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {Composer, NumberedOutgoing} from '#core/message/composer.ts'
 import {createHeaderBlock, type Outgoing} from '#core/message/outgoing.ts'
 import {openStdin} from '#core/message/stdin.ts'
 import {counted} from '#core/output/human.ts'
 import {flood, frame} from '#core/wire/flood.ts'
-import {encodedHeaders} from '#core/wire/internals.ts'
+import {encodedHeaders, isConnected} from '#core/wire/internals.ts'
 import {createPacer, hasPauses, type Pacing} from './flags.ts'
 
 type PublisherOptions = {
   reply?: string
-  /** Maximum time for a confirmation, in milliseconds. */
+  /** Maximum time for a confirmation or a reconnect, in milliseconds. */
   timeout: number
-  /** Called after a reconnect with the number of messages that may be lost. */
+  signal: AbortSignal
+  /** Called when the connection breaks, with the number of messages that may be lost. */
   onLost: (messages: number) => void
   onConfirmed?: (message: Outgoing) => void
 }
@@ -27,11 +28,8 @@ const MAX_MESSAGES = 8192
 type PublishAllOptions = Pacing & {
   count: number
   oneByOne: boolean
-  signal: AbortSignal
   progress?: {update(done: number): void}
 }
-
-const RECONNECT_POLL_MS = 50
 
 /**
  * Publishes messages, and counts those that the server confirmed by answering a PING after them.
@@ -59,32 +57,13 @@ export class Publisher {
 
   /** Publishes all messages, and waits until they are confirmed. */
   async publishAll(composer: Composer, options: PublishAllOptions): Promise<void> {
-    const {count, sleep, jitter, signal, progress} = options
+    const {count, sleep, jitter, progress} = options
+    const {signal} = this.options
     try {
       if (composer.fixed && !sleep && !jitter && !options.oneByOne) {
         await this.flood(composer.message(undefined, 1), count, signal, progress)
       } else {
-        const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
-        const getDelay = createPacer(options)
-        for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
-          for (const message of composer.messages(bodies, count)) {
-            signal.throwIfAborted()
-            const wait = getDelay(message)
-            if (wait > 0) {
-              await this.settle()
-              await delay(wait, signal)
-            }
-
-            this.publish(message, composer)
-            // Without waiting, nats.js sends many messages in one write.
-            if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) {
-              await this.settle()
-            }
-
-            progress?.update(this.messages)
-          }
-          await this.settle()
-        }
+        await this.publishEach(composer, options)
       }
     } catch (error) {
       // Earlier messages are counted if they arrive.
@@ -97,6 +76,33 @@ export class Publisher {
     if (this.lost > 0) {
       const exitCode = this.messages > 0 ? ExitCode.Partial : ExitCode.Unreachable
       throw new CliError(`${counted(this.lost, 'message')} may not have arrived`, {exitCode})
+    }
+  }
+
+  private async publishEach(composer: Composer, options: PublishAllOptions): Promise<void> {
+    const {count, progress} = options
+    const {signal} = this.options
+    const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
+    const getDelay = createPacer(options)
+    for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
+      for (const message of composer.messages(bodies, count)) {
+        signal.throwIfAborted()
+        const wait = getDelay(message)
+        if (wait > 0) {
+          await this.settle()
+          await delay(wait, signal)
+        }
+
+        if (!isConnected(this.nc)) await this.waitForReconnect()
+        this.publish(message, composer)
+        // Without waiting, nats.js sends many messages in one write.
+        if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) {
+          await this.settle()
+        }
+
+        progress?.update(this.messages)
+      }
+      await this.settle()
     }
   }
 
@@ -133,9 +139,10 @@ export class Publisher {
       await this.confirm()
     } catch (error) {
       if ((error as CliError).exitCode !== ExitCode.Unreachable) throw error
-      await this.reconnected(error as CliError)
+      // They are not sent again, because the server may have them.
       this.lost += sent.length
-      return this.options.onLost(sent.length)
+      this.options.onLost(sent.length)
+      return this.waitForReconnect()
     }
 
     this.messages += sent.length
@@ -143,21 +150,15 @@ export class Publisher {
     if (this.options.onConfirmed) for (const message of sent) this.options.onConfirmed(message)
   }
 
-  /** Waits until the connection is back, because nats.js drops messages before that. */
-  private async reconnected(error: CliError): Promise<void> {
-    const end = performance.now() + this.options.timeout
-    for (;;) {
-      const left = end - performance.now()
-      if (left <= 0) {
-        error.hint ??= RECONNECT_HINT
-        throw error
-      }
-      try {
-        return await flushWithin(this.nc, left)
-      } catch {
-        await delay(Math.min(left, RECONNECT_POLL_MS))
-      }
-    }
+  /** @throws CliError (5) after the timeout */
+  private async waitForReconnect(): Promise<void> {
+    const {timeout, signal} = this.options
+    if (await waitForConnection(this.nc, timeout, signal)) return
+
+    throw new CliError('the connection was lost before the server answered', {
+      exitCode: ExitCode.Unreachable,
+      hint: RECONNECT_HINT,
+    })
   }
 
   /** Sends the same message `count` times, as fast as possible. */

@@ -173,7 +173,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         if (!raw) this.notice(`Sending request on "${request.subject}"`)
 
         if (!wait) {
-          await requester.send(request)
+          await requester.send(request, options.timeout)
           continue
         }
 

@@ -37,6 +37,7 @@ export async function publishCore(
   const publisher = new Publisher(nc, {
     reply: flags.reply,
     timeout,
+    signal,
     onLost: (lost) =>
       reporter.inform(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
     onConfirmed: flags.quiet || many ? undefined : log,
@@ -47,7 +48,7 @@ export async function publishCore(
   const started = performance.now()
   const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
   try {
-    await publisher.publishAll(composer, {...flags, oneByOne: !many, signal, progress})
+    await publisher.publishAll(composer, {...flags, oneByOne: !many, progress})
   } catch (error) {
     progress?.finish()
     if (publisher.messages === 0 && !signal.aborted) throw error
