@@ -4,11 +4,23 @@ export const MAX_TIMER_MS = 2 ** 31 - 1
 const LATE_MS = 10
 const MAX_CATCH_UP_MS = 1000
 
-/** Like `Date.now()`, with fractions of a millisecond. */
+/** The last microsecond of a millisecond. */
+const MAX_FRACTION_MS = 0.999
+/** How far the calendar clock has moved away from the steady one, such as while a laptop slept. */
+let clockShift = 0
+
+/**
+ * `Date.now()`, with fractions of a millisecond from the steady clock. It goes backwards only if
+ * the calendar clock does. For durations, use `performance.now()`.
+ */
 export function readWallClock(): number {
   // The npm package replaces `performance.now` by a clock whose origin is less exact.
   const {performance: clock} = globalThis
-  return clock.timeOrigin + clock.now()
+  const steady = clock.timeOrigin + clock.now()
+  const calendar = Date.now()
+  const time = Math.min(Math.max(steady + clockShift, calendar), calendar + MAX_FRACTION_MS)
+  clockShift = time - steady
+  return time
 }
 
 /**
@@ -92,13 +104,18 @@ export function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> 
   })
 }
 
-/** Waits for work, but only until the signal is aborted. */
-export async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
+/** Waits for work, but only until the signal is aborted. Returns undefined in that case. */
+export async function untilAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  if (signal.aborted) return undefined
   let stop = () => {}
-  const aborted = new Promise<void>((resolve) => {
-    stop = resolve
+  const aborted = new Promise<undefined>((resolve) => {
+    stop = () => resolve(undefined)
   })
   signal.addEventListener('abort', stop)
-  await Promise.race([work, aborted]).finally(() => signal.removeEventListener('abort', stop))
+  return await Promise.race([work, aborted]).finally(() =>
+    signal.removeEventListener('abort', stop),
+  )
 }

@@ -1,5 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import type {Integer} from '#core/base/integers.ts'
+import {readWallClock} from '#core/base/timer.ts'
 import type {Message} from './headers.ts'
 
 /** A received message, or an entry of a bucket. */
@@ -55,15 +56,17 @@ export const replyBuiltins: Record<string, Builtin> = {
 export const subjectToken = (index: number): Builtin =>
   textFunction(({request}) => request?.subject.split('.')[index] ?? '')
 
-/**
- * Nanoseconds from the epoch to the start of the steady clock. Set at first use, because the
- * executable contains modules that were loaded when it was built.
- */
-let clockOffset: bigint | undefined
+/** A time that is this much earlier than the last one shows that the clock was set back. */
+const SET_BACK_NS = 1_000_000n
+let lastUnixNano = 0n
 
+/** People use this as a message ID, so it has all its digits, and each value is a new one. */
 function unixNano(): bigint {
-  clockOffset ??= BigInt(Date.now()) * 1_000_000n - process.hrtime.bigint()
-  return clockOffset + process.hrtime.bigint()
+  const microseconds = BigInt(Math.round(readWallClock() * 1000))
+  const now = microseconds * 1000n + (process.hrtime.bigint() % 1000n)
+  const isNew = now > lastUnixNano || now < lastUnixNano - SET_BACK_NS
+  lastUnixNano = isNew ? now : lastUnixNano + 1n
+  return lastUnixNano
 }
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'

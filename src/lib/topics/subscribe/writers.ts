@@ -54,6 +54,8 @@ export type Received = {
    * fraction.
    */
   time: number
+  /** The `performance.now()` at which it was received; absent for a message of a stream. */
+  arrival?: number
   /** Absent for a message that does not come from a stream. */
   place?: MessageOrigin & Delivered
   /** The reply subject of the message, or of its delivery by a consumer. */
@@ -114,13 +116,14 @@ export function toReceived(frame: Frame, {number, isReply, from}: Details): Rece
   }
 
   if (reply) message.reply = reply
-  return {message, number, isReply, time: readWallClock(), reply, acknowledgeTo}
+  const arrival = performance.now()
+  return {message, number, isReply, time: readWallClock(), arrival, reply, acknowledgeTo}
 }
 
 export abstract class StdoutWriter extends Writer {
   protected readonly output: OutputStream
   protected readonly parts: Parts
-  private readonly start = readWallClock()
+  private readonly start = performance.now()
 
   constructor(output: OutputStream, parts: Parts = {}) {
     super()
@@ -129,8 +132,8 @@ export abstract class StdoutWriter extends Writer {
   }
 
   /** Milliseconds since the start, or the age of a message of a stream. */
-  protected delta({time, place}: Received): number {
-    return Math.max(0, place ? readWallClock() - time : time - this.start)
+  protected delta({time, arrival}: Received): number {
+    return Math.max(0, arrival === undefined ? readWallClock() - time : arrival - this.start)
   }
 
   override chunk(): void {

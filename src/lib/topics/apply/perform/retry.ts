@@ -10,7 +10,7 @@ const MAX_WAIT_MS = 500
  * Until when to repeat work that must not be left half done: long enough for a cluster to elect a
  * leader.
  */
-export const createDeadline = (api: JetStreamApi): number => Date.now() + 2 * api.timeout
+export const createDeadline = (api: JetStreamApi): number => performance.now() + 2 * api.timeout
 
 /**
  * Repeats work until it succeeds or the deadline has passed, but at least three times.
@@ -23,7 +23,7 @@ export function retryUntil<T>(
   act: () => Promise<T>,
 ): Promise<T> {
   const done = retry(act, {
-    timeout: deadline - Date.now(),
+    timeout: deadline - performance.now(),
     interval: (attempts) => Math.min(FIRST_WAIT_MS * attempts, MAX_WAIT_MS),
     minAttempts: ATTEMPTS,
   })
