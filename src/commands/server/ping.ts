@@ -1,6 +1,6 @@
 import type {GoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
-import {delay} from '#core/base/timer.ts'
+import {delay, untilAborted} from '#core/base/timer.ts'
 import {NatsCommand} from '#core/command.ts'
 import {count, countArg, examples, Flags} from '#core/flags/flags.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
@@ -68,7 +68,8 @@ export default class ServerPing extends NatsCommand {
   /** Pings all servers until a signal, and prints each response. */
   private async ping({count: rounds, id}: {count: number; id: boolean}, expect?: number) {
     const servers = await this.servers()
-    const ended = rounds > 1 ? this.ended() : new Promise<never>(() => {})
+    // A signal is the normal end only of several rounds.
+    const interrupt = rounds > 1 ? this.interrupt : undefined
 
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
@@ -76,7 +77,7 @@ export default class ServerPing extends NatsCommand {
     const rtts: number[] = []
     let missing: AnswerFault[] = []
 
-    for (let round = 0; round < rounds; round++) {
+    for (let round = 0; round < rounds && !interrupt?.aborted; round++) {
       const next = performance.now() + ROUND_MS
       const asked = collectAnswers(servers, {kind: 'STATSZ', expect}).catch((error) => {
         if (round === 0 || !(error instanceof CliError && error.exitCode === ExitCode.Timeout)) {
@@ -85,7 +86,7 @@ export default class ServerPing extends NatsCommand {
         return {answers: [], faults: []}
       })
 
-      const outcome = await Promise.race([asked, ended])
+      const outcome = await (interrupt ? untilAborted(asked, interrupt) : asked)
       if (!outcome) break
 
       const {answers, faults} = outcome
@@ -106,13 +107,6 @@ export default class ServerPing extends NatsCommand {
 
     const pinged = [...known.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     return {pinged, rtts, faults: missing}
-  }
-
-  private ended(): Promise<undefined> {
-    const {interrupt} = this
-    return new Promise((resolve) =>
-      interrupt.addEventListener('abort', () => resolve(undefined), {once: true}),
-    )
   }
 }
 

@@ -101,6 +101,7 @@ export async function respond(
 
   const backlog = new Backlog(nc, reporter)
   const running = new Set<Promise<void>>()
+  let onDone = () => {}
   let number = 0
   let ready = false
 
@@ -141,9 +142,15 @@ export async function respond(
         running.delete(done)
         backlog.remove(msg)
         if (problem) reporter.inform(problem)
+        onDone()
       })
       running.add(done)
-      if (running.size >= concurrent) await Promise.race(running)
+      // Each race of `running` would stay in memory until its slowest request ends.
+      if (running.size >= concurrent) {
+        await new Promise<void>((resolve) => {
+          onDone = resolve
+        })
+      }
     }
 
     signal.removeEventListener('abort', stop)

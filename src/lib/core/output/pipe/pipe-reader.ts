@@ -1,3 +1,4 @@
+import {setMaxListeners} from 'node:events'
 import {closeSync} from 'node:fs'
 import {delay} from '#core/base/timer.ts'
 import {findPipe} from '#core/os/pipes.ts'
@@ -13,13 +14,16 @@ export class PipeReader {
   readonly isPipe: boolean
   /** Undefined if the system does not report it. */
   private readonly stop: (() => void) | undefined
+  private readonly exit = new AbortController()
 
   constructor(fd: 1 | 2 = 1) {
     let exited = () => {}
     this.gone = new Promise((_, reject) => {
       exited = () => reject(new OutputClosed())
     })
-    this.gone.catch(() => {})
+    this.gone.catch((closed) => this.exit.abort(closed))
+    // Each unread batch listens to it. Node warns about more than ten listeners.
+    setMaxListeners(0, this.exit.signal)
     const kind = isTerminal(fd) ? undefined : findPipe(fd)?.kind
     this.isPipe = kind !== undefined
     if (kind === 'pipe') this.stop = watch(fd, exited)
@@ -40,7 +44,8 @@ export class PipeReader {
    * @throws OutputClosed
    */
   stays(time: number): Promise<void> {
-    return Promise.race([delay(time), this.gone])
+    // Each race with `gone` would stay in memory until the reader exits.
+    return delay(time, this.exit.signal)
   }
 
   close(): void {
