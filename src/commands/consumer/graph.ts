@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
-import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
+import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 
 export default class ConsumerGraph extends NatsCommand {
   readonly impact = 'reads'

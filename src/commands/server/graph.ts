@@ -1,7 +1,7 @@
 import {growth, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
-import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
+import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 import {conform} from '#core/system-api/conform.ts'
 import {askOne, byNameOrId, onlyServer} from '#core/system-api/servers.ts'
 

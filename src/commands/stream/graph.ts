@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
-import {drawPlots, needTerminal} from '#core/output/live/live-screen.ts'
+import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 
 export default class StreamGraph extends NatsCommand {
   readonly impact = 'reads'

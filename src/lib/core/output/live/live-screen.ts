@@ -1,14 +1,12 @@
 import {once} from 'node:events'
 import {emitKeypressEvents, type Interface, type Key} from 'node:readline'
-import {UsageError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {after} from '#core/base/timer.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {pass, Span, styled, type Text} from '../sanitize.ts'
 import {beforeErrors, flush, write, writeError} from '../stdout.ts'
-import {columns, isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from '../terminal.ts'
-import {plot} from './plot.ts'
+import {isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from '../terminal.ts'
 import {TerminalInput} from './terminal-input.ts'
 
 /**
@@ -291,44 +289,6 @@ export const showLive = <T extends object>(
   draw: (round: T) => Text,
   options: LiveOptions<T>,
 ): Promise<void> => new LiveView(next, draw, options).run()
-
-const INTERVAL_MS = 1000
-/** More values than the widest terminal shows. */
-const KEPT = 1000
-
-/** @throws UsageError if stdout is not a terminal */
-export function needTerminal(): void {
-  if (!isOutputTerminal()) throw new UsageError('a graph can be drawn at a terminal only')
-}
-
-/**
- * Draws plots below each other, with a new value every second.
- *
- * @param sample returns the newest value of each plot by its caption; unknown values are drawn as 0
- */
-export async function drawPlots(
-  title: string,
-  sample: () => Promise<{[caption: string]: number | undefined}>,
-  interrupt: AbortSignal,
-): Promise<void> {
-  const series = new Map<string, number[]>()
-  const next = async () => {
-    for (const [caption, value = 0] of Object.entries(await sample())) {
-      series.set(caption, [...(series.get(caption) ?? []), value].slice(-KEPT))
-    }
-    return series
-  }
-
-  const draw = () => {
-    // Each plot has a caption, and an empty line or the title above it. The last line shows the
-    // keys.
-    const size = {width: columns(), height: Math.max(4, Math.floor((rows() - 1) / series.size) - 2)}
-    const plots = [...series].map(([caption, values]) => plot(values, caption, size))
-    return styled`${title}\n${plots.join('\n\n')}`
-  }
-
-  await showLive(next, draw, {interval: INTERVAL_MS, interrupt})
-}
 
 function keyName(text: string | undefined, {name = '', ctrl}: Key): string {
   if (ctrl) return `ctrl+${name}`

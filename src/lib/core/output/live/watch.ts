@@ -32,7 +32,7 @@ export async function watchReport(
         result: result as object,
       }
     } catch (error) {
-      if (isFirst || !isExpected(error)) throw error
+      if (isFirst || !isFailedRequest(error)) throw error
       const {message} = describeError(error)
       return {text: () => `No report: ${message}`, result: {error: message}}
     }
@@ -43,5 +43,5 @@ export async function watchReport(
 }
 
 /** Whether an error is a failure of a request, not a bug. */
-const isExpected = (error: unknown) =>
+export const isFailedRequest = (error: unknown) =>
   error instanceof CliError || describeError(error).exitCode !== ExitCode.Failed

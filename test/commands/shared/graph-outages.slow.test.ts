@@ -1,0 +1,33 @@
+import {expect, test} from 'vitest'
+import {Viewer} from '#support/run/screen.ts'
+import {startServer} from '#support/servers/server.ts'
+
+test.each(['stream graph LOGS', 'consumer graph LOGS READER'])(
+  '%s waits during an outage, and ends when the stream is deleted',
+  async (line) => {
+    const server = await startServer({jetstream: true})
+    await server.nats('stream add LOGS --subjects logs --defaults')
+    await server.nats('consumer add LOGS READER --pull --defaults')
+    const size = {cols: 100, rows: 40}
+    const running = server.nats.inTerminal(`${line} --timeout 2s`, size)
+    const viewer = new Viewer(running, size)
+    await viewer.sees(/Statistics for LOGS/)
+
+    await server.stop()
+    expect(await viewer.sees(/No new values, still trying: /)).toContain('Messages')
+    await server.restart()
+    await viewer.sees(/Statistics for LOGS/)
+
+    await server.nats('stream rm LOGS --force')
+    const {stdout, code} = await running.done
+    expect(stdout).toContain('not found')
+    expect(code).toBe(3)
+  },
+)
+
+test('a graph fails if its first request does', async () => {
+  const {nats} = await startServer()
+  const {stdout, code} = await nats.inTerminal('stream graph LOGS').done
+  expect(stdout).toMatch(/error:.*JetStream/)
+  expect(code).not.toBe(0)
+})
