@@ -97,6 +97,19 @@ export async function reviewEdit(
   )
 }
 
-/** The differences that remain when the server has set the fields that it derives. */
-export const keepEffective = (requested: Difference[], effective: Difference[]): Difference[] =>
-  requested.filter(({field}) => effective.some((one) => one.field === field))
+/** The fields that servers change because of a backoff, schedules or a marker TTL. */
+const SIDE_EFFECTS = ['ack_wait', 'allow_rollup_hdrs', 'allow_msg_ttl']
+
+/**
+ * The differences that remain when the server has set the fields that it derives, and their side
+ * effects.
+ */
+export function keepEffective(requested: Difference[], effective: Difference[]): Difference[] {
+  const kept = requested.filter(({field}) => effective.some((one) => one.field === field))
+  if (kept.length === 0) return []
+
+  // A side effect replaces the requested value of its field, in the same place.
+  const sideEffects = effective.filter(({field}) => SIDE_EFFECTS.includes(field))
+  const byField = new Map([...kept, ...sideEffects].map((one) => [one.field, one]))
+  return [...byField.values()]
+}
