@@ -125,16 +125,21 @@ async function findSame(
   // and clusters before 2.15 may not respond.
   const hasSources = !isZero(wanted.config.sources)
   const isUnanswered = hasSources && describeError(error).exitCode === ExitCode.Timeout
-  if (!isIncomplete && !isUnanswered && !hasErrorCode(error, ErrorCode.StreamNameExist)) {
-    return undefined
-  }
+  const isTaken = hasErrorCode(error, ErrorCode.StreamNameExist)
+  // A single server counts the size of an existing stream twice.
+  const isFull =
+    !isIncomplete &&
+    hasErrorCode(error, ErrorCode.StorageResourcesExceeded, ErrorCode.MemoryResourcesExceeded)
+  if (!isIncomplete && !isUnanswered && !isTaken && !isFull) return undefined
 
-  const isRefused = !isIncomplete && !hasSources && !wanted.bucket
+  const isRefused = isTaken && !hasSources && !wanted.bucket
   const asking = api.with({need: isRefused ? 'optional' : 'ifPermitted'})
   const info = await ifSuccessful(streamInfo(asking, wanted.config.name))
   if (!info) return undefined
 
   const comparing = checkSameStream(asking, wanted, info.config, isRefused)
+  // With other settings, the error of the server stands.
+  if (isFull) return ifSuccessful(comparing.then(() => info))
   await (wanted.bucket ? comparing : withErrorPrefix('could not create Stream', comparing))
   return info
 }
