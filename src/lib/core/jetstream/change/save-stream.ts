@@ -13,6 +13,7 @@ import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
+import {checkMirrorTtl} from './mirror-ttl.ts'
 import {tryDryRunRequest} from './refusals/dry-run.ts'
 import {
   type Added,
@@ -65,6 +66,7 @@ export async function addStream(
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
   const skipped = existing ? [] : await checkAddedSources(api, title, config)
+  const expired = existing ? [] : await checkMirrorTtl(api, title, config)
   const plan = {
     effect: `create ${title}`,
     operation: existing ? undefined : operation,
@@ -72,6 +74,7 @@ export async function addStream(
     warnings: [
       ...findStreamWarnings(title, {...config, ...chooseDuplicateWindow(given)}),
       ...skipped,
+      ...expired,
     ],
     forecast: await forecastNewStream(api, title, config, existing !== undefined),
   }

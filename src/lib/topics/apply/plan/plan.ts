@@ -9,6 +9,7 @@ import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destr
 import {checkVersion, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {KV} from '#core/jetstream/bucket/kind.ts'
+import {checkMirrorTtl} from '#core/jetstream/change/mirror-ttl.ts'
 import {checkAddedSources} from '#core/jetstream/change/skipped-sources.ts'
 import {
   findConsumerWarnings,
@@ -177,7 +178,14 @@ async function findWarnings(
     change.action === 'recreate'
       ? await checkAddedSources(api, title, continued)
       : await checkAddedSources(api, title, change.after, info)
-  return [...findStreamWarnings(title, change.after, change.before), ...orphans, ...skipped]
+  const isCreated = !info || change.action === 'recreate'
+  const expired = isCreated ? await checkMirrorTtl(api, title, change.after) : []
+  return [
+    ...findStreamWarnings(title, change.after, change.before),
+    ...orphans,
+    ...skipped,
+    ...expired,
+  ]
 }
 
 /** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */

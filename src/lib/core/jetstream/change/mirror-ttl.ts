@@ -1,0 +1,29 @@
+// A mirror answers direct gets for its origin. Without a marker, it does not learn that a key has
+// expired there.
+import {goDuration} from '#core/output/human.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {type StreamConfig, streamInfo} from '../api/streams.ts'
+import {KV, toBucketName} from '../bucket/kind.ts'
+import {ifSuccessful} from '../hints/failure.ts'
+import {toOriginApi} from '../loss/origins.ts'
+
+/** Warns of a new mirror that keeps the keys of a bucket for longer than the bucket does. */
+export async function checkMirrorTtl(
+  api: JetStreamApi,
+  title: string,
+  {name, mirror, mirror_direct: isDirect, max_age: ttl}: StreamConfig,
+): Promise<string[]> {
+  const bucket = mirror && toBucketName(KV, mirror.name)
+  // Within an account and domain, the server takes mirror_direct from the origin.
+  if (!bucket || (mirror.external && !isDirect)) return []
+
+  const info = await ifSuccessful(streamInfo(toOriginApi(api.asOptional, mirror), mirror.name))
+  const origin = info?.config
+  if (!origin?.max_age || origin.subject_delete_marker_ttl || !origin.allow_direct) return []
+  if (ttl && ttl <= origin.max_age) return []
+
+  const flag = toBucketName(KV, name) ? '--ttl' : '--max-age'
+  return [
+    `${title}: readers of bucket ${bucket} can get expired keys from this mirror; to prevent that, give the mirror the same TTL (${flag} ${goDuration(Number(origin.max_age) / 1e6)})`,
+  ]
+}
