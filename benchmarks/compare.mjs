@@ -1,6 +1,7 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
 // interleaved runs: on one server, on a cluster with three replicas, and with TLS and credentials.
-// It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster` or `TLS`.
+// It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster`, `TLS`
+// or `batches`, which is `bench js consume` with several batch sizes.
 //
 //   npm run bench -- compare /path/to/other/nats
 //   ROUNDS=7 npm run bench -- compare ../before/bin/nats.js cluster
@@ -29,7 +30,7 @@ if (!path) {
   throw new Error('name the program to compare with: npm run bench -- compare /path/to/other/nats')
 }
 /** TLS comes last, because its variables stay set. */
-const PARTS = ['plain', 'cluster', 'TLS']
+const PARTS = ['plain', 'cluster', 'batches', 'TLS']
 if (selected.some((part) => !PARTS.includes(part))) {
   throw new Error(`select from ${PARTS.join(', ')}`)
 }
@@ -110,6 +111,14 @@ const REPLICATED_BENCHMARKS = [
   {args: ['kv', 'put', '--bucket', 'CONFIG'], msgs: 4000},
   {args: ['kv', 'get', '--bucket', 'CONFIG'], msgs: 4000},
 ]
+
+const BATCHES = [1, 10, 100, 500].flatMap((batch) =>
+  [1, 4].map((clients) => ({
+    args: ['js', 'consume', '--batch', String(batch), '--clients', String(clients)],
+    msgs: Math.min(100_000, Math.max(5000, batch * 2000)),
+    before: removeConsumer,
+  })),
+)
 
 const OBJECT_BYTES = 300 * 1024 * 1024
 const execute = promisify(execFile)
@@ -259,9 +268,18 @@ async function compareOnCluster() {
   await table('3 replicas: command, milliseconds', transfers, measureTime, lessIsBetter)
 }
 
+async function compareBatches() {
+  server = await startServer()
+  nats('stream add benchstream --subjects j --defaults')
+  nats('bench js pub async j --msgs 100000')
+  await table('plain: bench, messages per second', BATCHES, measureRate, moreIsBetter)
+}
+
 for (const part of PARTS) {
   if (selected.length > 0 && !selected.includes(part)) continue
-  await (part === 'cluster' ? compareOnCluster() : compareOnServer(part))
+  if (part === 'cluster') await compareOnCluster()
+  else if (part === 'batches') await compareBatches()
+  else await compareOnServer(part)
   await server.close()
   for (const name of ['store', 'saved']) rmSync(join(folder, name), {recursive: true, force: true})
 }

@@ -1,7 +1,9 @@
-import {startStallingProxy} from '#support/proxies/stall.ts'
 // What the flags of benchmarks change in their traffic, as another client sees it.
 
 import {expect, test} from 'vitest'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
+import {startStallingProxy} from '#support/proxies/stall.ts'
 import {bench, counts} from '#support/run/bench.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -94,6 +96,20 @@ test.each([
   const {messages} = await observe(`$JS.API.${request}.>`, words)
   const batches = messages.map((message) => message.json<{batch?: number}>().batch ?? 1)
   expect(Math.max(...batches)).toBe(4)
+})
+
+test('js consume sends one request for a small batch that arrives at once', async () => {
+  const link = await startProxy(server, (socket, upstream) => {
+    const held: Buffer[] = []
+    socket.pipe(upstream)
+    splitOperations(upstream, (line, bytes) => {
+      if (!line.includes('$JS.ACK.READ')) socket.write(bytes)
+      else if (held.push(bytes) === 10) socket.write(Buffer.concat(held.splice(0)))
+    })
+  })
+  const words = `js consume --stream READ --msgs 20 --batch 10 --server ${link.url}`
+  const {messages} = await observe('$JS.API.CONSUMER.MSG.NEXT.>', words)
+  expect(messages.map((message) => message.json<{batch: number}>().batch)).toEqual([10, 10])
 })
 
 test('js pub atomic commits after each --batch', async () => {

@@ -16,6 +16,8 @@ import {
 } from './workload.ts'
 
 const RETRY_MS = 250
+/** With smaller batches, early requests cost more reads and writes than they save time. */
+const MIN_EARLY_BATCH = 200
 /** Later pauses make up for a late timer, up to this many milliseconds. */
 const MAX_CREDIT_MS = 10
 
@@ -81,6 +83,8 @@ class Puller implements Workload, Receiver<void> {
   private readonly options: PullerOptions
   private readonly fetches: boolean
   private readonly batch: number
+  /** Whether to request in the middle of a chunk, and before the acknowledgements. */
+  private readonly requestsEarly: boolean
   /** By how much the server's clock is ahead; Infinity if the latency is not measured. */
   private readonly serverOffset: number
   private readonly acknowledges: boolean
@@ -102,6 +106,7 @@ class Puller implements Workload, Receiver<void> {
     this.inbox = new PullInbox(options, this)
     this.fetches = fetches
     this.batch = limitBatch(options)
+    this.requestsEarly = !fetches && this.batch >= MIN_EARLY_BATCH
     this.serverOffset = options.facts.serverOffset ?? Infinity
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
@@ -186,7 +191,7 @@ class Puller implements Workload, Receiver<void> {
       this.handle(chunk, replyStart, replyEnd, sequence, bytes)
       // One chunk can hold the whole batch, and the server would be idle until its end.
       const isHalfDone = inbox.expected === Math.floor(this.batch / 2)
-      if (isHalfDone && !this.fetches) this.acknowledgeAndRequest()
+      if (isHalfDone && this.requestsEarly) this.acknowledgeAndRequest()
     } else {
       const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
       delayed.add({reply, sequence, bytes, stored, deliveries: delivery.deliveries}, run.signal)
@@ -245,12 +250,15 @@ class Puller implements Workload, Receiver<void> {
   }
 
   private acknowledgeAndRequest(): void {
-    // The server reads in order, so a request behind the acknowledgements would wait for them.
-    if (!this.fetches) this.request()
-    this.acks.send()
-    if (!this.fetches || this.inbox.expected > 0) return
+    if (this.requestsEarly) {
+      // The server reads in order, so a request behind the acknowledgements would wait for them.
+      this.request()
+      this.acks.send()
+      return
+    }
 
-    this.endFetch(this.options.client.currentRun, clock())
+    this.acks.send()
+    if (this.inbox.expected === 0) this.endFetch(this.options.client.currentRun, clock())
     this.request()
   }
 
