@@ -62,6 +62,9 @@ export default class ServerGraph extends NatsCommand {
       }
     }
 
-    await drawPlots(`Server Statistics for ${server}`, sample, this.interrupt)
+    // A cluster does not list a server while it restarts.
+    await drawPlots(`Server Statistics for ${server}`, sample, this.interrupt, {
+      waitsIfMissing: true,
+    })
   }
 }

@@ -1,6 +1,7 @@
 import {expect, test} from 'vitest'
 import {Viewer} from '#support/run/screen.ts'
-import {startServer} from '#support/servers/server.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster, startServer, waitForMessages} from '#support/servers/server.ts'
 
 test.each(['stream graph LOGS', 'consumer graph LOGS READER'])(
   '%s waits during an outage, and ends when the stream is deleted',
@@ -30,4 +31,20 @@ test('a graph fails if its first request does', async () => {
   const {stdout, code} = await nats.inTerminal('stream graph LOGS').done
   expect(stdout).toMatch(/error:.*JetStream/)
   expect(code).not.toBe(0)
+})
+
+test('server graph waits while its server of a cluster restarts', async () => {
+  const [first, second] = await startCluster(2, {
+    config: 'accounts {SYS {users: [{user: sys}]}}, system_account: SYS, no_auth_user: sys',
+  })
+  const {nc} = await connectTo(second!.url)
+  await waitForMessages(first!, second!)
+  const line = `server graph ${nc.info!.server_name} --timeout 2s`
+  const viewer = new Viewer(first!.nats.inTerminal(line))
+  await viewer.sees(/Server Statistics/)
+
+  await second!.stop()
+  await viewer.sees(/still trying: there is no server/)
+  await second!.restart()
+  await viewer.sees(/Server Statistics/)
 })

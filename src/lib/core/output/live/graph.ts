@@ -19,12 +19,14 @@ export function needTerminal(): void {
  * during an outage.
  *
  * @param sample returns the newest value of each plot by its caption; unknown values are drawn as 0
- * @throws what the first sample throws; CliError (3) when a later one finds nothing
+ * @throws what the first sample throws; CliError (3) when a later one finds nothing, unless
+ *   `waitsIfMissing` is set
  */
 export async function drawPlots(
   title: string,
   sample: () => Promise<{[caption: string]: number | undefined}>,
   interrupt: AbortSignal,
+  {waitsIfMissing = false} = {},
 ): Promise<void> {
   const series = new Map<string, number[]>()
   const next = async () => {
@@ -35,8 +37,8 @@ export async function drawPlots(
       return {heading: title}
     } catch (error) {
       const {exitCode, message} = describeError(error)
-      const isFinal = exitCode === ExitCode.NotFound || !isFailedRequest(error)
-      if (series.size === 0 || isFinal) throw error
+      const isDeleted = exitCode === ExitCode.NotFound && !waitsIfMissing
+      if (series.size === 0 || isDeleted || !isFailedRequest(error)) throw error
       return {heading: `No new values, still trying: ${message}`}
     }
   }
