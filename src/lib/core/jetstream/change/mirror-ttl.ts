@@ -24,6 +24,6 @@ export async function checkMirrorTtl(
 
   const flag = toBucketName(KV, name) ? '--ttl' : '--max-age'
   return [
-    `${title}: readers of bucket ${bucket} can get expired keys from this mirror; to prevent that, give the mirror the same TTL (${flag} ${goDuration(Number(origin.max_age) / 1e6)})`,
+    `${title}: readers of bucket ${bucket} can get expired keys from this mirror; to prevent that, add or edit the mirror with ${flag} ${goDuration(Number(origin.max_age) / 1e6)}`,
   ]
 }
