@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {Viewer} from '#support/run/screen.ts'
-import {connectTo} from '#support/servers/client.ts'
-import {startCluster, startServer, waitForMessages} from '#support/servers/server.ts'
+import {startServer} from '#support/servers/server.ts'
+import {startSystem, stopAndAnnounce} from '#support/servers/system.ts'
 
 test.each(['stream graph LOGS', 'consumer graph LOGS READER'])(
   '%s waits during an outage, and ends when the stream is deleted',
@@ -34,17 +34,13 @@ test('a graph fails if its first request does', async () => {
 })
 
 test('server graph waits while its server of a cluster restarts', async () => {
-  const [first, second] = await startCluster(2, {
-    config: 'accounts {SYS {users: [{user: sys}]}}, system_account: SYS, no_auth_user: sys',
-  })
-  const {nc} = await connectTo(second!.url)
-  await waitForMessages(first!, second!)
-  const line = `server graph ${nc.info!.server_name} --timeout 2s`
-  const viewer = new Viewer(first!.nats.inTerminal(line))
+  const system = await startSystem()
+  const second = system.servers[1]!
+  const viewer = new Viewer(system.nats.inTerminal(`server graph ${second.name} --timeout 2s`))
   await viewer.sees(/Server Statistics/)
 
-  await second!.stop()
+  await stopAndAnnounce(system, second)
   await viewer.sees(/still trying: there is no server/)
-  await second!.restart()
+  await second.restart()
   await viewer.sees(/Server Statistics/)
 })
