@@ -41,7 +41,9 @@ function block(token: Token, width: number): string[] {
     case 'list':
       return listLines(token as Tokens.List, width)
     case 'table':
-      return tableLines(token as Tokens.Table, width)
+      return listsTasks(token as Tokens.Table)
+        ? taskLines(token as Tokens.Table, width)
+        : tableLines(token as Tokens.Table, width)
     case 'paragraph':
     case 'text':
       return wrap(plain(token), width)
@@ -65,6 +67,17 @@ const listLines = ({items, ordered, start}: Tokens.List, width: number): string[
     const lines = item.tokens.flatMap((token) => block(token, width - mark.length))
     return lines.map((line, at) => (at === 0 ? mark : ' '.repeat(mark.length)) + line)
   })
+
+const listsTasks = ({header}: Tokens.Table): boolean => header.map(plain).join() === 'to,run'
+
+/** Each task, and below it its commands. They are not wrapped, so that they can be pasted. */
+function taskLines({rows}: Tokens.Table, width: number): string[] {
+  const toLines = ([task, commands]: Tokens.TableCell[]) => [
+    ...wrap(`To ${plain(task!)}:`, width),
+    ...commands!.tokens.flatMap((token) => (token.type === 'codespan' ? `  $ ${token.text}` : [])),
+  ]
+  return rows.flatMap((row) => ['', ...toLines(row)]).slice(1)
+}
 
 /** Wraps only the last column. If there is too little room for it, each row becomes a block. */
 function tableLines({header, rows}: Tokens.Table, width: number): string[] {

@@ -19,7 +19,7 @@ export const guideGroups: {[title: string]: Guides} = {
     connecting: {
       page: 'guides/connecting.md',
       summary: 'Save servers and logins, and use TLS and proxies',
-      about: ['context'],
+      about: ['context', 'account'],
     },
     migrating: {page: 'guides/migrating.md', summary: 'Move from the Go client'},
   },
@@ -103,9 +103,13 @@ export const guideGroups: {[title: string]: Guides} = {
     servers: {
       page: 'guides/servers.md',
       summary: 'Inspect, change and replace servers',
-      about: ['server'],
+      about: ['server', 'audit'],
     },
-    checks: {page: 'guides/checks.md', summary: 'Monitor with Nagios or Prometheus'},
+    checks: {
+      page: 'guides/checks.md',
+      summary: 'Monitor with Nagios or Prometheus',
+      about: ['server:check'],
+    },
     backups: {
       page: 'guides/backups.md',
       summary: 'Back up, inspect, edit and restore streams',
@@ -114,7 +118,7 @@ export const guideGroups: {[title: string]: Guides} = {
     accounts: {
       page: 'guides/auth.md',
       summary: 'Manage accounts, users and auth callout',
-      about: ['auth'],
+      about: ['auth', 'jwt'],
     },
     permissions: {
       page: 'guides/permissions.md',
@@ -131,7 +135,7 @@ export const guideGroups: {[title: string]: Guides} = {
     limits: {page: 'reference/limits.md', summary: 'Maximum sizes and known limits'},
     connections: {
       page: 'reference/connections.md',
-      summary: 'Rules for certificates and reconnects',
+      summary: 'Certificates, reconnects, hosted accounts and domains',
     },
     deletions: {
       page: 'reference/deletions.md',

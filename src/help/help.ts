@@ -64,6 +64,7 @@ const GROUPS = {
 const COMMON_COMMANDS: Record<string, string[]> = {
   stream: ['add', 'ls', 'info', 'edit', 'view', 'cat', 'get', 'report', 'purge', 'rm'],
   consumer: ['add', 'ls', 'info', 'edit', 'next', 'watch', 'report', 'pause', 'resume', 'rm'],
+  kv: ['add', 'ls', 'info', 'put', 'get', 'create', 'update', 'del', 'history', 'watch'],
   server: ['run', 'exec', 'list', 'info', 'ping', 'doctor', 'report', 'check', 'watch'],
 }
 
@@ -192,12 +193,15 @@ const topicStart = (id: string, {summary}: Node): Parts => [
   section('Usage', [`nats ${words(id)} COMMAND …`]),
 ]
 
+/** A topic without a guide of its own has that of the topic above it. */
+const topicGuideLine = (id: string) => guideLine(id) ?? guideLine(id.split(':')[0]!)
+
 const topicHelp = (id: string, topic: Node): Parts => [
   ...topicStart(id, topic),
   listing('Commands', rows(topic, isCommand)),
   listing('Topics', rows(topic, isTopic)),
   aliasLine(topic.aliases),
-  guideLine(id),
+  topicGuideLine(id),
 ]
 
 function shortTopicHelp(id: string, topic: Node): Parts {
@@ -212,6 +216,7 @@ function shortTopicHelp(id: string, topic: Node): Parts {
     ),
     section('More commands', wrap(joinNames(others), columns() - 2)),
     `What each command does: nats ${words(id)} --help`,
+    topicGuideLine(id),
   ]
 }
 

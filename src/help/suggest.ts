@@ -51,7 +51,11 @@ export function suggest(
   if (known) return known.advice
 
   const commands = id ? suggestInTopic(error, root) : suggestFirstWords(error, root)
-  if (commands.length > 0) return `did you mean: nats ${commands.join(' or nats ')}?`
+  const question = commands.length > 0 && `did you mean: nats ${commands.join(' or nats ')}?`
+  if (isHelp && !isSecret) {
+    return `${question || 'see: nats --help;'} \`nats help guides\` lists the guides`
+  }
+  if (question) return question
   if (!id || isSecret) return undefined
 
   const names = listVisible(topic).map(([name]) => name)

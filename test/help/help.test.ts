@@ -57,6 +57,18 @@ describe('-h', () => {
     expect((await short('stream')).split(/[\s,]+/)).toEqual(expect.arrayContaining(names))
   })
 
+  test.each([
+    ['kv', 'put', 'key-value'],
+    ['stream', 'add', 'streams'],
+    ['consumer', 'add', 'consumers'],
+    ['server:check', 'stream', 'checks'],
+    ['auth:user', 'add', 'accounts'],
+  ])('of %s describes %s, and names its guide', async (topic, command, guide) => {
+    const page = await short(topic)
+    expect(page).toMatch(new RegExp(`^  ${command} +[A-Z]`, 'm'))
+    expect(page).toContain(`Guide: nats help ${guide}\n`)
+  })
+
   test('begins with --pull for consumer add', async () => {
     const {stdout, code} = await nats('consumer add ORDERS -h')
     expect(code).toBe(0)

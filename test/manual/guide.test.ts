@@ -62,6 +62,27 @@ test('each row of a table that does not fit has the headings', async () => {
   )
 })
 
+test('a task is followed by its command on one line', async () => {
+  const long = `nats pub a ${'--header a:b '.repeat(12)}hi`
+  const page = `| to | run |\n| - | - |\n| publish | \`${long}\` |\n| count | \`nats sub '>' \\| wc\` |\n`
+  expect(plain(await renderGuide('scripts', page))).toBe(
+    `To publish:\n  $ ${long}\n\nTo count:\n  $ nats sub '>' | wc\n`,
+  )
+})
+
+test('the tables of tasks have only commands in their second column', () => {
+  const rows = Object.keys(guides).flatMap((name) => {
+    const tables = readBuildFile(`guides/${name}.md`).match(/^\| to +\| run +\|\n(\|.*\n)+/gm) ?? []
+    return tables.flatMap((table) => table.trim().split('\n').slice(2))
+  })
+  expect(rows.length).toBeGreaterThan(80)
+  expect(rows.filter((row) => !/ \| `[^`]+`(, `[^`]+`)* +\|$/.test(row))).toEqual([])
+})
+
+test.each(['token', 'quickstart', 'straem'])('help %s names the list of guides', async (word) => {
+  await nats.fails(`help ${word}`, 2, 'nats help guides')
+})
+
 test('no guide has the name of a command, and each is printed completely', async () => {
   for (const name of Object.keys(guides)) {
     expect(index.root.children).not.toHaveProperty(name)
