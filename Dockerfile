@@ -1,5 +1,6 @@
 # An image for jobs and for looking around in a cluster. The context is a folder with the Debian packages of a release:
 #
+#   npm run package
 #   docker build --file Dockerfile packages/
 FROM debian:trixie-slim
 ARG TARGETARCH

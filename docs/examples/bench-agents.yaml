@@ -1,4 +1,5 @@
-# Agents for `nats bench --agents`. Set the image and NATS_URL below, then:
+# Agents for `nats bench --agents`. The Dockerfile builds their image from the files of `npm run package`.
+# Set the image and NATS_URL below, then:
 #
 #   kubectl create secret generic nats-bench --from-file=user.creds=bench.creds
 #   kubectl apply --filename bench-agents.yaml

@@ -18,7 +18,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'
   static override summary = 'Watch a bucket for changes'
   static override description =
-    'Shows current values first, then every change until interrupted, also across server restarts. If the server deletes a key, the reason is shown: MaxAge for an expired one.'
+    'Shows current values first, then every change until interrupted, also across server restarts. Expired keys are shown only if the bucket has a --marker-ttl, with the reason MaxAge.'
   static override examples = examples(
     'CONFIG',
     'CONFIG "app.*" --updates',

@@ -50,7 +50,10 @@ const kvFlags = {
     meaning: 'no markers',
   }),
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
-  'republish-source': optionalTextFlag('SUBJECT', 'Republish values of these keys (default: all)'),
+  'republish-source': optionalTextFlag(
+    'SUBJECT',
+    'Subjects to republish, such as $KV.BUCKET.app.> (default: all)',
+  ),
   'republish-destination': optionalTextFlag('SUBJECT', 'Subject to republish values to'),
   'republish-headers': Flags.boolean({summary: 'Republish only headers'}),
   source: repeatable('BUCKET', 'Also copy the keys of this bucket'),
