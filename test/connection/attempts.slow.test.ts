@@ -154,7 +154,7 @@ describe('a subscriber', () => {
       expect.stringMatching(/^>>> Cannot reconnect to .*: .* signed by an unknown authority; /),
       expect.stringMatching(/^>>> Cannot reconnect to .*: Maximum Account Active Connections /),
       expect.stringMatching(/^>>> Reconnected to .* after [\d.]+s$/),
-      expect.stringMatching(/^The connection was lost once, for [\d.]+s in all/),
+      expect.stringMatching(/^The connection was lost once, for [\d.]+s in total/),
     ])
   })
 })

@@ -100,7 +100,7 @@ test('TLS files that do not fit are named before connecting', async () => {
   const [one, other] = [await authority.issue('one'), await authority.issue('other')]
   for (const [cert, key, problem] of [
     [one.key, one.key, 'contains no certificate'],
-    [one.cert, one.cert, 'contains no private key'],
+    [one.cert, one.cert, 'does not contain an unencrypted private key'],
     [one.cert, other.key, 'is not the key of the certificate'],
   ]) {
     await nats.fails(`rtt -s ${NOWHERE} --tlscert ${cert} --tlskey ${key}`, 2, problem!)

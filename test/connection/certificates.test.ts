@@ -38,24 +38,24 @@ describe('the name of a server', () => {
       expect(await publish(host), host).toMatchObject(ACCEPTED)
     }
     for (const host of ['common.test', 'b.test', 'x.y.b.test', '10.1.2.4']) {
-      expect(await publish(host), host).toMatchObject(refused(`is not for ${host},`))
+      expect(await publish(host), host).toMatchObject(refused(`is not valid for ${host},`))
     }
   })
 
   test('matches no wildcard for a part of a label', async () => {
     const publish = await serve(await root.issue('server', {hosts: ['n*.a.test']}))
-    expect(await publish('n1.a.test')).toMatchObject(refused('is not for n1.a.test'))
+    expect(await publish('n1.a.test')).toMatchObject(refused('is not valid for n1.a.test'))
   })
 
   test('is not the common name if there is an alternative name of any kind', async () => {
     const publish = await serve(await root.issue(HOST, {hosts: ['me@a.test']}))
-    expect(await publish()).toMatchObject(refused(`is not for ${HOST}`))
+    expect(await publish()).toMatchObject(refused(`is not valid for ${HOST}`))
   })
 
   test('is the common name otherwise, with a warning', async () => {
     const publish = await serve(await root.issue(HOST, {hosts: []}))
     expect(await publish()).toMatchObject({code: 0, stderr: expect.stringContaining('WARNING')})
-    expect(await publish('x.a.test')).toMatchObject(refused(`but for ${HOST}`))
+    expect(await publish('x.a.test')).toMatchObject(refused(`only for ${HOST}`))
   })
 })
 
@@ -177,7 +177,7 @@ describe('NATS, monitoring ports and downloads', () => {
 
   test('have the same rules', async () => {
     for (const result of await connectAll(await root.issue('localhost', {hosts: ['10.1.2.3']}))) {
-      expect(result).toMatchObject(refused('is not for localhost'))
+      expect(result).toMatchObject(refused('is not valid for localhost'))
     }
     for (const result of await connectAll(await root.issue('server', {hash: 'sha1'}))) {
       expect(result).toMatchObject(WEAK)

@@ -68,7 +68,7 @@ test('server install uses HTTPS_PROXY, unless NO_PROXY names the host', async ()
   expect(asked).toEqual(['mirror.test:443', 'mirror.test:443'])
 
   const other = await install('https://other.test', {HTTPS_PROXY}, TRUST)
-  expect(other.stderr).toContain('is not for other.test')
+  expect(other.stderr).toContain('is not valid for other.test')
   const refused = await install('https://mirror.test', {HTTPS_PROXY: address}, TRUST)
   expect(refused.stderr).toContain(`the proxy ${address} answers 407`)
 })

@@ -86,10 +86,10 @@ describe('a server that starts with', () => {
 
 describe('a server that answers the login with', () => {
   test.each([
-    ['garbage', 'garbage\r\n', 'what it sends is not the NATS protocol'],
+    ['garbage', 'garbage\r\n', 'its response is not the NATS protocol'],
     ['an odd error', "-ERR 'Something odd'\r\n", 'the server reports: "Something odd"'],
     ['an error without quotes', '-ERR oops\r\n', 'the server reports: "oops"'],
-    ['an error without words', '-ERR\r\n', 'what it sends is not the NATS protocol'],
+    ['an error without words', '-ERR\r\n', 'its response is not the NATS protocol'],
     [
       'an error with an escape sequence',
       "-ERR '\u001b[2J'\r\n",
@@ -127,11 +127,11 @@ describe('a server that sends after the login', () => {
     ['a message with more headers than bytes', 'HMSG x 1 20 5\r\nhello\r\n'],
     ['an error without words', '-ERR\r\n'],
   ])('%s', (_, afterLogin) =>
-    expectFailure({afterLogin}, 'what it sends is not the NATS protocol', 5, ['sub x']),
+    expectFailure({afterLogin}, 'its response is not the NATS protocol', 5, ['sub x']),
   )
 
   test('garbage, with other commands', () =>
-    expectFailure({afterLogin: 'garbage\r\n'}, 'what it sends is not the NATS protocol', 5, [
+    expectFailure({afterLogin: 'garbage\r\n'}, 'its response is not the NATS protocol', 5, [
       'pub x y',
       'request x y',
       'rtt',

@@ -21,7 +21,7 @@ test('nsc:// logs in as a user of the store', async () => {
 
 test.each([
   ['nsc://ACME/SHOP/nobody', 'the store has no user'],
-  ['nsc://ACME/../alice', 'the form is nsc://OPERATOR/ACCOUNT/USER'],
+  ['nsc://ACME/../alice', 'use the form nsc://OPERATOR/ACCOUNT/USER'],
   ['nsc://ACME/SHOP/alice?store=x', 'nsc is not installed'],
 ])('%s is refused', async (url, error) => {
   await nats.fails(['rtt', '-s', server.url, '--creds', url], 2, error, elsewhere)

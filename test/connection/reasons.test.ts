@@ -27,7 +27,7 @@ describe('--tlsname', async () => {
 
   test('applies to a monitoring port', async () => {
     const line = `server info --monitor https://127.0.0.1:${monitoring} ${trust}`
-    await nats.fails(line, 5, 'is not for 127.0.0.1')
+    await nats.fails(line, 5, 'is not valid for 127.0.0.1')
     expect((await nats(`${line} --tlsname nats.example.net`)).code).toBe(0)
   })
 
@@ -40,10 +40,10 @@ describe('--tlsname', async () => {
 
   test('weakens no other check', async () => {
     await server.nats.fails('pub a b --tlsname nats.example.net', 5, 'unknown authority')
-    await server.nats.fails(`pub a b ${trust} --tlsname other.net`, 5, 'is not for other.net')
+    await server.nats.fails(`pub a b ${trust} --tlsname other.net`, 5, 'is not valid for other.net')
 
     const local = await startServer({config: tlsConfig(await authority.issue('server'))})
-    await local.nats.fails(`pub a b ${trust} --tlsname other.net`, 5, 'is not for other.net')
+    await local.nats.fails(`pub a b ${trust} --tlsname other.net`, 5, 'is not valid for other.net')
     const plain = await startServer()
     await plain.nats.fails('pub a b --tlsname nats.example.net', 5, '--tlsname requires TLS')
   })

@@ -39,7 +39,7 @@ test('a user who may not send pull requests reads with a push consumer', async (
 test('subscribe --stream reads without losing a consumer', async () => {
   const {stdout, stderr, code} = await nats('subscribe --stream S --all --count 5 --raw')
   expect({stdout, code}).toEqual({stdout: numbers(5), code: 0})
-  expect(stderr).not.toContain('out of reach')
+  expect(stderr).not.toContain('is unreachable')
 })
 
 test('bench js ordered reads all messages', async () => {

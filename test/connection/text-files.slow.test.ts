@@ -95,7 +95,7 @@ describe('credentials that are broken', () => {
     [
       "an account's seed",
       bob.creds.replace(bob.seed, account),
-      'has an nkey seed, but not that of a user',
+      'has an nkey seed that is not a user seed',
     ],
     ['a truncated JWT', bob.creds.replace(bob.jwt, bob.jwt.slice(0, -9)), 'has a damaged JWT'],
     ['a JWT in lines', bob.creds.replace(bob.jwt, bob.jwt.replace(/.{40}/g, '$&\n')), 'has no JWT'],

@@ -45,7 +45,7 @@ test('a response that arrives while the command is suspended counts', async () =
   ])
   for (const {line, code, stderr, wasSuspended} of results) {
     expect({code, wasSuspended}, `${line}: ${stderr}`).toEqual({code: 0, wasSuspended: true})
-    expect(stderr, line).not.toMatch(/Disconnected|silent/)
+    expect(stderr, line).not.toMatch(/Disconnected|stopped responding/)
   }
 })
 

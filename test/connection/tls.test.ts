@@ -121,7 +121,7 @@ describe('a server with TLS', () => {
       expect(await probe('elsewhere', ['--tlsca', authority.ca], {host})).toMatchObject(
         refused(
           5,
-          `the server certificate is not for ${host}, but for ${names}`,
+          `the server certificate is not valid for ${host}, only for ${names}`,
           'use one of its names in the URL; .* --tlsname HOST',
         ),
       )
@@ -209,7 +209,7 @@ describe('a client certificate', () => {
       misused('--tlskey needs its certificate\n'),
     )
     expect(await withCa('--tlscert', client.cert, '--tlskey', text)).toMatchObject(
-      misused(`--tlskey: ${text} contains no private key`),
+      misused(`--tlskey: ${text} does not contain an unencrypted private key`),
     )
     expect(await withCa('--tlscert', text, '--tlskey', client.key)).toMatchObject(
       misused(`--tlscert: ${text} contains no certificate\n`),

@@ -18,7 +18,7 @@ export default class ContextLs extends ContextBaseCommand {
   static override flags = {
     names: Flags.boolean({summary: 'Print only the names, one per line'}),
     completion: Flags.boolean({
-      summary: 'Print NAME:DESCRIPTION lines for the completion of a shell',
+      summary: 'Print NAME:DESCRIPTION lines for shell completion',
       hidden: true,
     }),
   }

@@ -28,7 +28,9 @@ export default class ServerReportConnections extends ReportCommand {
   async run() {
     const {args, flags} = await this.parse(ServerReportConnections)
     if (flags.subject !== undefined && flags.account === undefined) {
-      throw new UsageError('--subject needs --account: servers only search one account')
+      throw new UsageError(
+        '--subject needs --account: servers can search only one account at a time',
+      )
     }
     return this.report(flags, args.limit, connectionReport(flags))
   }

@@ -56,10 +56,7 @@ export const findRemedy = ({message}: Error): string | undefined =>
 /** For an error that the server has sent, or has caused by violating the protocol. */
 export function explainServerError(error: Error): [problem: string, hint: string] {
   return error instanceof ServerFault
-    ? [
-        error.message,
-        'check that it is a NATS server, and that nothing in between changes its data',
-      ]
+    ? [error.message, 'check that it is a NATS server, and that no proxy changes its data']
     : [`the server reports: ${quote(error.message)}`, findRemedy(error) ?? CHECK_LOG]
 }
 

@@ -77,7 +77,7 @@ export function needKind(
   kinds: ValueType['kind'][],
 ): void {
   if (!mayBe(value.type, ...kinds)) {
-    throw fault(context, value.tree, `${describe(value)}, which ${user} cannot use`)
+    throw fault(context, value.tree, `${describe(value)}, which cannot be used with ${user}`)
   }
 }
 

@@ -14,7 +14,7 @@ export class ClosedByPeer extends Error {
 }
 
 export const notTheProtocol = (cause?: unknown) =>
-  new ServerFault('what it sends is not the NATS protocol', {cause})
+  new ServerFault('its response is not the NATS protocol', {cause})
 
 /** Whether an error was caused or sent by the server, and is not a fault of this program. */
 export const isFromServer = (error: Error): boolean =>
@@ -52,7 +52,7 @@ export function checkedInfo(operation: Buffer): Buffer {
 
   // nats.js reads it with JSON.parse.
   const json = JSON.stringify(checkInfo(info))
-  if (isCostly(json)) throw new ServerFault('its INFO has too many numbers as keys')
+  if (isCostly(json)) throw new ServerFault('its INFO has too many numeric keys')
   return Buffer.from(`INFO ${json}\r\n`)
 }
 

@@ -61,7 +61,7 @@ export const saveFlags = {
     },
   })(),
   schema: paths('[SUBJECT=]FILE[:MESSAGE]', 'Default of --schema, saved with an absolute path'),
-  'import-path': paths('FOLDER', 'Folder in which to find what schemas import'),
+  'import-path': paths('FOLDER', 'Folder to search for the imports of schemas'),
   'read-only': Flags.boolean({
     allowNo: true,
     summary: 'Refuse commands that write or delete, to prevent mistakes',

@@ -115,7 +115,7 @@ export function contextFromYaml(
   const leftOut: string[] = []
   if (document.contents === null) return {context, leftOut}
   if (!isMap<Scalar, unknown>(document.contents)) {
-    throw fault(0, 'settings are written as NAME: VALUE')
+    throw fault(0, 'settings must have the form NAME: VALUE')
   }
 
   for (const {key: node, value} of document.contents.items) {
@@ -128,7 +128,7 @@ export function contextFromYaml(
       continue
     }
 
-    const problem = `${quote(String(node.value))} is not a setting of a context`
+    const problem = `${quote(String(node.value))} is not a valid context setting`
     if (!/^(|~|null|false)$/.test(isScalar(value) ? String(value.value) : 'something')) {
       throw fault(at, problem)
     }
@@ -149,11 +149,11 @@ function settingFrom(
   if (key === 'windows_ca_certs_match') {
     if (isNull) return null
     const items = (node as {items?: unknown[]}).items
-    if (!items?.every(isScalar)) throw fault('must be a list of texts, or null')
+    if (!items?.every(isScalar)) throw fault('must be a list of strings, or null')
     return items.map((item) => String(item.value))
   }
 
-  if (!isScalar(node) && !isNull) throw fault('must be one text')
+  if (!isScalar(node) && !isNull) throw fault('must be a string')
   const value = isNull ? '' : String((node as {value: unknown}).value)
   if (typeof emptyContext[key] !== 'boolean') return value
   if (!/^(true|false|)$/.test(value)) throw fault('must be true or false')

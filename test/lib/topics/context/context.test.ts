@@ -127,10 +127,10 @@ describe('YAML', () => {
   )
 
   test.each([
-    ['just text', 'line 1: settings are written as NAME: VALUE'],
-    ['- a', 'line 1: settings are written as NAME: VALUE'],
+    ['just text', 'line 1: settings must have the form NAME: VALUE'],
+    ['- a', 'line 1: settings must have the form NAME: VALUE'],
     ['user: a\nuser: b', 'line 2: not YAML'],
-    ['user: a\n\npass: secret', 'line 3: "pass" is not a setting of a context'],
+    ['user: a\n\npass: secret', 'line 3: "pass" is not a valid context setting'],
     ['user: "a', 'line 1: not YAML'],
     ['user: a\ntoken: *secret', 'line 2'],
     ['password: |secret', 'line 1: not YAML: Block scalar header includes extra characters'],

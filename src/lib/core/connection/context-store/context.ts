@@ -120,9 +120,9 @@ export function contextFromText(
 const LISTS = ['windows_ca_certs_match', 'schema', 'import_path']
 
 const TYPES: {[key: string]: string} = {
-  windows_ca_certs_match: 'a list of texts, or null',
-  schema: 'a list of texts',
-  import_path: 'a list of texts',
+  windows_ca_certs_match: 'a list of strings, or null',
+  schema: 'a list of strings',
+  import_path: 'a list of strings',
   tls_first: 'true or false',
   read_only: 'true or false',
   minimal_requests: 'true or false',

@@ -154,7 +154,7 @@ export function refuseOtherSpelling(name: string): void {
   if (other === name) return
   throw new CliError(`context "${name}" would have the same file as context "${other}"`, {
     exitCode: ExitCode.Conflict,
-    hint: `write ${quoteForShell(other)} to change that one, or choose another name`,
+    hint: `use the name ${quoteForShell(other)} to change that context, or choose another name`,
   })
 }
 
@@ -165,7 +165,7 @@ export function notFound(name: string): NotFoundError {
   const hint =
     known.length > 0
       ? `known contexts: ${shown}`
-      : `none is saved; save it: nats context add ${quoteForShell(name)}`
+      : `no context is saved; create this one: nats context add ${quoteForShell(name)}`
   return new NotFoundError(`context not found: ${quote(name)}`, didYouMean(name, known) ?? hint)
 }
 
@@ -213,6 +213,6 @@ function reading<T>(object: string, read: () => T): T {
 export function unreadable(object: string, cause: unknown): CliError {
   return new CliError(`${object} cannot be read: ${(cause as Error).message}`, {
     cause,
-    hint: 'check the owner and the mode of the file',
+    hint: 'check the owner and the permissions of the file',
   })
 }

@@ -122,7 +122,7 @@ async function changing<T>(action: string, work: () => T): Promise<T> {
     if (!('code' in (cause as Error))) throw cause
     throw new CliError(`cannot ${action}: ${describeError(cause).message}`, {
       cause,
-      hint: `contexts are kept in ${contextFolder()}; set XDG_CONFIG_HOME to a folder that can be written`,
+      hint: `contexts are kept in ${contextFolder()}; set XDG_CONFIG_HOME to a writable folder`,
     })
   }
 }

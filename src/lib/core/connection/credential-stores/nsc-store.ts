@@ -27,7 +27,7 @@ export function findStoredUser(where: string, url: string): StoredUser {
   if (!operator || !account || !user) {
     throw new UsageError(
       `${where}: nsc is not installed or not in PATH`,
-      'without it, the form is nsc://OPERATOR/ACCOUNT/USER',
+      'without nsc, use the form nsc://OPERATOR/ACCOUNT/USER',
     )
   }
 

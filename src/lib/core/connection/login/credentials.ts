@@ -34,7 +34,7 @@ export async function signer(
     if (!seed || givenJwt) return undefined
     throw new UsageError(
       `${describeSource(seed, 'seed')} needs a JWT`,
-      'give --jwt as well, or --nkey FILE for a seed alone',
+      'give --jwt as well, or use --nkey FILE to log in with only a seed',
     )
   }
 
@@ -106,7 +106,7 @@ function findJwt(text: string, setting: Setting, name: SettingName): string {
 
 function findSeed(text: string, setting: Setting, name: SettingName): string {
   const [seed] = text.match(SEED) ?? [broken(setting, name, 'has no nkey seed')]
-  if (!seed.startsWith('SU')) broken(setting, name, 'has an nkey seed, but not that of a user')
+  if (!seed.startsWith('SU')) broken(setting, name, 'has an nkey seed that is not a user seed')
   try {
     fromSeed(encode(seed))
     return seed

@@ -45,10 +45,10 @@ function parseServer(text: string, where: string): Server {
   const address = authority.slice(at + 1)
   const {host, port} =
     parseAddress(address) ??
-    fail('is not a server', 'use nats://HOST:PORT, with [ ] around an IPv6 address')
+    fail('is not a valid server URL', 'use nats://HOST:PORT, with [ ] around an IPv6 address')
 
   if (port !== '' && !(/^\d+$/.test(port) && Number(port) >= 1 && Number(port) <= 65535)) {
-    fail('has no valid port', 'a port is a number from 1 to 65535')
+    fail('has no valid port', 'the port must be a number from 1 to 65535')
   }
 
   const server: Server = {

@@ -60,7 +60,7 @@ export function checkContents(given: Contents, {tlsca, tlscert, tlskey}: Setting
   }
 
   if (tlskey && given.key && !isValid({key: given.key})) {
-    fail(tlskey, 'tlskey', 'contains no private key without a passphrase')
+    fail(tlskey, 'tlskey', 'does not contain an unencrypted private key')
   }
 
   if (tlskey && given.cert && !isValid({cert: given.cert, key: given.key})) {

@@ -91,7 +91,7 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
   const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
   const notForHost = (names: string) =>
     refuse(
-      `is not for ${host}, but for ${names || 'another name'}`,
+      `is not valid for ${host}, only for ${names || 'another name'}`,
       'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
     )
 
@@ -104,7 +104,10 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
 
     // The runtimes compare constraints with a wildcard as it is written.
     if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
-      throw refuse(`has an authority that must not sign for ${host}`, 'use another authority')
+      throw refuse(
+        `has an authority that is not allowed to sign for ${host}`,
+        'use another authority',
+      )
     }
     return
   }

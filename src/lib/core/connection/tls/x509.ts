@@ -66,7 +66,7 @@ function readValues(der: Buffer): Value[] {
     const isLong = first >= 0x80
     const start = at + 2 + (isLong ? first - 0x80 : 0)
     const end = start + (isLong ? der.readUIntBE(at + 2, first - 0x80) : first)
-    if (end > der.length) throw new RangeError('a value is cut off')
+    if (end > der.length) throw new RangeError('a value is truncated')
 
     values.push({tag: der.readUInt8(at), content: der.subarray(start, end)})
     at = end

@@ -163,8 +163,8 @@ describe('reading', () => {
       'not JSON: line 4, column 3: unexpected "\\""',
     ],
     ['{\n  "url": "x",\n}', 'not JSON: line 3, column 1: remove the comma before the }'],
-    ['', 'not JSON: line 1, column 1: the text ends too early'],
-    ['{"a": [1, 2', 'not JSON: line 1, column 12: the text ends too early'],
+    ['', 'not JSON: line 1, column 1: the text ends unexpectedly'],
+    ['{"a": [1, 2', 'not JSON: line 1, column 12: the text ends unexpectedly'],
     ['{} x', 'not JSON: line 1, column 4: unexpected "x"'],
     ['{"a": {"b": tru}}', 'not JSON: line 1, column 13: unexpected "t"'],
     ['[]', 'not a JSON object'],
@@ -173,7 +173,7 @@ describe('reading', () => {
     ['{"tls_first": "yes"}', 'line 1: "tls_first" must be true or false'],
     [
       '{"windows_ca_certs_match": [1]}',
-      'line 1: "windows_ca_certs_match" must be a list of texts, or null',
+      'line 1: "windows_ca_certs_match" must be a list of strings, or null',
     ],
   ])('the error for %j names file, line and remedy', (text, expected) => {
     put('broken', text)
@@ -199,7 +199,7 @@ describe('reading', () => {
   test('the error for an unknown name lists the existing contexts', async () => {
     expect(thrownBy(() => readContext('nope'))).toMatchObject({
       message: 'context not found: "nope"',
-      hint: 'none is saved; save it: nats context add nope',
+      hint: 'no context is saved; create this one: nats context add nope',
       exitCode: 3,
     })
     await save('b')

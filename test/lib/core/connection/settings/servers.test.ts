@@ -76,14 +76,14 @@ describe('a list of servers', () => {
 
 describe('an invalid server', () => {
   test.each([
-    ['::bad::', '--server: "::bad::" is not a server'],
+    ['::bad::', '--server: "::bad::" is not a valid server URL'],
     ['nats://127.0.0.1:99999', '--server: "nats://127.0.0.1:99999" has no valid port'],
     ['nats://127.0.0.1:0', '--server: "nats://127.0.0.1:0" has no valid port'],
     ['nats://127.0.0.1:abc', '--server: "nats://127.0.0.1:***" has no valid port'],
-    ['nats://', '--server: "nats://" is not a server'],
-    ['nats://a b', '--server: "nats://a b" is not a server'],
-    ['nats://[::1', '--server: "nats://[::1" is not a server'],
-    ['nats://[nope]:1', '--server: "nats://[nope]:1" is not a server'],
+    ['nats://', '--server: "nats://" is not a valid server URL'],
+    ['nats://a b', '--server: "nats://a b" is not a valid server URL'],
+    ['nats://[::1', '--server: "nats://[::1" is not a valid server URL'],
+    ['nats://[nope]:1', '--server: "nats://[nope]:1" is not a valid server URL'],
   ])('%s is refused', (text, message) => {
     expect(problem(text)).toMatchObject({message, exitCode: 2})
   })

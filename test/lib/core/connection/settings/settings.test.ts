@@ -193,7 +193,7 @@ describe('an invalid setting is refused', () => {
       'context "dev" (inbox_prefix): "a." is not a subject prefix, such as my.prefix',
     ],
     [{'js-domain': 'a.b'}, {}, {}, '--js-domain: "a.b" is not a domain: one word without dots'],
-    [{server: '::bad::'}, {}, {}, '--server: "::bad::" is not a server'],
+    [{server: '::bad::'}, {}, {}, '--server: "::bad::" is not a valid server URL'],
     [{}, {NATS_URL: 'h:x'}, {}, 'NATS_URL: "h:***" has no valid port'],
     [{}, {}, {url: 'h:x'}, 'context "dev" (url): "h:***" has no valid port'],
   ])('%j %j %j: %s', (flags, env, saved, message) => {
