@@ -89,7 +89,7 @@ describe('publish --jetstream, when a server of the cluster freezes', () => {
     const unknown = listedLines(stderr)
     expect(acknowledged.length, stderr).toBe(LINES - unknown.size)
     expect(stderr).toContain(
-      `of ${LINES.toLocaleString('en-US')} lines not stored, or not known to be`,
+      `of ${LINES.toLocaleString('en-US')} lines not stored or not confirmed`,
     )
 
     const all = new Set(stored)

@@ -46,7 +46,7 @@ testRefusals('pub', [
   [['a.x', 'x', '-H', 'A:{{Nope}}'], 'header A template: there is no function "Nope"'],
   [['a.x', 'x', '-H', 'NoColon'], 'header 1 has no colon'],
   [['a.x', 'x', '-H', ':x'], 'a header has no name'],
-  [['a.x', 'x', '--reply', 'a b'], '--reply "a b" contains white space'],
+  [['a.x', 'x', '--reply', 'a b'], '--reply "a b" contains whitespace'],
   [['a.x', 'x', '--count', 'abc'], '--count: "abc" is not a count'],
   [['a.x', 'x', '--count=-2'], '--count: "-2" is not a count'],
   [['a.x', 'x', '--sleep', 'abc'], '--sleep: "abc" is not a duration'],
@@ -323,7 +323,7 @@ test('--pace keeps the time between records', async () => {
   expect(performance.now() - started).toBeGreaterThan(299)
   await inbox.until(3)
   expect(inbox.bodies()).toEqual(times)
-  expect(stderr).toContain('record 4: "time" is missing or not a time, and --pace needs it')
+  expect(stderr).toContain('record 4: --pace needs a valid "time" in each record')
   expect(code).toBe(9)
 })
 
@@ -333,14 +333,18 @@ test('a message that is too large is not sent', async () => {
 
   const tooLarge = ['pub', 'a', 'x'.repeat(1001), '-s', limited.url]
   for (const [args, stdin, problem] of [
-    [tooLarge, '', 'the message is 1,001 bytes, and the server takes at most 1,000 (1000 B)'],
+    [tooLarge, '', 'the message is 1,001 bytes, but the maximum payload is 1,000 (1000 B)'],
     [
       ['pub', 'a', 'x'.repeat(990), '-H', 'A:b', '-s', limited.url],
       '',
       'the message with its headers is 1,008 bytes',
     ],
     [[...tooLarge, '--count', '1000'], '', 'the message is 1,001 bytes'],
-    [['pub', 'a', '-s', limited.url], 'x'.repeat(1001), 'the input is larger than 1,000 bytes'],
+    [
+      ['pub', 'a', '-s', limited.url],
+      'x'.repeat(1001),
+      'the input is larger than the maximum payload of 1,000 bytes',
+    ],
     [
       ['pub', '--ndjson', '-s', limited.url],
       JSON.stringify({subject: 'a', data: 'x'.repeat(1001)}),
@@ -355,7 +359,7 @@ test('a message that is too large is not sent', async () => {
   const lines = await limited.nats('pub a --send-on newline', {
     stdin: `ok\n${'x'.repeat(1001)}\n`,
   })
-  expect(lines.stderr).toContain('line 2 of the input is larger than 1,000 bytes')
+  expect(lines.stderr).toContain('line 2 of the input is larger than the maximum of 1,000 bytes')
   expect(lines.code).toBe(9)
   await inbox.until(1)
   expect(inbox.bodies()).toEqual(['ok'])

@@ -176,7 +176,7 @@ test.each([
   ['kv ls B --json', 'record 1: it has no body: "value" is missing'],
   [
     `request '$JS.API.STREAM.MSG.GET.FROM' '{"seq":99}' --raw`,
-    'record 1: it is an error of the server: no message found',
+    'record 1: it is an error response from the server: no message found',
   ],
 ])('publish --ndjson refuses records without a body: %s', async (command, problem) => {
   const records = (await nats(command)).stdout

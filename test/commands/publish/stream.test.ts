@@ -242,7 +242,7 @@ testRefusals('pub', [
   ],
   [
     ['a', 'x', '--schedule-every', '1h', '--schedule-dest', 'a b'],
-    '--schedule-dest "a b" contains white space',
+    '--schedule-dest "a b" contains whitespace',
   ],
 ])
 

@@ -14,7 +14,7 @@ test('a line of stdin without a reply does not affect the others', async () => {
   })
   expect([stdout, code]).toEqual(['yes\nyes\n', 9])
   expect(stderr).toMatch(
-    /^\S+ no reply on "picky" within 1s\nnats: error: 1 of 3 requests not answered, or not in full\n/,
+    /^\S+ no reply on "picky" within 1s\nnats: error: 1 of 3 requests not answered, or answered incompletely\n/,
   )
 })
 

@@ -59,7 +59,7 @@ test('request reports the error of the service', async () => {
     stdin: 'beer\ntea\n',
   })
   expect(rest).toMatchObject({stdout: 'sorry\nok\n', code: 9})
-  expect(stderr).toContain('nats: error: 1 of 2 requests not answered, or with an error')
+  expect(stderr).toContain('nats: error: 1 of 2 requests not answered, or answered with an error')
 })
 
 test('request --all waits for a reply from each queue group', async () => {
@@ -77,7 +77,7 @@ test('request --all waits for a reply from each queue group', async () => {
 
 test('serve reports replies that are too large to the requester', async () => {
   const large = await startService('{{Random 2000 2000}}')
-  await nats.fails(`service request ${large.name} echo x`, 1, 'and the server takes at most 1,000')
+  await nats.fails(`service request ${large.name} echo x`, 1, 'but the maximum payload is 1,000')
   expect(await nats.json(`service stats ${large.name}`)).toMatchObject([
     {endpoints: [{num_requests: 1, num_errors: 1}]},
   ])

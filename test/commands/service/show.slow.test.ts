@@ -178,8 +178,8 @@ testRefusals('service', [
   ['info a -e "("', '--endpoint: "(" is not a regular expression'],
   ['request "a b" c d', '"a b" is not a valid service name'],
   ['request a b "{{Nope}}"', 'there is no function "Nope"'],
-  ['serve "a b"', 'service "a b" is not a name'],
-  ['serve a --endpoint b.c', '--endpoint "b.c" is not a name'],
+  ['serve "a b"', 'service "a b" is not a valid name'],
+  ['serve a --endpoint b.c', '--endpoint "b.c" is not a valid name'],
   ['serve a b --echo', 'a body and --echo contradict each other'],
   ['serve a -H bad', 'header 1 has no colon'],
 ])

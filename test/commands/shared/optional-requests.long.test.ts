@@ -58,7 +58,7 @@ describe('restricted users', async () => {
   test('a refused request is not sent for each further stream', async () => {
     const {code, stderr, violations} = await as('lister', 'stream report')
     expect(code).toBe(0)
-    expect(stderr).toMatch(/not checked the consumers of \d+ streams/)
+    expect(stderr).toMatch(/the consumers of \d+ streams were not checked/)
     expect(violations).toHaveLength(1)
   })
 
@@ -99,7 +99,7 @@ describe('restricted users', async () => {
   })
 
   test.each([
-    ['lister', 'stream report', 0, 'not checked the consumers'],
+    ['lister', 'stream report', 0, 'streams were not checked'],
     ['remover', 'stream rm S10 --force', 0, 'not checked which streams copy'],
     ['remover', 'consumer rm S11 C --force', 0, 'not checked whether this deletes'],
     ['partial', 'stream add COPY --mirror S1 --defaults', 0, 'not checked whether stream S1'],
@@ -199,7 +199,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)(
 
         const wouldCrash = version === '2.9' && storage === 'memory'
         expect(code).toBe(wouldCrash ? 4 : 0)
-        expect(stderr.includes('may start at another message')).toBe(
+        expect(stderr.includes('may not start at the first message')).toBe(
           version !== 'newest' && !wouldCrash,
         )
       },

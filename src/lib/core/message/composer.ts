@@ -231,7 +231,7 @@ export class Composer {
 
     const time = Date.parse(String(record.time))
     if (Number.isNaN(time)) {
-      throw new CliError('"time" is missing or not a time, and --pace needs it')
+      throw new CliError('--pace needs a valid "time" in each record')
     }
 
     return {subject, headers, data, time}

@@ -59,7 +59,9 @@ function readRecord(record: Fields, defaultSubject?: string): Recorded {
 
 function readResponse({error, message}: Fields, defaultSubject?: string): Recorded {
   const {description} = (error ?? {}) as Fields
-  if (description !== undefined) throw new CliError(`it is an error of the server: ${description}`)
+  if (description !== undefined) {
+    throw new CliError(`it is an error response from the server: ${description}`)
+  }
   if (typeof message !== 'object' || message === null) throw new CliError('"message" is missing')
   return readStored(message as Fields, defaultSubject)
 }
@@ -76,7 +78,7 @@ function isStored(record: Fields): boolean {
   if (data === undefined) return hasOnlyStoredFields
   if (typeof data !== 'string' || headers !== undefined || encoding !== undefined) return false
   if (hasOnlyStoredFields || subject !== undefined) return true
-  throw new CliError('"data" can be text or base64', {
+  throw new CliError('cannot tell whether "data" is text or base64', {
     hint: `${NO_RECORD}; to send only "data", add "encoding": "utf8" or "base64"`,
   })
 }
@@ -110,7 +112,7 @@ function readEntry(
   subject?: string,
 ): Recorded {
   if (subject === undefined) {
-    throw new CliError('an entry of a bucket has no subject', {
+    throw new CliError('a key-value entry has no subject', {
       hint: 'give a subject, or see how to store entries in a bucket: nats kv import --help',
     })
   }
@@ -148,7 +150,7 @@ export function decodeRecordBody(name: string, body: unknown, encoding: unknown 
   }
   if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`, {hint})
   if (encoding === 'base64') return decodeBase64(body, name)
-  if (encoding !== 'utf8') throw new CliError('"encoding" is neither "utf8" nor "base64"')
+  if (encoding !== 'utf8') throw new CliError('"encoding" must be "utf8" or "base64"')
   return Buffer.from(body)
 }
 

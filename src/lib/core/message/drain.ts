@@ -11,4 +11,4 @@ export const drainFlags = {
 export const describeDraining = (timeout: number | undefined): string =>
   timeout === undefined
     ? 'to finish running work after SIGTERM, add --drain-timeout DURATION'
-    : `running work has ${goDuration(timeout)} after one SIGTERM; --drain-timeout sets that time`
+    : `running work has ${goDuration(timeout)} to finish after SIGTERM; --drain-timeout sets that time`

@@ -16,11 +16,11 @@ export interface BodyEncoder {
 export const schemaFlags = {
   schema: repeatable(
     '[SUBJECT=]FILE[:MESSAGE]',
-    'Schema of protobuf or avro bodies: order.proto:shop.Order, order.avsc; of some subjects: "orders.>=order.avsc"; see `nats help bodies`',
+    'Schema of protobuf or avro bodies: order.proto:shop.Order, order.avsc; for some subjects only: "orders.>=order.avsc"; see `nats help bodies`',
   ),
   'import-path': repeatable(
     'FOLDER',
-    'Folder in which to find the files and types that a schema imports',
+    'Folder to search for the files and types that a schema imports',
   ),
 }
 

@@ -18,7 +18,7 @@ export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buf
 
   const what = block ? 'the message with its headers' : 'the message'
   throw new MessageTooLarge(
-    `${what} is ${number(size)} bytes, and the server takes at most ${number(limit)} (${bytes(limit)})`,
+    `${what} is ${number(size)} bytes, but the maximum payload is ${number(limit)} (${bytes(limit)})`,
     {hint: PAYLOAD_HINT},
   )
 }

@@ -220,7 +220,7 @@ function noResponders({subject}: Outgoing): CliError {
   return new IncompleteAnswer(`No responders are available on "${subject}"`, {
     exitCode: ExitCode.NoResponders,
     kind: 'no reply',
-    hint: 'no subscriber of that subject can be reached; `nats reply SUBJECT TEXT` starts one',
+    hint: 'no subscriber of that subject can be reached; to start a responder, run `nats reply SUBJECT TEXT`',
   })
 }
 
@@ -239,9 +239,9 @@ function incomplete(
   }
 
   const missing = untilEmpty
-    ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but none that is empty`
+    ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but no empty one`
     : `only ${number(received)} of ${number(replies)} replies`
-  return new IncompleteAnswer(`${missing} came on "${subject}" within ${time}`, {
+  return new IncompleteAnswer(`${missing} arrived on "${subject}" within ${time}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',
     hint: `raise ${flag} to wait longer`,

@@ -40,7 +40,7 @@ async function readAll(input: Input, limit: number, tooLarge: () => CliError): P
 }
 
 export const readBody = (input: Input, limit: number): Promise<Buffer> =>
-  readAll(input, limit, () => inputTooLarge('the input is', limit))
+  readAll(input, limit, () => inputTooLarge('the input is', limit, 'maximum payload'))
 
 /** Reads one body per line, without the newline. The lines of a chunk are returned together. */
 export async function* readLines(input: Input, limit: number): AsyncGenerator<Buffer[]> {
@@ -246,13 +246,10 @@ class ObjectScanner {
   }
 }
 
-const inputTooLarge = (what: string, limit: number): CliError =>
-  new CliError(
-    `${what} larger than ${number(limit)} bytes (${bytes(limit)}), the most that the server takes`,
-    {
-      hint: PAYLOAD_HINT,
-    },
-  )
+const inputTooLarge = (what: string, limit: number, limitName = 'maximum'): CliError =>
+  new CliError(`${what} larger than the ${limitName} of ${number(limit)} bytes (${bytes(limit)})`, {
+    hint: PAYLOAD_HINT,
+  })
 
 type Options = FileOptions & {signal?: AbortSignal}
 

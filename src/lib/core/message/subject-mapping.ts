@@ -35,15 +35,15 @@ export function subjectMapping(
 
 function problem(destination: string[], hasFullWildcard: boolean): string | undefined {
   if (destination.includes('*')) {
-    return 'has a wildcard: name those of SOURCE, as $1 or {{wildcard(1)}}'
+    return 'has a wildcard: refer to the wildcards of SOURCE as $1 or {{wildcard(1)}}'
   }
-  if (destination.includes('')) return 'has an empty token: dots stand between tokens'
-  if (destination.some((token) => /\s/.test(token) && !isCall(token))) return 'contains white space'
+  if (destination.includes('')) return 'has an empty token: remove the extra dot'
+  if (destination.some((token) => /\s/.test(token) && !isCall(token))) return 'contains whitespace'
 
   const end = hasFullWildcard ? destination.length - 1 : -1
   return destination.indexOf('>') === end
     ? undefined
-    : 'has to end with > when SOURCE does, and only then'
+    : 'and SOURCE must both end with >, or neither'
 }
 
 /** Creates one or more tokens of the mapped subject. */

@@ -37,12 +37,12 @@ function problem(subject: string, wildcards: boolean): string | undefined {
   if (Buffer.byteLength(subject) > MAX_SUBJECT_LENGTH) {
     return `is longer than ${MAX_SUBJECT_LENGTH} bytes`
   }
-  if (/[\s\0]/.test(subject)) return 'contains white space'
-  if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: dots stand between tokens'
+  if (/[\s\0]/.test(subject)) return 'contains whitespace'
+  if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: remove the extra dot'
   if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) {
-    return 'has a wildcard: a message goes to one subject'
+    return 'has a wildcard: messages cannot be published to wildcards'
   }
-  if (/(^|\.)>\./.test(subject)) return 'has > before its end: it stands for all the rest'
+  if (/(^|\.)>\./.test(subject)) return 'has > before its end: > must be the last token'
   return undefined
 }
 
@@ -53,7 +53,7 @@ function problem(subject: string, wildcards: boolean): string | undefined {
  */
 export function checkQueue(queue: string): void {
   if (queue === '' || /[\s\0]/.test(queue)) {
-    throw new UsageError(`--queue: ${quote(queue)} is not a name without white space`)
+    throw new UsageError(`--queue: ${quote(queue)} must not contain whitespace`)
   }
   if (Buffer.byteLength(queue) > MAX_SUBJECT_LENGTH) {
     throw new UsageError(`--queue: ${quote(queue)} is longer than ${MAX_SUBJECT_LENGTH} bytes`)
@@ -113,7 +113,7 @@ export function refusePartialWildcards(text: string, what: string): string {
   if (!/[^.][*>]|[*>][^.]/.test(text)) return text
   throw new UsageError(
     `${what} ${quote(text)} has a wildcard within a token`,
-    'a wildcard stands for whole tokens: a.*, a.>',
+    'a wildcard must be a whole token: a.*, a.>',
   )
 }
 

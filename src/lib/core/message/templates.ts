@@ -96,7 +96,7 @@ export function compileBodyTemplate(
     // The Go client would render it, so its text is not what the script means to send.
     if (error instanceof UnsupportedTemplateError) throw error
     if (!followsGoClient()) {
-      error.hint = [error.hint, 'NATS_COMPAT=go would send it as it is'].filter(Boolean).join('; ')
+      error.hint = [error.hint, 'NATS_COMPAT=go would send it unchanged'].filter(Boolean).join('; ')
       throw error
     }
 
@@ -129,8 +129,8 @@ function createTemplateError(
 
   const names = [...Object.keys(builtins), 'Random MIN MAX', common].join(', ')
   const hint = inReply
-    ? `write {{"{{"}} for braces that stay; known: ${names}, Request, 0, 1, …`
-    : `--no-templates sends the text as it is; known: ${names}`
+    ? `write {{"{{"}} for literal braces; available functions: ${names}, Request, 0, 1, …`
+    : `use --no-templates to send the text unchanged; available functions: ${names}`
   return new Class(`${what} template: ${problem}`, hint)
 }
 

@@ -142,11 +142,11 @@ function nothingStored(error: unknown, committed = false): unknown {
   const {cause, exitCode} = error
   const unknown = cause instanceof UnknownOutcomeError
   if (unknown && committed) {
-    return new CliError(`the whole batch: ${cause.message}`, {exitCode, cause})
+    return new CliError(`the outcome of the batch is unknown: ${cause.message}`, {exitCode, cause})
   }
 
   const message = unknown ? error.message.replace(cause.message, cause.why) : error.message
-  return new CliError(`${message}; nothing of the batch is stored`, {
+  return new CliError(`${message}; no message of the batch was stored`, {
     exitCode,
     hint: unknown ? undefined : error.hint,
     cause,

@@ -35,7 +35,7 @@ const scheduleFlags = {
   }),
   'schedule-cron': textFlag(
     'CRON',
-    'Have the stream publish the message by this cron pattern of six fields, seconds first',
+    'Have the stream publish the message on this cron schedule (six fields, seconds first)',
   ),
   'schedule-dest': textFlag('SUBJECT', 'Subject that the scheduled message is published to'),
   'schedule-source': textFlag(
@@ -176,7 +176,7 @@ export const publishFlags = withGroups(GROUPS, {
     default: 1,
   }),
   sleep: durationFlag({summary: 'Wait this long between messages'}),
-  jitter: durationFlag({summary: 'Add a random time below this to each wait between messages'}),
+  jitter: durationFlag({summary: 'Maximum random delay to add to each wait between messages'}),
   pace: factor({
     summary:
       'With --ndjson: keep the timing of the records; 1x is the original pace, 2x twice as fast',
@@ -241,11 +241,11 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
   if (args.body !== undefined && flags.ndjson) {
     throw new UsageError(
       'a body and --ndjson contradict each other',
-      'the bodies are those of the records on stdin',
+      'omit the body: the records on stdin contain the bodies',
     )
   }
   if (flags.pace !== undefined && !flags.ndjson) {
-    throw new UsageError('--pace needs --ndjson', 'it uses the times in the records')
+    throw new UsageError('--pace needs --ndjson', '--pace uses the timestamps of the records')
   }
 
   if (flags.reply !== undefined) checkSubject(flags.reply, '--reply')
@@ -256,7 +256,7 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
   if (flags.atomic && !severalBodies) {
     throw new UsageError(
       'atomic batch publishing requires JetStream and STDIN with --send-on=newline',
-      'or with --ndjson',
+      'add --send-on newline or --ndjson',
     )
   }
   if (flags.count === Infinity && severalBodies) {

@@ -60,7 +60,7 @@ export class Refusals {
     const unknown = [...this.reasons.values()]
       .filter(({error}) => error instanceof UnknownOutcomeError)
       .reduce((sum, {numbers}) => sum + numbers.length, 0)
-    const uncertain = unknown > 0 ? `, or not known to be (${number(unknown)})` : ''
+    const uncertain = unknown > 0 ? ` or not confirmed (${number(unknown)} unconfirmed)` : ''
     return new CliError(`${number(this.count)} of ${all} not stored${uncertain}`, {
       exitCode,
       hint: first.hint,

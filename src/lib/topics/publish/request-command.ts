@@ -45,13 +45,13 @@ export const requestFlags = {
     ...emptyIsNone,
     helpValue: 'COMMAND',
     summary:
-      'Put each body through a program, without a shell; {{Subject}} in its arguments is the subject',
+      'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
   }),
   ...encodeFlags,
   ...decodeFlags,
   'reply-schema': repeatable(
     'FILE[:MESSAGE]',
-    'Schema of the replies, if it is not that of the request',
+    "Schema of the replies, if it differs from the request's",
   ),
   'send-on': Flags.string({
     options: ['newline', 'eof'],
@@ -255,7 +255,7 @@ function refuseIncomplete(
   const [first] = incomplete
   if (!first) return
 
-  const how = fault ? 'with an error' : 'not in full'
+  const how = fault ? 'answered with an error' : 'answered incompletely'
   const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
   throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint, kind: first.kind})
 }

@@ -65,7 +65,7 @@ export class ScheduleGuard {
     if (ack && pending.replacesOwn) {
       this.warnOnce(
         'own',
-        `only the last schedule of "${subject}" stays: give each its own subject`,
+        `only the last schedule on "${subject}" is kept: give each schedule its own subject`,
       )
     }
     this.pending.delete(subject)

@@ -285,9 +285,9 @@ class StoreRun {
 
     if (!isFailed && !failure && isComplete) {
       if (reordered === 0 || flags['keep-going']) return
-      throw new CliError('all messages are stored, but not in their order', {
+      throw new CliError('all messages are stored, but out of order', {
         exitCode: ExitCode.Partial,
-        hint: '--keep-going accepts this',
+        hint: 'use --keep-going to allow this',
       })
     }
     if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {

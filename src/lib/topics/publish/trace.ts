@@ -36,7 +36,7 @@ export async function traceMessage(
   const {version = ''} = nc.info ?? {}
   if (!canTrace(nc)) {
     throw new CliError(`the server, version ${version}, cannot trace messages: nothing was sent`, {
-      hint: `servers from ${firstVersion('tracing')} on can: connect to one of those`,
+      hint: `tracing needs nats-server ${firstVersion('tracing')} or newer`,
     })
   }
 
@@ -93,13 +93,10 @@ export async function traceMessage(
     if (!nc.isClosed()) subscription.unsubscribe()
   }
 
-  throw new CliError(
-    `the server did not report the message within ${waitedTime(timeout, started)}`,
-    {
-      exitCode: ExitCode.Timeout,
-      hint: 'raise --timeout to wait longer',
-    },
-  )
+  throw new CliError(`no trace received from the server within ${waitedTime(timeout, started)}`, {
+    exitCode: ExitCode.Timeout,
+    hint: 'raise --timeout to wait longer',
+  })
 }
 
 function isComplete(hops: Hop[]): boolean {

@@ -50,7 +50,7 @@ export const toServerSelection = ({name, host, cluster, tags}: RequestFlags): Se
 
 export function warnOfPages({limit, offset}: RequestFlags, reporter: Reporter): void {
   if ((limit ?? offset) !== undefined) {
-    reporter.inform('--limit and --offset have no effect: these responses have no pages')
+    reporter.inform('--limit and --offset have no effect: these responses are not paged')
   }
 }
 

@@ -222,7 +222,7 @@ export function selectInstances(
   flags: {id?: string},
 ): Whose {
   if (id !== undefined && flags.id !== undefined) {
-    throw new UsageError('the id is given twice: as an argument and by --id')
+    throw new UsageError('the id is given twice: as an argument and with --id')
   }
   const whose = {name: service, id: id ?? flags.id}
   checkName('service', service)

@@ -25,8 +25,8 @@ const VERSION = '1.0.0'
 export function checkServiceName(what: string, name: string): string {
   if (/^[\w-]{1,255}$/.test(name)) return name
   throw new UsageError(
-    `${what} ${quote(name)} is not a name`,
-    'it can have letters, digits, dashes and underscores',
+    `${what} ${quote(name)} is not a valid name`,
+    'a name may contain letters, digits, dashes and underscores',
   )
 }
 

@@ -175,7 +175,7 @@ describe('records', () => {
       error: {code: 404, description: 'no message found'},
     }
     expect(() => decodeRecord(JSON.stringify(missing))).toThrow(
-      'it is an error of the server: no message found',
+      'it is an error response from the server: no message found',
     )
   })
 
@@ -189,7 +189,7 @@ describe('records', () => {
       encoding: 'base64',
     }
     expect(decodeRecord(JSON.stringify(entry), 's')).toEqual({subject: 's', data: Buffer.of(0xff)})
-    expect(() => decodeRecord(JSON.stringify(entry))).toThrow('an entry of a bucket has no subject')
+    expect(() => decodeRecord(JSON.stringify(entry))).toThrow('a key-value entry has no subject')
 
     const deleted = {...entry, operation: 'PURGE', value: '', headers: {A: ['1']}}
     expect(decodeRecord(JSON.stringify(deleted), 's').headers).toEqual([
@@ -208,7 +208,7 @@ describe('records', () => {
     ['{"subject":"s","seq":1,"time":"","data":"text!"}', '"data" is not base64'],
     ['{"subject":"s","data":{}}', '"data" is not a string'],
     ['{"subject":"s","reply":1}', '"reply" is not a string'],
-    ['{"subject":"s","data":"","encoding":"hex"}', '"encoding" is neither'],
+    ['{"subject":"s","data":"","encoding":"hex"}', '"encoding" must be'],
     ['{"subject":"s","data":"*","encoding":"base64"}', '"data" is not base64'],
     ['{"subject":"s","headers":[]}', '"headers" is not an object'],
     ['{"subject":"s","headers":{"A":[1]}}', 'header "A" is not a string'],

@@ -45,7 +45,7 @@ describe('readBody', () => {
       for (; asked < 1000; asked++) yield Buffer.alloc(100)
     })()
     await expect(readBody(endless, 1024)).rejects.toThrow(
-      'the input is larger than 1,024 bytes (1.0 KiB)',
+      'the input is larger than the maximum payload of 1,024 bytes (1.0 KiB)',
     )
     expect(asked).toBeLessThan(12)
   })
@@ -71,7 +71,9 @@ describe('readLines', () => {
         seen.push(...batch.map(String))
       }
     })()
-    await expect(reading).rejects.toThrow('line 3 of the input is larger than 10 bytes')
+    await expect(reading).rejects.toThrow(
+      'line 3 of the input is larger than the maximum of 10 bytes',
+    )
     expect(seen).toEqual(['a', 'b'])
   })
 })
@@ -121,7 +123,7 @@ describe('readObjects', () => {
       )
       expect(await read(`{"a":1}\n{"b":"${'x'.repeat(40)}`)).toEqual([
         '{"a":1}',
-        'record 2 of the input is larger than 20 bytes (20 B), the most that the server takes',
+        'record 2 of the input is larger than the maximum of 20 bytes (20 B)',
       ])
     },
   )

@@ -20,16 +20,16 @@ describe('checkSubject', () => {
 
   test.each([
     ['', 'is empty'],
-    ['a b', 'white space'],
-    ['a\r\nPUB b', 'white space'],
-    ['a\0', 'white space'],
+    ['a b', 'whitespace'],
+    ['a\r\nPUB b', 'whitespace'],
+    ['a\0', 'whitespace'],
     ['.', 'empty token'],
     ['.a', 'empty token'],
     ['a.', 'empty token'],
     ['a..b', 'empty token'],
     ['a.>.b', '> before its end'],
     ['>.a', '> before its end'],
-    ['\ta', 'white space'],
+    ['\ta', 'whitespace'],
   ])('refuses %j', (subject, problem) => {
     expect(() => checkSubject(subject, '--reply', {wildcards: true})).toThrow(UsageError)
     expect(() => checkSubject(subject, '--reply', {wildcards: true})).toThrow(problem)

@@ -186,8 +186,10 @@ describe('templates', () => {
     }
 
     expect(hintOf(false)).toBe(
-      '--no-templates sends the text as it is; known: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not',
+      'use --no-templates to send the text unchanged; available functions: Count, Cnt, Time, TimeStamp, Unix, UnixNano, ID, Random MIN MAX, printf FORMAT ARGUMENTS, if, else, end, eq, ne, lt, le, gt, ge, and, or, not',
     )
-    expect(hintOf(true)).toMatch(/^write {{"{{"}} for braces that stay; known: .*Request, 0, 1, …$/)
+    expect(hintOf(true)).toMatch(
+      /^write {{"{{"}} for literal braces; available functions: .*Request, 0, 1, …$/,
+    )
   })
 })

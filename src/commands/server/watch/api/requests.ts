@@ -31,7 +31,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     account: optionalTextFlag('NAME', 'Only requests of this account'),
     top: count({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
     ...withFallbacks(
-      {rate: durationFlag({summary: 'Count the requests of this last period'})},
+      {rate: durationFlag({summary: 'Time window in which to count requests'})},
       {rate: '1m'},
     ),
     'record-consumer': Flags.boolean({
@@ -52,7 +52,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
   async run() {
     const {flags} = await this.parse(ServerWatchApiRequests)
     const {account, top, rate = 60_000, reverse} = flags
-    if (rate === 0) throw new UsageError('--rate: more than 0s is needed')
+    if (rate === 0) throw new UsageError('--rate must be greater than 0')
 
     // Fails outside the system account.
     const servers = await this.servers()

@@ -128,7 +128,7 @@ export class IntendedStream {
     if (!this.expectsOwn(subject, survey, acks)) {
       const [ack] = acks
       if (ack && !this.isInDomain) {
-        this.warnOnce(ack, `acknowledged "${subject}", and not a stream in domain ${this.domain}`)
+        this.warnOnce(ack, `acknowledged "${subject}", but no stream in domain ${this.domain} did`)
       }
       return responses[0]
     }
@@ -182,7 +182,7 @@ export class IntendedStream {
     if (getDomain(ack) === this.domain) return
     this.warnOnce(
       ack,
-      `also stores what is meant for the stream ${describePlace(this.domain)}; use other bucket names and subjects in each domain`,
+      `also stores the messages for the stream ${describePlace(this.domain)}; use different bucket names and subjects in each domain`,
     )
   }
 

@@ -53,7 +53,11 @@ export async function publishOne(
     if (outcome.kind === 'stored') return outcome.ack
     if (outcome.kind === 'refused') throw outcome.error
     if (outcome.kind !== 'unavailable') {
-      throw new UnknownOutcomeError('the message waits for another one', ExitCode.Timeout, hint)
+      throw new UnknownOutcomeError(
+        'another message with the same ID is still being processed',
+        ExitCode.Timeout,
+        hint,
+      )
     }
 
     const stream = await findStreamBySubject(api, message.subject, false)

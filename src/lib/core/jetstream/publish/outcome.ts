@@ -47,7 +47,7 @@ export function readOutcome(
   if (body.length === 0) {
     const status = /^NATS\/1\.0 (\d+)/.exec(headers.toString('latin1', 0, 32))?.[1]
     if (status === '503') return {kind: 'unavailable'}
-    return status ? unclear(`it is answered with status ${status}`) : {kind: 'accepted'}
+    return status ? unclear(`the response has the status ${status}`) : {kind: 'accepted'}
   }
 
   const answer = tryJson(body.toString())
@@ -104,7 +104,7 @@ function describeTimeout(api: JetStreamApi, start: number): string {
 }
 
 const ID_HINT =
-  'messages with their own id (-H "Nats-Msg-Id:{{ID}}") are sent again, and stored once'
+  'give the messages an ID (-H "Nats-Msg-Id:{{ID}}"), so that they can be sent again without duplicates'
 
 export const SUPERSEDED_HINT =
   'the stream changed its leader; `nats publish --keep-going` sends such messages again, out of order'

@@ -256,7 +256,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       else inFlight.hold(message, {error: outcome.error})
     } else if (outcome.kind === 'pending') {
       const unknown = new UnknownOutcomeError(
-        'a message with its id is in process',
+        'another message with the same ID is still being processed',
         ExitCode.Timeout,
       )
       inFlight.hold(message, {unknown, isKnown: true})

@@ -54,7 +54,7 @@ export function openRequest({data, headers}: Msg, xkeys: KeyPair[]): OpenedReque
   const unseal = (bytes: Uint8Array) =>
     Buffer.from((key && tryOpen(key, bytes, server)) ?? bytes).toString()
   const {claims} = readJwt<CalloutRequest>(unseal(data), 'the request', 'authorization_request')
-  if (claims.iss !== claims.nats.server_id?.id) throw new CliError('its server has not signed it')
+  if (claims.iss !== claims.nats.server_id?.id) throw new CliError('it is not signed by its server')
 
   const iat = Number(claims.iat ?? 0)
   const exp = Number(claims.exp ?? Infinity)

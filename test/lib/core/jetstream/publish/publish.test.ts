@@ -133,7 +133,9 @@ describe('Refusals', () => {
       'Not stored: line 6: wrong sequence',
       'May or may not be stored: lines 8-9: no answer',
     ])
-    expect(refusals.partly(1).message).toBe('9 of 10 lines not stored, or not known to be (2)')
+    expect(refusals.partly(1).message).toBe(
+      '9 of 10 lines not stored or not confirmed (2 unconfirmed)',
+    )
     expect(refusals.first).toEqual({number: 3, error: full})
   })
 
