@@ -100,7 +100,7 @@ describe.each(['SIGINT', 'SIGTERM'] as const)('%s', (signal) => {
     await client.publish({subject}, {subject})
     running.kill(signal)
     const {stderr, code} = await running.done
-    expect(stderr).toContain('2 messages that came last were not translated')
+    expect(stderr).toContain('The last 2 messages were not translated')
     expect(code).toBe(0)
   })
 })
@@ -183,7 +183,7 @@ describe('--dump', () => {
     await client.publish(...three('dumpnew'))
 
     const {stderr, code} = await running.done
-    expect(stderr).toContain(`nats: error: --dump: ${join(folder, '2.json')} is there already\n`)
+    expect(stderr).toContain(`nats: error: --dump: ${join(folder, '2.json')} already exists\n`)
     expect(code).toBe(8)
     expect(await readFile(join(folder, '2.json'), 'utf8')).toBe('mine')
     expect(JSON.parse(await readFile(join(folder, '1.json'), 'utf8'))).toMatchObject({
@@ -207,7 +207,7 @@ describe('subscribe', () => {
     const {stdout, stderr, code} = await running.done
     expect(stdout).toBe('before\nafter\n')
     expect(stderr).toMatch(
-      /The connection was lost once, for .*s in all: messages of that time are missing\n$/,
+      /The connection was lost once, for .*s in total: messages published meanwhile are missing\n$/,
     )
     expect(code).toBe(0)
   })
@@ -223,7 +223,7 @@ describe('subscribe', () => {
     running.child.stdout!.resume()
     await running.waitFor(
       'stderr',
-      /The output is taken too slowly: the server ended the connection/,
+      /The output is read too slowly \(slow consumer\): the server closed the connection/,
     )
     await subscribed(own, 'slowly')
     await client.publish({subject: 'slowly', data: 'THE END'})
@@ -231,7 +231,7 @@ describe('subscribe', () => {
     running.kill()
 
     const {stderr, code} = await running.done
-    expect(stderr).toMatch(/lost once \(once because the output was taken too slowly\)/)
+    expect(stderr).toMatch(/lost once \(once because the output was read too slowly\)/)
     expect(code).toBe(0)
   })
 
@@ -251,7 +251,7 @@ describe('subscribe', () => {
 
     const {port} = odd.address() as {port: number}
     const {stdout, stderr, code} = await nats(['sub', 'x', '-s', `nats://127.0.0.1:${port}`])
-    expect(stderr).toContain('what it sends is not the NATS protocol')
+    expect(stderr).toContain('its response is not the NATS protocol')
     expect({stdout, code}).toEqual({stdout: '', code: 5})
   })
 

@@ -33,7 +33,7 @@ describe('a server that restarts', () => {
       expect(stdout, args).toBe(numbers(1500 - first, first))
       // --direct sends separate requests. A restart between two of them does not interrupt it.
       expect(stderr, args).toMatch(
-        args.includes('--direct') ? /Reconnected to/ : /Reading goes on after sequence \d+: /,
+        args.includes('--direct') ? /Reconnected to/ : /Reading resumes after sequence \d+: /,
       )
       expect(code, args).toBe(0)
     }

@@ -60,7 +60,7 @@ test('a server that limits pull requests can be read', async () => {
 
   const {stdout, stderr, code} = await limited.nats('sub --stream MANY --raw -T --js-domain hub')
   expect({stdout, code}).toEqual({stdout: numbers(35), code: 0})
-  expect(stderr).not.toContain('Reading goes on')
+  expect(stderr).not.toContain('Reading resumes')
 })
 
 test('--timestamp shows the local time at which a message was stored', async () => {
@@ -124,7 +124,7 @@ test('--direct ends when the stream is deleted', async () => {
   await api('STREAM.DELETE.GOING')
 
   const {stderr, code} = await running.done
-  expect(stderr).toContain('error: the stream GOING is gone')
+  expect(stderr).toContain('error: the stream GOING was deleted')
   expect(code).toBe(3)
 })
 

@@ -42,7 +42,7 @@ test('a worker stops when the reader has exited, whatever the exit code of its p
   const running = server.nats.start(words, {alone: true})
   await running.started
   running.child.stdout!.destroy()
-  expect((await running.done).stderr).toContain('the reader of the output of cat has exited')
+  expect((await running.done).stderr).toContain('the pipe for the output of cat was closed')
   expect(await info()).toMatchObject({num_pending: 99, ack_floor: {stream_seq: 0}})
 })
 

@@ -35,7 +35,7 @@ describe('a program of --command whose reader has exited', () => {
       `nats consumer next ${stream} C --count 20 --command "$COMMAND" | head -1`,
       {env: {COMMAND: `sh -c '${script}'`}},
     )
-    expect(stderr).toContain('the reader of the output of sh has exited')
+    expect(stderr).toContain('the pipe for the output of sh was closed')
     expect(await countPending()).toBe(19)
   })
 
@@ -67,7 +67,11 @@ describe('--count on a push consumer', () => {
 })
 
 test('consumer next --command refuses --count 0', async () => {
-  await nats.fails('consumer next S C --count 0 --command cat', 2, '--count 0 would run')
+  await nats.fails(
+    'consumer next S C --count 0 --command cat',
+    2,
+    '--count 0 cannot be used with --command',
+  )
 })
 
 test.each(['2.10', 'newest'] as const)(

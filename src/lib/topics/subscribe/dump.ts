@@ -42,7 +42,7 @@ export class FolderDump extends Writer {
     const earlier = names.find((name) => NUMBERED.test(name))
     if (earlier !== undefined) {
       throw new CliError(
-        `--dump: the folder ${folder} has messages of an earlier run: ${earlier}`,
+        `--dump: the folder ${folder} contains messages from an earlier run: ${earlier}`,
         CONFLICT,
       )
     }
@@ -57,7 +57,7 @@ export class FolderDump extends Writer {
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
         if (!place || !holdsSame(file, record)) {
-          throw new CliError(`--dump: ${file} is there already`, CONFLICT)
+          throw new CliError(`--dump: ${file} already exists`, CONFLICT)
         }
       }
     })

@@ -25,7 +25,7 @@ export function checkExpected(
   }
 
   const hint = wait
-    ? `the limit between messages is ${goDuration(wait)}; --wait sets it`
+    ? `the maximum wait for the next message is ${goDuration(wait)}; set it with --wait`
     : undefined
   throw new CliError(message, {exitCode: ExitCode.Timeout, hint, result})
 }

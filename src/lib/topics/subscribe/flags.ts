@@ -81,7 +81,7 @@ const flags = {
   ...starts,
   'terminate-at-end': Flags.boolean({
     char: 'T',
-    summary: 'Stop at the message that is the last one now',
+    summary: 'Stop at the current last message of the stream',
   }),
   direct: Flags.boolean({
     summary: 'Read without a consumer, from any replica (the stream must allow direct gets)',
@@ -243,7 +243,7 @@ export function checkSubscribeFlags(subjects: string[], flags: SubscribeFlags): 
   checkStream(subjects, flags)
   const [first] = subjects
   if (first === undefined && !flags.inbox && flags.stream === undefined) {
-    throw new MissingArgument('no subject given', 'give one or more, or --inbox')
+    throw new MissingArgument('no subject given', 'give one or more subjects, or --inbox')
   }
   if (first !== undefined && flags.inbox) {
     throw new UsageError(
@@ -252,7 +252,7 @@ export function checkSubscribeFlags(subjects: string[], flags: SubscribeFlags): 
     )
   }
   if (flags['report-top'] === 0) {
-    throw new UsageError('--report-top: a report shows at least 1 subject')
+    throw new UsageError('--report-top must be at least 1')
   }
   if (flags.graph && !isOutputTerminal()) throw new UsageError('--graph needs a terminal')
 }
@@ -271,7 +271,7 @@ function checkStream(subjects: string[], flags: SubscribeFlags): void {
   const {ack, durable, direct, stream} = flags
   if (durable !== undefined && subjects.length > 0) {
     throw new UsageError(
-      'cannot specify both subjects and --durable: the consumer has its own',
+      'cannot specify both subjects and --durable: the consumer has its own filter',
       'leave out the subjects',
     )
   }
@@ -294,7 +294,10 @@ function checkStream(subjects: string[], flags: SubscribeFlags): void {
     )
   }
   if (direct && subjects.length > 1) {
-    throw new UsageError('--direct reads one subject', 'leave out --direct, or use a wildcard')
+    throw new UsageError(
+      '--direct can only read one subject',
+      'leave out --direct, or use a wildcard',
+    )
   }
   if (flags['start-sequence'] === 0) throw new UsageError('--start-sequence must be at least 1')
 }

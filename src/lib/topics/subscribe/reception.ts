@@ -222,7 +222,7 @@ export class Reception implements Listener {
         if (!this.paused && performance.now() - this.resumed > SLOW_MS) return
         slow++
         this.hooks.reporter.inform(
-          'The output is taken too slowly: the server ended the connection, and messages are lost',
+          'The output is read too slowly (slow consumer): the server closed the connection, and messages were lost',
         )
       },
       renewed: () => {
@@ -237,8 +237,8 @@ export class Reception implements Listener {
       stopWatching()
       if (times === 0) return undefined
       if (since > 0) total += performance.now() - since
-      const reason = slow > 0 ? ` (${often(slow)} because the output was taken too slowly)` : ''
-      return `The connection was lost ${often(times)}${reason}, for ${duration(total)} in all: messages of that time are missing`
+      const reason = slow > 0 ? ` (${often(slow)} because the output was read too slowly)` : ''
+      return `The connection was lost ${often(times)}${reason}, for ${duration(total)} in total: messages published meanwhile are missing`
     }
   }
 }

@@ -11,7 +11,7 @@ export const redundantFlags: RedundantFlags[] = [
   ...STARTS.map((name, i) => ({
     flags: [name],
     beside: STARTS.slice(0, i),
-    why: 'a stream is read from one starting point, so give one of them',
+    why: 'give only one starting point',
   })),
   {
     flags: ['raw', 'translate', ...WITHOUT_BODY, ...TIMES],

@@ -59,7 +59,7 @@ export class TranslatingSink implements MessageSink {
     const left = this.queue.length
     if (left > 0) {
       this.reporter.inform(
-        `${counted(left, 'message')} that came last ${left === 1 ? 'was' : 'were'} not translated`,
+        `The last ${counted(left, 'message')} ${left === 1 ? 'was' : 'were'} not translated`,
       )
     }
 

@@ -194,7 +194,7 @@ export class Worker implements MessageSink {
 
     // Each further message would fail in the same way, and use up its deliveries.
     if (await this.hasLostReader({code, signal})) {
-      throw new CliError(`--command: the reader of the output of ${program} has exited`, {hint})
+      throw new CliError(`--command: the pipe for the output of ${program} was closed`, {hint})
     }
 
     this.total++

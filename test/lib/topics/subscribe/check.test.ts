@@ -63,7 +63,7 @@ describe('refused', () => {
     [[], {durable: 'D'}, '--durable needs a stream'],
     [['a.>'], {all: true, ack: true}, '--ack needs a consumer'],
     [[], {stream: 'S', ack: true}, '--ack needs a consumer'],
-    [['a', 'b'], {all: true, direct: true}, '--direct reads one subject'],
+    [['a', 'b'], {all: true, direct: true}, '--direct can only read one subject'],
     [['a'], {'start-sequence': 0}, '--start-sequence must be at least 1'],
     [[], {all: true}, 'no subject given'],
   ])('%j %j', (subjects, flags, message) => {

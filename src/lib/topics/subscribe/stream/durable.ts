@@ -63,7 +63,9 @@ export async function openDurable(
       `${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`,
     )
     if (ignored) {
-      reporter.notice(`The consumer exists and continues where it is: --${ignored} is ignored`)
+      reporter.notice(
+        `The consumer exists and continues from its position: --${ignored} is ignored`,
+      )
     }
   } else {
     reporter.notice(`${subscribing} consumer "${name}"`)
@@ -124,7 +126,7 @@ export function checkPushCount(
   const max = Number(config.max_deliver)
   if (!isPush(config) || count === 0 || !(max > 0)) return
 
-  const cause = `${stream} > ${name} is a push consumer, which also sends the messages beyond --count`
+  const cause = `${stream} > ${name} is a push consumer, so it sends more messages than --count`
   if (hasCommand && max === 1 && pending > count) {
     throw new UsageError(
       `${cause}, and never delivers them again`,

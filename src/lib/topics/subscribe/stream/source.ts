@@ -39,7 +39,10 @@ export async function findSourceStream(
   const common = lists.reduce((found, names) => found.filter((one) => names.includes(one)))
   const [stream, other] = common
   if (stream === undefined) {
-    throw new UsageError(`no stream stores all of ${subjects.join(', ')}`, 'read them one by one')
+    throw new UsageError(
+      `no stream stores all of ${subjects.join(', ')}`,
+      'read each subject separately',
+    )
   }
   if (other !== undefined) {
     throw new UsageError(
