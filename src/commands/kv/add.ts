@@ -37,7 +37,7 @@ export default class KvAdd extends NatsCommand {
     {
       flags: ['mirror-domain'],
       needs: needFlag('mirror'),
-      why: 'it says where the mirrored bucket is',
+      why: 'it sets the domain of the mirrored bucket',
     },
     {
       flags: ['republish-source', 'republish-headers'],

@@ -35,7 +35,7 @@ export default class KvDel extends NatsCommand {
     const {bucket: name} = args
     if (isWhole(args.key, flags)) {
       if (flags.revision !== undefined) {
-        throw new UsageError('--revision needs a key', 'name it after the bucket')
+        throw new UsageError('--revision needs a key', 'give the key after the name of the bucket')
       }
 
       const api = await this.jetstream()

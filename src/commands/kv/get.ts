@@ -66,8 +66,10 @@ For a key with wildcards the newest value of each matching key is shown; with --
   ) {
     if (raw || revision !== undefined) {
       throw new UsageError(
-        `--${raw ? 'raw' : 'revision'} is about one key, and ${pattern} stands for many`,
-        '--json has the bytes of each value, kv history its revisions',
+        `--${raw ? 'raw' : 'revision'} needs a single key, but ${pattern} has wildcards`,
+        raw
+          ? 'use --json to get the exact values of several keys'
+          : 'use `nats kv history` to see the revisions of several keys',
       )
     }
 

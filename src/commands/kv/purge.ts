@@ -28,7 +28,7 @@ export default class KvPurge extends NatsCommand {
     const {key} = args
     const all = hasWildcards(key)
     if (all && flags.ttl) {
-      throw new UsageError('--ttl is for the marker of one key: a pattern leaves none')
+      throw new UsageError('--ttl cannot be used with wildcards')
     }
 
     if (!all) return this.purgeOne(args.bucket, key, flags)

@@ -33,7 +33,7 @@ ${TTL_NOTE}`
   async run() {
     const {args, flags} = await this.parse(KvRevert)
     const {key} = args
-    if (args.revision === 0) throw new UsageError('revisions begin with 1')
+    if (args.revision === 0) throw new UsageError('the revision must be at least 1')
 
     const decoder = await this.codecs.decoder(flags)
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)

@@ -45,7 +45,7 @@ test.each([
   const cutter = await startDisconnectingProxy(server, {bytes, times})
   const {stdout, stderr, code} = await nats(line, {env: {NATS_URL: cutter.url}, timeout: 100_000})
   expect({code, cuts: cutter.cuts()}).toEqual({code: 0, cuts: times})
-  expect(stderr).toContain('Reading goes on after sequence')
+  expect(stderr).toContain('Reading resumes after sequence')
   const keys = lines(stdout).map((text) => (text.startsWith('{') ? JSON.parse(text).key : text))
   expect(keys).toEqual(keysOf(1500))
 })

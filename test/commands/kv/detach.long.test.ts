@@ -151,7 +151,7 @@ describe('the room for copies', () => {
 
     const [flag] = /--max-bucket-size \w+/.exec(stderr)!
     expect((await nats(`${DETACH} ${flag}`)).code).toBe(0)
-    const [, final] = /take ([\d.]+) KiB in the end/.exec(stderr)!
+    const [, final] = /will use ([\d.]+) KiB/.exec(stderr)!
     expect(Number(final) / ((await info()).state.bytes / 1024)).toBeCloseTo(1, 1)
     expect(Object.keys(await read())).toHaveLength(10)
   })

@@ -43,5 +43,5 @@ testRefusals('kv diff', [
   ['A', "required argument 'second' not provided"],
   ['A b.c', 'is not a valid bucket name'],
   ['prod/ A', 'is not a valid bucket name'],
-  ['A B "a b"', 'contains white space'],
+  ['A B "a b"', 'contains whitespace'],
 ])

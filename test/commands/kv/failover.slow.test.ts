@@ -106,5 +106,5 @@ test('kv get reads a value from a replica without a leader, and warns that it ma
   const {stdout, stderr, code} = await first.nats('kv get REPLICA k --raw --timeout 1s')
   for (const server of others) await server.restart()
   expect({stdout, code}).toEqual({stdout: 'v', code: 0})
-  expect(stderr).toContain('this is what a replica has, and it may be old')
+  expect(stderr).toContain('the value comes from a replica, and may be outdated')
 })

@@ -36,7 +36,7 @@ test('kv history prints all entries although the connection is lost twice', asyn
     timeout: 100_000,
   })
   expect({code, cuts: cutter.cuts()}).toEqual({code: 0, cuts: 2})
-  expect(stderr).toContain('Reading goes on after sequence')
+  expect(stderr).toContain('Reading resumes after sequence')
   expect(lines(stdout).map(({revision}) => revision)).toEqual(
     Array.from({length: 400}, (_, i) => i + 1),
   )
@@ -113,7 +113,7 @@ test('kv commands read and write a mirror with another name, a filter or a subje
     await nats.fails(
       `kv purge ${bucket} > -f`,
       1,
-      `is a mirror: what it copies is removed at its origin, bucket ORIGIN`,
+      `is a mirror: remove its keys from its origin, bucket ORIGIN`,
     )
     await nats.fails(`kv compact ${bucket} -f`, 1, 'is a mirror')
     await nats(`kv purge ${bucket} a.k -f`)

@@ -43,22 +43,22 @@ testRefusals('kv put', [
   [['B'], "required argument 'key' not provided"],
 ])
 testRefusals('kv get', [
-  [['B', 'a b'], 'key "a b" contains white space'],
+  [['B', 'a b'], 'key "a b" contains whitespace'],
   [['B', 'a..b'], 'has an empty token'],
   [['B', 'k', '--revision', 'x'], '--revision: "x" is not a sequence'],
-  [['B', 'a.*', '--raw'], '--raw is about one key'],
-  [['B', 'a.*', '--revision', '1'], '--revision is about one key'],
+  [['B', 'a.*', '--raw'], '--raw needs a single key'],
+  [['B', 'a.*', '--revision', '1'], '--revision needs a single key'],
 ])
 testRefusals('kv ls', [
   ['"bad name"', 'is not a valid bucket name'],
-  ['B "a b"', 'contains white space'],
+  ['B "a b"', 'contains whitespace'],
   ['B a..b', 'has an empty token'],
   ['B ">.a"', 'has > before its end'],
 ])
 testRefusals('kv update', [[['B', 'k', 'v', 'x'], 'revision: "x" is not a sequence']])
 testRefusals('kv compact', [[[], 'bucket']])
 testRefusals('kv purge', [
-  [['B', 'a.>', '--ttl', '5s', '--force'], '--ttl is for the marker of one key'],
+  [['B', 'a.>', '--ttl', '5s', '--force'], '--ttl cannot be used with wildcards'],
 ])
 
 test('kv create succeeds once after each deletion', async () => {
@@ -146,13 +146,13 @@ test('kv purge asks in a terminal', async () => {
 test('kv put reads a value from the terminal, and can be interrupted', async () => {
   const {name, kv} = await createBucket()
   const putting = nats.inTerminal(`kv put ${name} k`)
-  await putting.waitFor('stdout', /Reading the value from stdin: Ctrl-D ends it/)
+  await putting.waitFor('stdout', /Reading the value from stdin: press Ctrl-D to finish/)
   putting.write('typed\n\u0004')
   expect((await putting.done).code).toBe(0)
   expect((await kv.get('k'))?.string()).toBe('typed\n')
 
   const other = nats.inTerminal(`kv put ${name} other`)
-  await other.waitFor('stdout', /Ctrl-D ends it/)
+  await other.waitFor('stdout', /press Ctrl-D to finish/)
   other.write('\u0003')
   expect((await other.done).code).toBe(130)
 })

@@ -31,7 +31,7 @@ test('kv watch ends when its bucket is deleted', async () => {
   const {code, stderr} = await watching.done
   expect({code, stderr}).toEqual({
     code: 3,
-    stderr: expect.stringContaining('the bucket GONE is gone'),
+    stderr: expect.stringContaining('the bucket GONE was deleted'),
   })
 })
 

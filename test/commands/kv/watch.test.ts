@@ -231,7 +231,7 @@ testRefusals('kv watch', [
   ['W --history --updates', '--updates'],
   ['W --revision 3 --updates', '--updates'],
   ['W --revision x', 'is not a sequence'],
-  ['W "a b"', 'contains white space'],
+  ['W "a b"', 'contains whitespace'],
   ['bad.name', 'is not a valid bucket name'],
   ['', "required argument 'bucket' not provided"],
 ])

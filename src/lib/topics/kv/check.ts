@@ -82,7 +82,7 @@ export class ImportCheck {
     const free = Math.max(0, Math.floor(await findFreeBytes(api, info))) + released
     if (this.size <= free) return loss
 
-    throw new CliError(`the values have ${bytes(this.size)}, and only ${bytes(free)} are free`, {
+    throw new CliError(`the values need ${bytes(this.size)}, but only ${bytes(free)} are free`, {
       exitCode: ExitCode.Partial,
     })
   }

@@ -38,7 +38,7 @@ export const MAX_HISTORY = 64
 /** The server stores the limit in 32 bits. */
 const MAX_VALUE_SIZE = 2 ** 31 - 1
 
-const history = valueFlag('REVISIONS', `from 1 to ${MAX_HISTORY}`, (text) => {
+const history = valueFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`, (text) => {
   const value = Number(parseCount(text) ?? 0)
   return value >= 1 && value <= MAX_HISTORY ? value : undefined
 })
@@ -112,10 +112,7 @@ export function changeKvConfig(
 ): StreamConfig {
   const {'max-value-size': size, 'mirror-domain': domain} = options
   if (size !== undefined && size > MAX_VALUE_SIZE) {
-    throw new UsageError(
-      `--max-value-size: ${size} bytes are more than the server can limit`,
-      `at most ${MAX_VALUE_SIZE}`,
-    )
+    throw new UsageError(`--max-value-size must be at most ${MAX_VALUE_SIZE} bytes`)
   }
 
   const isDetached = options['no-mirror'] && before.mirror
@@ -148,8 +145,8 @@ function addSources(
 ): StreamSource[] {
   if (mirror) {
     throw new UsageError(
-      `--source: ${bucket} is a mirror, which has no sources`,
-      '--no-mirror makes it an ordinary bucket',
+      `--source: ${bucket} is a mirror, which cannot have sources`,
+      'use --no-mirror to make it an ordinary bucket',
     )
   }
 

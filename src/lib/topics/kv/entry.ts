@@ -25,7 +25,7 @@ export function checkNewKey(key: string): string {
   if (isStandardKey(key)) return key
   throw new UsageError(
     `${quote(key)} is not a valid key`,
-    'a key has letters, digits and -/_=, and single dots between',
+    'keys may contain letters, digits and -/_=, with single dots as separators',
   )
 }
 

@@ -33,7 +33,7 @@ export async function readValue(bucket: Bucket, args: Arguments, reporter: Repor
   warnOfFileBody(args.value, 'stdin', reporter)
   if (isLiteral(args.value)) return Buffer.from(args.value)
 
-  if (isInputTerminal()) reporter.inform('Reading the value from stdin: Ctrl-D ends it')
+  if (isInputTerminal()) reporter.inform('Reading the value from stdin: press Ctrl-D to finish')
   const input = await readBody(openStdin(), getServerInfo(bucket.api.connection).max_payload)
   const warning = describeUnlikelyInput(bucket, args, input.length)
   if (warning) reporter.warn(warning)
@@ -54,6 +54,6 @@ function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: nu
   const pair = value === undefined ? /^([^=]+)=([^=].*)$/.exec(key)?.slice(1) : undefined
   const hint = pair
     ? `key and value are separate arguments: ${pair.map(quoteForShell).join(' ')}`
-    : `use ${forEmpty} without this warning`
-  return `stdin was empty, and so is the value for ${name} > ${key}; ${hint}`
+    : `to avoid this warning, use ${forEmpty}`
+  return `stdin was empty, so the value for ${name} > ${key} is empty; ${hint}`
 }

@@ -58,7 +58,7 @@ export async function readShownValue(
       () => undefined,
     )
     if (!found) throw error
-    reporter.inform(`${error.message}: this is what a replica has, and it may be old`)
+    reporter.inform(`${error.message}: the value comes from a replica, and may be outdated`)
     return checkValue(assumed, found, key, revision)
   }
 }

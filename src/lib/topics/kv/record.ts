@@ -41,7 +41,7 @@ export function readEntry(line: string): NewEntry {
 
   checkSubject(key, 'key')
   if (operation !== 'PUT' && operation !== 'DELETE' && operation !== 'PURGE') {
-    throw new CliError('"operation" is none of "PUT", "DELETE" and "PURGE"')
+    throw new CliError('"operation" must be "PUT", "DELETE" or "PURGE"')
   }
 
   const kept = (readHeaders(headers, hdrs) ?? []).filter(isKept)

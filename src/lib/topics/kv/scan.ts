@@ -96,7 +96,7 @@ export function withBucketErrors<T>(bucket: Bucket, reading: Promise<T>): Promis
     if (isNotFound(error)) throw noBucket(KV, bucket.name, error)
     if (!(error instanceof NotFoundError)) throw error
     throw new NotFoundError(
-      `the bucket ${bucket.name} is gone, it was deleted while it was read`,
+      `the bucket ${bucket.name} was deleted while it was being read`,
       error.hint,
     )
   })

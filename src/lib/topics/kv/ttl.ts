@@ -79,7 +79,7 @@ export async function putExpiringValue(
   const {api, name, info} = opened
   if (info?.config.mirror) {
     throw new CliError(
-      `bucket ${name} is a mirror, and cannot show which revisions would come back`,
+      `bucket ${name} is a mirror, so it cannot be checked for older revisions that would come back`,
       {
         hint: 'use --ttl with the bucket that it mirrors',
       },
@@ -158,7 +158,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Rep
     )
   }
 
-  const unnoticed = `watchers will not learn that ${name} > ${key} has expired`
+  const unnoticed = `watchers will not be notified that ${name} > ${key} has expired`
   if (!info.config.subject_delete_marker_ttl) {
     reporter.warn(
       `${unnoticed}: the bucket has no marker TTL; set one: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`,
@@ -173,7 +173,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Rep
 
 function explainLifetime({name}: Bucket, {ttl, lifetime}: Expiry): string {
   if (lifetime < ttl) return 'the TTL of the bucket applies to all keys'
-  if (lifetime <= roundUp(ttl)) return 'a TTL has whole seconds'
+  if (lifetime <= roundUp(ttl)) return 'a TTL is rounded up to whole seconds'
   return `in a bucket with a history, the server raises a TTL to the marker TTL; lower that: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`
 }
 

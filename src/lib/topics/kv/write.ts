@@ -138,7 +138,7 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
     ? `allow it: ${shellLine`nats kv edit ${name} --marker-ttl ${markerTtl}`}`
     : `that needs nats-server 2.11: update the server, or omit the TTL`
-  return new CliError(`bucket ${name} takes no TTL for single keys`, {hint})
+  return new CliError(`bucket ${name} does not allow per-key TTLs`, {hint})
 }
 
 const refusesTtl = ({info}: Bucket): boolean => info !== undefined && !info.config.allow_msg_ttl
@@ -213,7 +213,7 @@ export function refuseMirror({info, name}: Bucket): void {
   const origin = toBucketName(KV, mirror.name) ?? mirror.name
   const where = mirror.external?.api ? ` (API ${mirror.external.api})` : ''
   throw new CliError(
-    `bucket ${name} is a mirror: what it copies is removed at its origin, bucket ${origin}${where}`,
+    `bucket ${name} is a mirror: remove its keys from its origin, bucket ${origin}${where}`,
   )
 }
 

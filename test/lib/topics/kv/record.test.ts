@@ -74,14 +74,14 @@ describe('a line', () => {
     ['[]', 'it is not a JSON object'],
     ['{"value":"v"}', '"key" is missing'],
     ['{"key":1,"value":"v"}', '"key" is not a string'],
-    ['{"key":"a b","value":"v"}', 'contains white space'],
+    ['{"key":"a b","value":"v"}', 'contains whitespace'],
     ['{"key":"a..b","value":"v"}', 'has an empty token'],
     ['{"key":"a.*","value":"v"}', 'has a wildcard'],
     ['{"key":"k"}', '"value" is missing'],
     ['{"key":"k","value":{}}', '"value" is not a string'],
     ['{"key":"k","value":"?","encoding":"base64"}', '"value" is not base64'],
-    ['{"key":"k","value":"v","encoding":"hex"}', '"encoding" is neither'],
-    ['{"key":"k","value":"v","operation":"DROP"}', '"operation" is none of'],
+    ['{"key":"k","value":"v","encoding":"hex"}', '"encoding" must be'],
+    ['{"key":"k","value":"v","operation":"DROP"}', '"operation" must be'],
     ['{"key":"k","value":"v","headers":[]}', '"headers" is not an object'],
   ])('%s is refused', (line, message) => {
     expect(() => readEntry(line)).toThrow(message)

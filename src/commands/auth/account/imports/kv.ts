@@ -17,7 +17,7 @@ export default class AuthAccountImportsKv extends AccountCommand {
     bucket: bucketArg,
     prefix: Args.string({
       required: true,
-      description: 'Prefix of the JetStream API for it, in this account',
+      description: 'JetStream API prefix for the bucket in this account',
     }),
     source: Args.string({
       required: true,

@@ -72,7 +72,7 @@ function checkValueSize(
   size: number,
 ) {
   if (limit <= 0 || size <= limit) return
-  throw new CliError(`${bucket} is still a mirror: key ${key} exceeds its limit on values`, {
+  throw new CliError(`${bucket} is still a mirror: key ${key} exceeds its maximum value size`, {
     hint: `add --max-value-size with at least ${size}`,
   })
 }
@@ -90,9 +90,9 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
 
   const enough = `${Math.ceil((1.1 * needed) / 1024)}KiB`
   throw new CliError(
-    `${name} is still a mirror: its keys are copied to its own name, which needs ${bytes(needed)}, but its limit is ${bytes(limit)}`,
+    `${name} is still a mirror: copying its keys to its own subjects needs ${bytes(needed)}, but its limit is ${bytes(limit)}`,
     {
-      hint: `add --max-bucket-size ${enough}; the copies keep their headers, and take ${bytes(copied)} in the end`,
+      hint: `add --max-bucket-size ${enough}; the copies keep their headers, and will use ${bytes(copied)}`,
     },
   )
 }
