@@ -78,7 +78,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     if (olderThan !== undefined && !orphans) throw new UsageError('--older-than needs --orphans')
     if ((markers || orphans) && args.file !== undefined) {
       throw new UsageError(
-        `--${markers ? 'markers' : 'orphans'} is about the whole bucket: leave out ${quote(args.file)}`,
+        `--${markers ? 'markers' : 'orphans'} applies to the whole bucket, so it cannot be used with ${quote(args.file)}`,
       )
     }
 

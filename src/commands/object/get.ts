@@ -34,7 +34,8 @@ With --continue an interrupted download is kept in FILE.*.part and resumed the n
       },
     ),
     continue: Flags.boolean({
-      summary: 'Resume an interrupted download, and keep this one if it is interrupted',
+      summary:
+        'Resume an interrupted download, and keep the partial file if this one is interrupted',
     }),
     'ignore-digest': ignoreDigest,
     progress,
@@ -48,7 +49,7 @@ With --continue an interrupted download is kept in FILE.*.part and resumed the n
     const {output, continue: resume} = flags
     const bucket = args.bucket
     if (output === '-' && resume) {
-      throw new UsageError('--continue needs a file to go on with, and --output - is none')
+      throw new UsageError('--continue cannot be used with --output -')
     }
     if (output === '-' && flags.json) {
       throw new UsageError('--json and --output - would both write to stdout')

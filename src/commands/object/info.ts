@@ -54,7 +54,7 @@ export default class ObjectInfo extends NatsCommand {
     for (const warning of streamWarnings(info)) this.reporter.warnUnlessJson(warning)
     if (orphans?.length) {
       this.notice(
-        'Chunks without an object are of uploads in progress, or were left by interrupted ones: `nats lint --check orphans` finds the latter',
+        'Chunks without an object belong to running or interrupted uploads: `nats lint --check orphans` finds the interrupted ones',
       )
     }
 

@@ -50,7 +50,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
   static override flags = {
     down: Flags.boolean({summary: 'Download the objects to the folder'}),
     delete: Flags.boolean({summary: 'Delete files or objects that are missing on the other side'}),
-    exclude: repeatable('PATTERN', 'Neither transfer nor delete what matches'),
+    exclude: repeatable('PATTERN', 'Do not transfer or delete files and objects that match'),
     'dry-run': Flags.boolean({
       summary: 'Show what would change; the exit code is 10 if anything would',
     }),

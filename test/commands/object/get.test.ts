@@ -145,14 +145,14 @@ test.each([
 ])('an object with a missing chunk is not written: %s', async (_, n) => {
   await put('bad', randomBytes(512), 'OB', 64)
   await removeChunk('OB', 'bad', n)
-  await expectFileUnchanged(['OB', 'bad'], 'OB > bad has lost chunks: there are 7 of 8 chunks\n')
+  await expectFileUnchanged(['OB', 'bad'], 'OB > bad has lost chunks: found 7 of 8 chunks\n')
 })
 
 test('an object without any chunk is not written', async () => {
   await put('bad', randomBytes(512), 'OB', 64)
   const {nuid} = await objects.info('OB', 'bad')
   await client.api('STREAM.PURGE.OBJ_OB', {filter: `$O.OB.C.${nuid}`})
-  await expectFileUnchanged(['OB', 'bad'], 'there are 0 of 8 chunks\n')
+  await expectFileUnchanged(['OB', 'bad'], 'found 0 of 8 chunks\n')
 })
 
 test('an object with a wrong size or nuid in its metadata is not written', async () => {
@@ -186,14 +186,14 @@ test('get follows links to objects, and reports links to deleted objects, bucket
   const {cwd, read} = folder()
   expect(await get(['OB', 'twice'], cwd)).toMatchObject({code: 0})
   expect(String(read('twice'))).toBe('linked')
-  await nats.fails('object get OB circle', 9, 'OB > circle is a link to a link, and so on', {cwd})
-  await nats.fails('object get OB bucket', 1, 'OB > bucket is a link to the bucket OTHER', {cwd})
+  await nats.fails('object get OB circle', 9, 'OB > circle: too many levels of links', {cwd})
+  await nats.fails('object get OB bucket', 1, 'OB > bucket links to bucket OTHER', {cwd})
   await other.delete('real')
 
   await nats.fails(
     'object get OB link',
     3,
-    'OTHER > real is deleted, to which OB > link is a link',
+    'OTHER > real is deleted (the target of the link OB > link)',
     {cwd},
   )
 })
@@ -295,7 +295,7 @@ test('get --continue deletes a damaged partial file', async () => {
   await interruptGet('OB', cwd)
   writeFileSync(join(cwd, ls()[0]!), Buffer.alloc(5 * MB))
   const {stderr, code} = await get(['OB', name, '--continue'], cwd)
-  expect(stderr).toContain('does not have its digest')
+  expect(stderr).toContain('digest mismatch')
   expect({code, ls: ls()}).toEqual({code: 9, ls: []})
 })
 
@@ -307,7 +307,7 @@ test('an interrupted get without --continue keeps no partial file', async () => 
 })
 
 testRefusals('object get', [
-  ['OB x -O - --continue', '--continue needs a file'],
+  ['OB x -O - --continue', '--continue cannot be used with --output -'],
   ['OB x -O - --json', '--json and --output - would both write to stdout'],
   ['"a b" x', '"a b" is not a valid bucket name'],
   ['OB x -O ""', '--output is empty'],

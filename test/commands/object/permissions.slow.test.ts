@@ -114,7 +114,7 @@ test('without the permission to purge, the new object is stored and the old chun
   const {nuid} = await objects.info('KEPT', 'kept')
   const {stdout, stderr, code} = await as('nopurge', 'object put KEPT --name kept -f --json', 'new')
   expect(stderr).toContain(
-    `KEPT > kept is stored, but of the object that it replaces the chunks on $O.KEPT.C.${nuid} are left`,
+    `KEPT > kept was stored, but its previous version was not cleaned up: the chunks on $O.KEPT.C.${nuid} could not be deleted`,
   )
   expect(stderr).toContain(`remove them: nats stream purge OBJ_KEPT --subject '$O.KEPT.C.${nuid}'`)
   expect(code).toBe(4)

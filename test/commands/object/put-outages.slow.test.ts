@@ -37,7 +37,7 @@ test('chunks that cannot be removed are reported', async () => {
   put.end()
 
   const {stderr, code} = await put.done
-  expect(stderr).toContain(`the chunks on $O.GONE.C.${nuid} are left`)
+  expect(stderr).toContain(`the chunks on $O.GONE.C.${nuid} could not be deleted`)
   expect(code).toBe(5)
 })
 
@@ -134,7 +134,7 @@ test('put to a frozen server ends, and reports remaining chunks', async () => {
 
   const {stderr, code} = await put.done
   own.thaw()
-  expect(stderr).toContain(`the chunks on $O.STUCK.C.${nuid} are left`)
+  expect(stderr).toContain(`the chunks on $O.STUCK.C.${nuid} could not be deleted`)
   expect([5, 6]).toContain(code)
 })
 

@@ -258,7 +258,7 @@ test('chunks of a killed upload are reported and removed, those of one in progre
 
   const {stdout, stderr} = await nats('object info ORPHANS')
   expect(stdout).toMatch(/ Orphaned Chunks: 32 \(4\.0 MiB\)\n/)
-  expect(stderr).toContain('`nats lint --check orphans` finds the latter')
+  expect(stderr).toContain('`nats lint --check orphans` finds the interrupted ones')
   const {stderr: kept} = await nats('object del ORPHANS --orphans -f')
   expect(kept).toContain('Kept 2 uploads that may be in progress')
   running.end()

@@ -120,7 +120,7 @@ test('sync --down does not write outside the folder', async () => {
 
   const {stdout, stderr, code} = await nats(`object sync dir ${bucket} --down`, {cwd})
   for (const name of bad) {
-    expect(stderr).toContain(`${JSON.stringify(name)} is no place in the folder`)
+    expect(stderr).toContain(`${JSON.stringify(name)} is not a valid path in the folder`)
   }
 
   expect(stderr).toContain(`${bad.length} of ${bad.length + 1} failed`)

@@ -94,16 +94,16 @@ export async function findObject(
     const link = options?.link
     if (!link?.bucket) return stored
     if (!link.name) {
-      throw new CliError(`${here} is a link to the bucket ${link.bucket}, and no object`, {
-        hint: `\`${shellLine`nats object ls ${link.bucket}`}\` lists what is in there`,
+      throw new CliError(`${here} links to bucket ${link.bucket}, not to an object`, {
+        hint: `\`${shellLine`nats object ls ${link.bucket}`}\` lists its objects`,
       })
     }
 
-    suffix = `, to which ${bucket} > ${name} is a link`
+    suffix = ` (the target of the link ${bucket} > ${name})`
     at = {bucket: link.bucket, name: link.name}
   }
 
-  throw new CliError(`${bucket} > ${name} is a link to a link, and so on, without an end`, {
+  throw new CliError(`${bucket} > ${name}: too many levels of links`, {
     exitCode: ExitCode.Partial,
   })
 }

@@ -55,13 +55,13 @@ export function findTarget(name: string, output: string | undefined): DownloadTa
     const fault = nameFault(base)
     if (['', '.', '..', '/'].includes(base) || base.includes('\0') || fault) {
       throw new UsageError(
-        `no file can be called ${quote(base)}${fault ? `: it ${fault}` : ''}`,
-        'name one with --output',
+        `${quote(base)} is not a valid file name${fault ? `: it ${fault}` : ''}`,
+        'choose a file name with --output',
       )
     }
   }
 
-  if (base.includes('\0')) throw new UsageError(`--output: no file can be called ${quote(base)}`)
+  if (base.includes('\0')) throw new UsageError(`--output: ${quote(base)} is not a valid file name`)
   const device = findNullDevice(base)
   if (device) return {path: device, stats: undefined}
 
@@ -204,7 +204,7 @@ async function resumePart(
   for (let at = 0; at < progress.size; ) {
     hooks.signal.throwIfAborted()
     const {bytesRead} = await file.read(buffer, 0, Math.min(READ_BYTES, progress.size - at), at)
-    if (bytesRead === 0) throw new CliError('the part that was kept became shorter')
+    if (bytesRead === 0) throw new CliError('the partial download was truncated')
     hash.update(buffer.subarray(0, bytesRead))
     at += bytesRead
   }

@@ -219,7 +219,7 @@ export function brokenMetadata(
   const names = broken.map(({subject}) => quote(decodeName(subject)))
   return new CliError(`the metadata of ${names.join(', ')} in bucket ${bucket} cannot be read`, {
     exitCode: ExitCode.Partial,
-    hint: `look at it: ${shellLine`nats stream get ${toStreamName(OBJECT, bucket)} --last-for ${broken[0].subject}`}`,
+    hint: `to see it, run: ${shellLine`nats stream get ${toStreamName(OBJECT, bucket)} --last-for ${broken[0].subject}`}`,
     result,
   })
 }
@@ -270,7 +270,7 @@ export async function removeChunks(
     await purgeStream(api, stream, {filter: subject}, announcement, {timeout, canRepeat: true})
   } catch (error) {
     const {message, exitCode} = error as CliError
-    throw new CliError(`the chunks on ${subject} are left: ${message}`, {
+    throw new CliError(`the chunks on ${subject} could not be deleted: ${message}`, {
       exitCode,
       hint: suggestRemoval(bucket, subject),
       cause: error,
@@ -303,7 +303,7 @@ export async function checkChunks(
   const stored = found?.subjects?.[0]?.messages ?? 0
   if (found && stored !== chunks) {
     throw new ChunksRemovedError(
-      `${number(stored)} of ${counted(chunks, 'chunk')} are left: others were removed during the upload`,
+      `only ${number(stored)} of ${counted(chunks, 'chunk')} are stored: the others were removed during the upload`,
     )
   }
 }

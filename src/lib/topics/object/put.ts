@@ -63,8 +63,8 @@ export function resolveChunkSize(api: JetStreamApi, chunkSize: number | undefine
   if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
   if (chunkSize <= limit) return chunkSize
   throw new UsageError(
-    `--chunk-size: ${number(chunkSize)} bytes are more than the server takes in a message`,
-    `at most ${number(limit)} (${bytes(limit)})`,
+    `--chunk-size: ${number(chunkSize)} bytes exceeds the maximum payload of the server`,
+    `use at most ${number(limit)} (${bytes(limit)})`,
   )
 }
 
@@ -113,7 +113,7 @@ export async function putObject(
 function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Reporter): void {
   if (meta.size > 0 || source.size !== undefined || source.what === '/dev/null') return
   reporter.warn(
-    `${source.what} was empty, and so is the object ${meta.bucket} > ${meta.name}; name an empty file to avoid this warning`,
+    `${source.what} was empty, so the object ${meta.bucket} > ${meta.name} is empty; name an empty file to avoid this warning`,
   )
 }
 
@@ -189,7 +189,7 @@ async function removeReplaced(
   } catch (error) {
     const {message, hint} = error as CliError
     throw new CliError(
-      `${bucket} > ${name} is stored, but of the object that it replaces ${message}`,
+      `${bucket} > ${name} was stored, but its previous version was not cleaned up: ${message}`,
       {
         hint,
         exitCode: isDenied(error) ? ExitCode.Auth : ExitCode.Partial,

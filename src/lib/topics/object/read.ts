@@ -137,7 +137,7 @@ function sizeProblem(
   const object = `${bucket} > ${name}`
   if (chunks < meta.chunks) {
     return new CorruptError(
-      `${object} has lost chunks: there are ${chunks} of ${counted(meta.chunks, 'chunk')}`,
+      `${object} has lost chunks: found ${chunks} of ${counted(meta.chunks, 'chunk')}`,
     )
   }
   if (size === meta.size) return undefined
@@ -154,7 +154,7 @@ function digestProblem({bucket, name, digest}: ObjectMeta, hash: Hash): CorruptE
   const unreadable = digest ? JSON.stringify(digest) : 'none'
   const wanted = expected ? `SHA-256 ${expected.toString('hex')}` : unreadable
   return new CorruptError(
-    `${bucket} > ${name} does not have its digest: expected ${wanted}, found SHA-256 ${found.toString('hex')}`,
+    `digest mismatch for ${bucket} > ${name}: expected ${wanted}, found SHA-256 ${found.toString('hex')}`,
     'use --ignore-digest to accept it: old clients stored wrong digests',
   )
 }

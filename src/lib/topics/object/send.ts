@@ -19,7 +19,7 @@ type Chunk = Outgoing & {number: number; block: UploadBlock}
 /** The stream stored the chunks in another order. */
 export class OutOfOrderError extends CliError {
   constructor() {
-    super('the stream has the chunks in another order than they were sent')
+    super('the stream stored the chunks out of order')
   }
 }
 

@@ -156,7 +156,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
     before = after
     if (!isUnchanged) {
       throw new CliError(`${what} was changed while it was read`, {
-        hint: 'upload it again when it no longer changes',
+        hint: 'upload it again when it is no longer being written',
       })
     }
   }

@@ -80,11 +80,11 @@ export class RefusedName extends CliError {}
 function locate(folder: string, name: string): {path: string; stats: Stats | undefined} {
   const parts = name.split('/')
   const refuse = (why: string) =>
-    new RefusedName(`${quote(name)} is no place in the folder: ${why}`)
+    new RefusedName(`${quote(name)} is not a valid path in the folder: ${why}`)
   if (parts.some((part) => ['', '.', '..'].includes(part))) {
-    throw refuse('it has an empty part, . or ..')
+    throw refuse('one of its parts is empty, . or ..')
   }
-  if (name.includes('\0')) throw refuse('it has a NUL')
+  if (name.includes('\0')) throw refuse('it contains a NUL character')
 
   const fault = parts.map((part) => nameFault(part)).find(Boolean)
   if (fault) throw refuse(`a part of it ${fault}`)
@@ -94,7 +94,7 @@ function locate(folder: string, name: string): {path: string; stats: Stats | und
     path = join(path, part)
     const stats = lstatSync(path, {throwIfNoEntry: false})
     if (!stats) break
-    if (!stats.isDirectory()) throw refuse(`${path} is no folder`)
+    if (!stats.isDirectory()) throw refuse(`${path} is not a folder`)
   }
 
   path = join(folder, name)
@@ -172,7 +172,7 @@ export async function planDownload(
     try {
       const owner = owners.get(key)
       if (owner !== undefined) {
-        throw new RefusedName(`${quote(name)} and ${quote(owner)} are one file on this system`)
+        throw new RefusedName(`${quote(name)} and ${quote(owner)} are the same file on this system`)
       }
 
       owners.set(key, name)
