@@ -51,7 +51,7 @@ export default class Latency extends BenchCommand {
       server: servers({value: url, source: {from: 'flag', name: '--server-b'}}),
     }
     if (this.other.server.source.from === 'default') {
-      throw new UsageError('--server-b names no server')
+      throw new UsageError('--server-b must name a server')
     }
 
     const msgs = Math.round((rate * duration) / 1000)

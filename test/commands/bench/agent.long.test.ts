@@ -61,7 +61,7 @@ testRefusals('bench agent', [
 ])
 
 testRefusals('bench pub', [
-  ['x --agents 0', '--agents: "0" is not a number of agents from 1 to 1000'],
+  ['x --agents 0', '--agents: "0" must be a number of agents from 1 to 1000'],
   ['x --control-context local', '--control-context needs --agents'],
 ])
 
@@ -202,7 +202,7 @@ describe('two agents', () => {
     await nats.fails(
       `${many} --agents a1,d2 --timeout 1s`,
       6,
-      'agents a1, d2 needed, but found within 1s: a1, a2',
+      'agents a1, d2 needed; found within 1s: a1, a2',
     )
     await nats.fails('stream info DEE', 3, 'stream not found')
 
@@ -360,7 +360,7 @@ describe('the service', () => {
     expect(await changed({words: ['--payload=/etc/hosts', '--', 'g']})).toBe(
       "400 unknown flag '--payload'",
     )
-    expect(await changed({words: ['--', 'a b']})).toMatch(/^400 subject "a b" contains white space/)
+    expect(await changed({words: ['--', 'a b']})).toMatch(/^400 subject "a b" contains whitespace/)
     expect(await changed({clients: [0, 1]})).toBe('400 the clients do not match the plan')
 
     // Valid offers, followed by invalid control messages.

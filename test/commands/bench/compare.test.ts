@@ -107,7 +107,7 @@ describe('a comparison', () => {
       stdin: JSON.stringify(other),
     })
     const warning =
-      'stdin ran in another environment than a.json: server version 2.10.0 instead of 2.15.1'
+      'stdin ran in a different environment than a.json: server version 2.10.0 instead of 2.15.1'
     expect({stderr, code}).toEqual({
       stderr: expect.stringMatching(new RegExp(`^\\d\\d:\\d\\d:\\d\\d ${warning}\n$`)),
       code: 0,
@@ -230,7 +230,7 @@ describe('files', () => {
 testRefusals('bench compare', [
   ['', "required argument 'files' not provided"],
   ['- -', 'stdin (-) can be given only once'],
-  ['a.json --assert "rate > "', '--assert: "rate > " is not an assertion'],
+  ['a.json --assert "rate > "', '--assert: "rate > " is not a valid assertion'],
   ['a.json --assert "rat > 1"', '--assert: unknown figure "rat"'],
   ['a.json --html no/such/folder.html', '--html: cannot write "no/such/folder.html": folder '],
 ])

@@ -428,7 +428,7 @@ test.each(['pub', 'pubsub', 'latency', 'service request', 'service serve'])(
   '%s refuses messages that are too large',
   async (kind) => {
     const message =
-      'a message of 2097152 bytes, headers included, exceeds the limit of the server (1048576)'
+      'a message of 2097152 bytes, headers included, exceeds the maximum payload of the server (1048576)'
     await nats.fails(`bench ${kind} x --size 2MB --msgs 2`, 1, message)
   },
 )

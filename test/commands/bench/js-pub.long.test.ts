@@ -162,7 +162,7 @@ test('larger messages are refused, including headers', async () => {
       `bench js pub async large --create --stream LARGE ${words}`,
     )
     expect({code, stdout}).toEqual({code: 1, stdout: ''})
-    expect(stderr).toContain('exceeds the limit of the server (1048576)')
+    expect(stderr).toContain('exceeds the maximum payload of the server (1048576)')
   }
 })
 

@@ -64,7 +64,7 @@ test('latency fails if no message arrives', async () => {
 
 testRefusals('latency', [
   ['', '--server-b is missing'],
-  ['--server-b ,', '--server-b names no server'],
+  ['--server-b ,', '--server-b must name a server'],
   ['--server-b a:b:c', '--server-b: '],
   ['--server-b a --size 7', '--size must be at least 8 bytes'],
   ['--server-b a --rate 0', 'no messages to send'],

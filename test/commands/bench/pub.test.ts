@@ -229,7 +229,7 @@ testRefusals('bench pub', [
   ['b -H bad', 'header 1 has no colon'],
   ['b -H "a b:c"', 'the header name "a b"'],
   ['a..b', 'empty token'],
-  ['"a b"', 'white space'],
+  ['"a b"', 'whitespace'],
   ['b.*', 'wildcard'],
   ['b.>', 'wildcard'],
   ['', 'subject'],

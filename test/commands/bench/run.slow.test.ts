@@ -133,7 +133,7 @@ describe('an invalid plan', () => {
     await nats.fails(
       'bench run plan.yaml',
       2,
-      'plan.yaml:1:1: a plan is written as lines of NAME: VALUE',
+      'plan.yaml:1:1: a plan must be a mapping, with lines of NAME: VALUE',
       {cwd},
     )
   })

@@ -112,7 +112,7 @@ testRefusals('bench sub', [
   ['s --msgs 0', '--msgs'],
   ['s --clients 0', '--clients'],
   ['s --size 0', '--size'],
-  ['"a b"', 'white space'],
+  ['"a b"', 'whitespace'],
   ['s.>.x', '> before its end'],
   ['"s.>" --multisubject', '> before its end'],
 ])

@@ -213,7 +213,7 @@ const newBucket = {
 }
 export const keys = {
   ...bucket,
-  randomize: count({summary: 'Choose random keys from this many; 0 for one after the other'}),
+  randomize: count({summary: 'Choose keys at random from this many; 0 uses them in order'}),
 }
 export const newKeys = {
   ...newBucket,

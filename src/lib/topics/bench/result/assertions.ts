@@ -66,7 +66,7 @@ const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => numbe
  */
 export function parseAssertion(text: string): Assertion {
   const [, name = '', operator = '', value = ''] = GRAMMAR.exec(text) ?? []
-  if (!operator) throw new UsageError(`--assert: ${quote(text)} is not an assertion`, FORM)
+  if (!operator) throw new UsageError(`--assert: ${quote(text)} is not a valid assertion`, FORM)
   if (!Object.hasOwn(FIGURES, name)) {
     throw new UsageError(
       `--assert: unknown figure ${quote(name)}`,
@@ -78,7 +78,7 @@ export function parseAssertion(text: string): Assertion {
   const {wanted, read} = READERS[figure(name as FigureName).unit]
   const number = ratio ? Number(ratio[1]) : read(value)
   if (number === undefined) {
-    throw new UsageError(`--assert: ${quote(value)} is not ${wanted}, which ${name} needs`, FORM)
+    throw new UsageError(`--assert: ${quote(value)} is not valid for ${name}; give ${wanted}`, FORM)
   }
 
   return {

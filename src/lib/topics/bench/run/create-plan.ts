@@ -83,7 +83,7 @@ function planSearch(kind: BenchKindName, options: BenchOptions): Partial<Benchma
   const other = kinds[kind].searchedWith
   if (other) {
     throw new UsageError(
-      `--find-rate needs a benchmark that has --rate, and measures responses or deliveries`,
+      '--find-rate needs a benchmark that supports --rate, and measures responses or deliveries',
       `use nats bench ${other}`,
     )
   }

@@ -68,7 +68,7 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
     context.reporter.inform(
-      `Stream ${name} has the retention policy ${retention}: it is read with gets, not with a consumer`,
+      `Stream ${name} has the retention policy ${retention}: messages are fetched one by one, without a consumer`,
     )
   }
 

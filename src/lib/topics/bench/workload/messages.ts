@@ -81,7 +81,7 @@ export function checkSize({connection}: BenchClient, size: number): void {
   const limit = connection.info?.max_payload ?? Infinity
   if (size > limit) {
     throw new CliError(
-      `a message of ${size} bytes, headers included, exceeds the limit of the server (${limit})`,
+      `a message of ${size} bytes, headers included, exceeds the maximum payload of the server (${limit})`,
       {
         hint: `reduce --size, or raise ${PAYLOAD_LIMITS}`,
       },

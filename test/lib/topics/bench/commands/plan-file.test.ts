@@ -175,20 +175,23 @@ stages:
 describe('errors', () => {
   const job = '{kind: pub, subject: b.a}'
   test.each([
-    ['', '1:1: a plan is written as lines of NAME: VALUE'],
-    ['hello', '1:1: a plan is written as lines of NAME: VALUE'],
-    ['[1]', '1:1: a plan is written as lines of NAME: VALUE'],
+    ['', '1:1: a plan must be a mapping, with lines of NAME: VALUE'],
+    ['hello', '1:1: a plan must be a mapping, with lines of NAME: VALUE'],
+    ['[1]', '1:1: a plan must be a mapping, with lines of NAME: VALUE'],
     ['a: b: c', '1:4: not YAML: Nested mappings are not allowed in compact mappings'],
     ['name: x', '1:1: a plan needs stages, a list'],
     ['stages: []', '1:9: stages is empty'],
-    ['stages:', '1:1: stages is a list, for example - name: first'],
-    ['stages: {}', '1:9: stages is a list, for example - name: first'],
+    ['stages:', '1:1: stages must be a list, for example - name: first'],
+    ['stages: {}', '1:9: stages must be a list, for example - name: first'],
     ['stages: [{name: a, jobs: []}]', '1:26: jobs is empty'],
     ['stages: [{name: a}]', '1:10: a stage needs jobs, a list'],
     [`stages: [{jobs: [${job}]}]`, '1:10: a stage needs a name'],
     [`stages: [{name: , jobs: [${job}]}]`, '1:11: name is empty'],
-    ['stages: [a]', '1:10: a stage is written as lines of NAME: VALUE'],
-    ['stages: [{name: a, jobs: [pub]}]', '1:27: a job is written as lines of NAME: VALUE'],
+    ['stages: [a]', '1:10: a stage must be a mapping, with lines of NAME: VALUE'],
+    [
+      'stages: [{name: a, jobs: [pub]}]',
+      '1:27: a job must be a mapping, with lines of NAME: VALUE',
+    ],
     [
       `stage: []\nstages: [{name: a, jobs: [${job}]}]`,
       '1:1: a plan has no "stage"; did you mean stages?',
@@ -222,11 +225,11 @@ describe('errors', () => {
     ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, size: [1]}]}]',
-      '1:57: size is one value, not a list',
+      '1:57: size must be a single value, not a list',
     ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, size: {a: 1}}]}]',
-      '1:57: size is one value, not a mapping',
+      '1:57: size must be a single value, not a mapping',
     ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, duration: 5}]}]',
@@ -235,15 +238,15 @@ describe('errors', () => {
     ['stages: [{name: a, jobs: [{kind: pub, subject: b, clients: 0}]}]', '1:60: clients: '],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, create: true}]}]',
-      '1:51: pub has no create; js pub sync, ',
+      '1:51: pub has no field create; js pub sync, ',
     ],
     [
       'stages: [{name: a, jobs: [{kind: js pub sync, subject: b, create: yes}]}]',
-      '1:67: create: "yes" is neither true nor false',
+      '1:67: create must be true or false, not "yes"',
     ],
     [
       'stages: [{name: a, jobs: [{kind: js pub sync, subject: b, storage: disk}]}]',
-      '1:68: storage: "disk" is none of memory and file',
+      '1:68: storage: "disk" is not valid; the choices are memory and file',
     ],
     [
       `stages: [{name: a, jobs: [${job}]}, {name: a, jobs: [${job}]}]`,
@@ -259,7 +262,7 @@ describe('errors', () => {
     ],
     [
       `stages: [{name: a, sweep: {size: 16}, jobs: [${job}]}]`,
-      '1:34: size is a list, for example [16, 128, 1KiB]',
+      '1:34: size must be a list, for example [16, 128, 1KiB]',
     ],
     [`stages: [{name: a, sweep: {size: []}, jobs: [${job}]}]`, '1:34: size is empty'],
     [`stages: [{name: a, sweep: {size: [1, 1]}, jobs: [${job}]}]`, '1:38: size has 1 twice'],
@@ -273,7 +276,7 @@ describe('errors', () => {
     ],
     [
       `stages: [{name: a, sweep: {batch: [1]}, jobs: [${job}]}]`,
-      '1:28: no job of this stage uses batch of the sweep',
+      '1:28: no job of this stage uses the sweep parameter batch',
     ],
     [
       'stages: [{name: a, jobs: [{kind: pub, subject: b, size: 1, sweep: {size: [1]}}]}]',

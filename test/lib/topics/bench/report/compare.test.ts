@@ -134,7 +134,7 @@ describe('warnings of a comparison', () => {
     other.server.version = '2.10.0'
     expect(doubts(first, other)).toEqual([
       "b is not comparable with a: msg-size 1.0 KiB instead of 128 B, stream's num_replicas 3 instead of 1",
-      'b ran in another environment than a: server version 2.10.0 instead of 2.15.1',
+      'b ran in a different environment than a: server version 2.10.0 instead of 2.15.1',
     ])
     expect(doubts(first, createResult('sub'))).toEqual([
       'b is not comparable with a: sub instead of pub',
@@ -208,17 +208,17 @@ describe('assertions', () => {
   })
 
   test.each([
-    ['rate', 'is not an assertion'],
-    ['rate => 1', 'is not an assertion'],
-    ['rate = 1', 'is not an assertion'],
-    ['rate >= 1 2', 'is not an assertion'],
+    ['rate', 'is not a valid assertion'],
+    ['rate => 1', 'is not a valid assertion'],
+    ['rate = 1', 'is not a valid assertion'],
+    ['rate >= 1 2', 'is not a valid assertion'],
     ['ratte >= 1', 'unknown figure "ratte"'],
     ['toString >= 1', 'unknown figure "toString"'],
-    ['p99 <= 5', '"5" is not a duration, for example 5ms, which p99 needs'],
-    ['p99 <= -5ms', 'is not a duration'],
-    ['rate >= fast', '"fast" is not a rate'],
-    ['errors == -1', 'is not a count'],
-    ['byte_rate >= 1q', 'is not a size'],
+    ['p99 <= 5', '"5" is not valid for p99; give a duration, for example 5ms'],
+    ['p99 <= -5ms', 'is not valid for p99; give a duration'],
+    ['rate >= fast', '"fast" is not valid for rate; give a rate'],
+    ['errors == -1', 'is not valid for errors; give a count'],
+    ['byte_rate >= 1q', 'is not valid for byte_rate; give a size'],
   ])('%s is refused', (text, message) => {
     expect(() => parseAssertion(text)).toThrow(message)
   })

@@ -214,8 +214,9 @@ test.each<[BenchKindName, object, string | undefined]>([
   ['js consume', {}, 'consumer'],
   ['kv get', {direct: true, values: 0.5}, 'values'],
 ])('facts for %s: %j', (kind, facts, wrong) => {
-  if (wrong) expect(() => checkFacts(kind, facts)).toThrow(`the facts are invalid: ${wrong}`)
-  else expect(checkFacts(kind, facts)).toEqual(facts)
+  if (wrong) {
+    expect(() => checkFacts(kind, facts)).toThrow(`the benchmark details are invalid: ${wrong}`)
+  } else expect(checkFacts(kind, facts)).toEqual(facts)
 })
 
 test('--agents accepts a number or names', () => {

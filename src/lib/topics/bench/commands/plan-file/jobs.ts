@@ -104,7 +104,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
       const others = KINDS.filter((other) => listFieldNames(other).includes(name))
       document.fault(
         keyAt,
-        `${kind} has no ${key}; ${joinWithAnd(others)} ${others.length > 1 ? 'have' : 'has'} it`,
+        `${kind} has no field ${key}; ${joinWithAnd(others)} ${others.length > 1 ? 'have' : 'has'} it`,
       )
       isValid = false
       continue

@@ -219,7 +219,10 @@ async function resolve(
 
   for (const axis of sweeps) {
     if (!usedAxes.has(axis)) {
-      document.fault(axis.at, `no job of this stage uses ${axis.values[0]!.key} of the sweep`)
+      document.fault(
+        axis.at,
+        `no job of this stage uses the sweep parameter ${axis.values[0]!.key}`,
+      )
     }
   }
 

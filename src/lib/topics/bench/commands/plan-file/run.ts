@@ -72,7 +72,8 @@ function combine(failures: CliError[], result: BenchmarkResult[]): CliError | un
 /** The reasons for stopping a job: another job of its stage has failed, or all others are done. */
 const STOPPED = new CliError('stopped with the other jobs of the stage')
 const DONE = new CliError(STOPPED.message)
-const ENDED_EARLY = 'It ended before the search of its stage, whose later steps ran without it'
+const ENDED_EARLY =
+  'It ended before the rate search of its stage, so the later steps ran without it'
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
 async function runStage(

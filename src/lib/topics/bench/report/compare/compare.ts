@@ -128,7 +128,7 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
         ? []
         : [`${label} is not comparable with ${first.label}: ${plan.join(', ')}`]),
       ...(environment.length > 0
-        ? [`${label} ran in another environment than ${first.label}: ${environment.join(', ')}`]
+        ? [`${label} ran in a different environment than ${first.label}: ${environment.join(', ')}`]
         : []),
     ]
   })

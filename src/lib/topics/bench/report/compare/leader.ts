@@ -26,7 +26,7 @@ export function listLeaderWarnings(entries: Labelled[]): string[] {
       if (!before || !after || before.on / before.all === after.on / after.all) return []
 
       const share = `${after.on} of ${after.all} ${role}s instead of ${before.on} of ${before.all}`
-      return `${label} has another share of clients on the stream's leader than ${first.label}: ${share}`
+      return `${label} has a different share of clients on the stream's leader than ${first.label}: ${share}`
     })
   })
 }

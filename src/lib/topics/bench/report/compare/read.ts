@@ -50,7 +50,7 @@ const is =
       ? undefined
       : `${at || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
 
-const text = is('a text', (value) => typeof value === 'string')
+const text = is('a string', (value) => typeof value === 'string')
 const isNumber = (value: unknown): value is number => Number.isFinite(value)
 const count = is('a number from 0 up', (value) => isNumber(value) && value >= 0)
 const number = is('a number', isNumber)

@@ -36,7 +36,7 @@ export function parseAgents(text: string): Selection {
 
   const count = Number(text)
   if (Number.isInteger(count) && count >= 1 && count <= MAX_AGENTS) return count
-  throw wrong(`is not a number of agents from 1 to ${MAX_AGENTS}`)
+  throw wrong(`must be a number of agents from 1 to ${MAX_AGENTS}`)
 }
 
 /** `version` is the version of nats on the agent. */
@@ -187,7 +187,7 @@ export class Agents {
     const found = [free.join(', ') || 'none', ...others].join('; ')
     const wanted =
       typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
-    return new CliError(`${wanted} needed, but found within ${goDuration(timeout)}: ${found}`, {
+    return new CliError(`${wanted} needed; found within ${goDuration(timeout)}: ${found}`, {
       exitCode: ExitCode.Timeout,
       hint: sorted.every(isSame)
         ? 'start nats bench agent on each load machine; check --timeout and --control-context'

@@ -167,10 +167,12 @@ const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
  * @throws UsageError
  */
 export function checkFacts(kind: BenchKindName, facts: unknown): WorkloadFacts {
-  if (!isObject(facts)) throw new UsageError('the facts are missing')
+  if (!isObject(facts)) throw new UsageError('the benchmark details are missing')
   for (const [fact, isValid] of Object.entries(FACTS)) {
     const isUsed = fact in facts || kinds[kind].facts?.includes(fact as keyof WorkloadFacts)
-    if (isUsed && !isValid(facts[fact])) throw new UsageError(`the facts are invalid: ${fact}`)
+    if (isUsed && !isValid(facts[fact])) {
+      throw new UsageError(`the benchmark details are invalid: ${fact}`)
+    }
   }
   return facts
 }

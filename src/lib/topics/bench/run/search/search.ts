@@ -153,7 +153,7 @@ class Search {
       ? {...upper.step.limit!, wanted_rate: upper.rate}
       : {
           by: 'ceiling',
-          reason: rate < ceiling ? 'the search took too long' : 'raise --rate to go on',
+          reason: rate < ceiling ? 'the search took too long' : 'raise --rate to try higher rates',
         }
     return {rate, limit, unsteady: lower && this.findRange(lower)}
   }
