@@ -33,7 +33,7 @@ export default class AuthImport extends AccountCommand {
     const {sub, name, nats} = imported.claims
     if (nats.type !== 'account' && nats.type !== 'user') {
       const hint = 'for an operator, use nats auth operator import'
-      throw new UsageError(`${where} has neither an account nor a user`, hint)
+      throw new UsageError(`${where} does not contain an account or a user`, hint)
     }
 
     const keys = await Promise.all((args.key ?? []).map((file) => readKey(file)))

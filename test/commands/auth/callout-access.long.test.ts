@@ -109,7 +109,7 @@ describe('a request', async () => {
   const ask = (request: string) => nc.request(CALLOUT_SUBJECT, request, {timeout: 20_000})
 
   test.each([
-    ['another server', byOther, /its server has not signed it/],
+    ['another server', byOther, /it is not signed by its server/],
     ['an account', signJwt(claims, issuer), /signed with a wrong key/],
     ['nobody', genuine.replace(/[^.]+$/, byOther.split('.')[2]!), /signature .* is not valid/],
   ])('signed by %s is not answered', async (_, request, warning) => {

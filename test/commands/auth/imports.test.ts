@@ -50,7 +50,7 @@ test('a token for one subject of an export is all that its import needs', async 
   await fails(
     `${activation} private SHOP --subject private.> --target-account BUYER`,
     2,
-    'not a part',
+    'not a subset',
   )
   await fails(`${activation} private.b.c SHOP --target-account BUYER`, 3, 'export not found')
 })
@@ -66,7 +66,7 @@ test('the same service can be imported from two accounts, with a warning', async
   const second = await nats(add('OTHER'), options)
   expect(second.code).toBe(0)
   expect(second.stderr).toContain('also go to the account of the import "SHOP"')
-  await fails(add('OTHER', 'again'), 8, 'is imported already')
+  await fails(add('OTHER', 'again'), 8, 'is already imported')
   await push()
 
   const inboxes = [
@@ -88,5 +88,5 @@ test('tokens for two subjects of one export get different names', async () => {
   const add = 'auth account imports add --activation'
   expect(await json(`${add} first.jwt`)).toMatchObject({name: 'parts', subject: 'parts.a'})
   expect(await json(`${add} second.jwt`)).toMatchObject({name: 'parts.b', subject: 'parts.b'})
-  await fails(`${add} first.jwt`, 8, '"parts.a" is imported already')
+  await fails(`${add} first.jwt`, 8, '"parts.a" is already imported')
 })

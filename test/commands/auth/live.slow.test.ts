@@ -221,7 +221,7 @@ describe('account push', () => {
     await until(() => Date.now() / 1000 > second + 1)
     const push = 'auth account push SHOP --context ACME-sys'
     await run('auth account edit SHOP --connections 7', push)
-    await old.fails(push, 2, 'Replace a newer version of account SHOP, of 20')
+    await old.fails(push, 2, 'Replace a newer version of account SHOP, issued at 20')
     expect((await run('auth account query SHOP --context ACME-sys'))[0]).toMatch(/Connections: 7\n/)
     await old.run(`${push} --force`)
     expect((await run('auth account query SHOP --context ACME-sys'))[0]).toMatch(

@@ -89,7 +89,7 @@ test('an import is edited beside another of its name, but not added', async () =
   )
   rewrite(({nats}) => (nats.imports[1].name = 'a'), 'BUYER')
   await run('auth account imports edit b BUYER --local stock')
-  await fails('auth account imports add a c BUYER --source SHOP', 8, 'imported already')
+  await fails('auth account imports add a c BUYER --source SHOP', 8, 'already imported')
 })
 
 test.each(['', '--js-tier 3'])('--js-disk %s keeps the limits that are not 0', async (tier) => {

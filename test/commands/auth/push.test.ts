@@ -95,7 +95,7 @@ test('--all names accounts that only the servers have', async () => {
   const {code, stdout, stderr} = await nats(push('--all --json'), options)
   expect(code).toBe(0)
   expect(JSON.parse(stdout).only_on_servers).toMatchObject([{name: 'GONE'}])
-  expect(stderr).toContain('WARNING: only the servers have the account GONE')
+  expect(stderr).toMatch(/WARNING: the account GONE \(\w+\) exists only on the servers/)
 })
 
 test('a user who may only push is told what was not checked', async () => {

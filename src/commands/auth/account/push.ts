@@ -50,7 +50,10 @@ export default class AuthAccountPush extends ResolverCommand {
   static override args = {account: accountArg}
   static override flags = {
     operator: operatorFlag,
-    all: Flags.boolean({char: 'A', summary: 'Show which accounts differ, ask, and push these'}),
+    all: Flags.boolean({
+      char: 'A',
+      summary: 'Show which accounts differ, and push them after confirmation',
+    }),
     show: Flags.boolean({summary: 'Print the JWT as well'}),
     ...confirmation,
   }
@@ -91,7 +94,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
     if (isNewer(before, account)) {
       await this.changes.confirm(
-        `Replace a newer version of account ${account.name}, of ${shownTime(before.claims.iat)}?`,
+        `Replace a newer version of account ${account.name}, issued at ${shownTime(before.claims.iat)}?`,
         flags,
       )
     } else if (warnings.length > 0) {
@@ -108,7 +111,7 @@ export default class AuthAccountPush extends ResolverCommand {
     )
     if (!others) this.inform('not checked: whether the servers have other accounts')
     for (const {name = 'without a name', public_key: key} of others ?? []) {
-      this.warn(`only the servers have the account ${name} (${key}), and its users can log in`)
+      this.warn(`the account ${name} (${key}) exists only on the servers, and its users can log in`)
     }
     return others
   }

@@ -34,7 +34,7 @@ export default class AuthCalloutServe extends CalloutCommand {
   static override flags = withFallbacks(
     {
       'allow-all': Flags.boolean({summary: 'Admit every client'}),
-      command: textFlag('COMMAND', 'Program that decides about each client'),
+      command: textFlag('COMMAND', 'Program that admits or refuses each client'),
       'command-timeout': positiveDuration({summary: 'Refuse a client if the program takes longer'}),
       account: textFlag(
         'ACCOUNT',

@@ -29,7 +29,7 @@ export default class AuthNkeyGen extends NatsCommand {
     entropy: textFlag('FILE', 'Create the key from the first 32 bytes of this file'),
     vanity: textFlag(
       'LETTERS',
-      'Search for a public key with these letters from the third on (at most 4, which takes minutes)',
+      'Search for a public key with these letters, starting at its third character (at most 4, which takes minutes)',
     ),
     force: forceOverrideFlag('Replace an existing --output file'),
   }

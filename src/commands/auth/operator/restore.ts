@@ -32,7 +32,9 @@ export default class AuthOperatorRestore extends NatsCommand {
     const operator = await addOperator(backup, this.reporter)
 
     if (args.name !== operator.name) {
-      this.notice(`the backup is of operator "${operator.name}", and restored under that name`)
+      this.notice(
+        `the backup contains operator "${operator.name}", which is restored under that name`,
+      )
     }
     this.log(renderOperator(operator))
     this.changes.conclude(`Operator ${operator.name} was restored`)

@@ -51,7 +51,7 @@ export default class AuthUserAdd extends AccountCommand {
     ...withFallbacks(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
     tags: tagFlag('Tag of the user'),
     credential: textFlag('FILE', 'Write a credentials file'),
-    force: forceOverrideFlag('Replace the file of --credential'),
+    force: forceOverrideFlag('Replace the --credential file'),
     defaults: Flags.boolean({
       summary: 'Do not prompt; everything not restricted by a flag is allowed',
     }),

@@ -45,7 +45,7 @@ export default class AuthUserEdit extends NatsCommand {
     if (role && (isLimiting(flags) || flags['clear-permissions'])) {
       throw new UsageError(
         `the permissions of user ${user.name} come from the role ${role.role}`,
-        'create a user without --key, or another role',
+        'create a user without --key, or with another role',
       )
     }
 

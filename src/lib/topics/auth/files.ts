@@ -66,7 +66,7 @@ export function writeCredentials(
   if (!key) {
     throw new NotFoundError(
       `the seed of user ${user.name} is not in the store`,
-      `credentials need it: save it in ${keyFile(user.claims.sub)}`,
+      `credentials need the seed: save it in ${keyFile(user.claims.sub)}`,
     )
   }
   writeNew(file, credentials(jwt, key), force)

@@ -71,7 +71,7 @@ export function checkWebUrl(flag: string, text: string): void {
   if (!parseUrl(text)?.hostname) {
     throw new UsageError(
       `${flag}: ${maskUrls(text)} is not the URL of a web page`,
-      'give it as https://example.com',
+      'use a URL such as https://example.com',
     )
   }
 }
@@ -80,8 +80,8 @@ function checkServerUrl(flag: string, text: string, schemes: string[]): void {
   const url = parseUrl(text)
   if (url?.host && schemes.includes(url.protocol.slice(0, -1))) return
   throw new UsageError(
-    `${flag}: ${maskUrls(text)} is not a URL for it`,
-    `give it with ${schemes.map((name) => `${name}://`).join(', ')}`,
+    `${flag}: ${maskUrls(text)} is not a valid URL for this flag`,
+    `the URL must begin with one of ${schemes.map((name) => `${name}://`).join(', ')}`,
   )
 }
 

@@ -36,7 +36,7 @@ export default class AuthAccountExportsActivation extends AccountCommand {
     checkSubject(subject, '--subject', {wildcards: true})
     if (!covers(exported.subject, subject)) {
       throw new UsageError(
-        `--subject: ${quote(subject)} is not a part of ${quote(exported.subject)}`,
+        `--subject: ${quote(subject)} is not a subset of ${quote(exported.subject)}`,
       )
     }
     if (!exported.token_req) {

@@ -46,7 +46,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
     if (flags.plain || flags.unscoped) {
       if (args.role !== undefined || isLimiting(flags)) {
         const flag = flags.plain ? '--plain' : '--unscoped'
-        throw new UsageError(`${flag}: such a key has neither a name nor permissions`)
+        throw new UsageError(`${flag}: a key without a role cannot have a name or permissions`)
       }
       const key = await this.addPlainKey(account)
       this.log(flags.plain ? key : `Added signing key: ${key}`)
@@ -55,7 +55,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
 
     const name = args.role ?? (await askText('Name of the role', 'ROLE'))
     if (listRoles(account).some(({role}) => role === name)) {
-      throw new CliError(`account ${account.name} has a role ${name} already`, {
+      throw new CliError(`account ${account.name} already has a role ${name}`, {
         exitCode: ExitCode.Conflict,
       })
     }

@@ -45,7 +45,9 @@ export default class AuthAccountKeysEdit extends AccountCommand {
       account,
       (claims) => {
         const role = listRoles({...account, claims}).find((one) => one.key === key)
-        if (!role) throw new UsageError(`the key ${key} is no role: its users have own permissions`)
+        if (!role) {
+          throw new UsageError(`the key ${key} is not a role: its users have their own permissions`)
+        }
 
         if (flags.description !== undefined) role.description = flags.description || undefined
         if (flags['clear-permissions']) Object.assign(role.template, NO_PERMISSIONS)

@@ -68,7 +68,7 @@ async function readMapping(args: {
   const cluster = args.cluster?.trim()
   if (!isWeight(weight)) {
     throw new UsageError(
-      `WEIGHT: ${quote(weight)} is not a share in percent`,
+      `WEIGHT: ${quote(weight)} is not a valid percentage`,
       'give a number from 1 to 100',
     )
   }

@@ -46,7 +46,7 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     )
     for (const {name} of signed) {
       this.notice(
-        `account ${name} needs another signature: ${shellLine`nats auth account edit ${name}`}, then ${shellLine`nats auth account push ${name}`}`,
+        `account ${name} must be signed again: ${shellLine`nats auth account edit ${name}`}, then ${shellLine`nats auth account push ${name}`}`,
       )
     }
     return result

@@ -51,7 +51,7 @@ export function findUnreachedUsers(before: Account, after: Account): Effect[] {
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''
   return [
     implied(
-      `account ${after.name}: the default permissions do not apply to those with permissions of their own: ${names.slice(0, MAX_NAMES).join(', ')}${more}`,
+      `account ${after.name}: the default permissions do not apply to users and roles with their own permissions: ${names.slice(0, MAX_NAMES).join(', ')}${more}`,
     ),
   ]
 }

@@ -47,7 +47,7 @@ export function compareRemovedUser(user: User): Effect[] {
   }
   if (account.claims.nats.authorization?.auth_users?.includes(claims.sub)) {
     effects.push(
-      implied('the account still names it as a callout user; give --callout-user another'),
+      implied('the account still names it as a callout user; set another one with --callout-user'),
     )
   }
   return effects

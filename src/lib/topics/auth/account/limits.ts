@@ -122,7 +122,7 @@ export function applyAccountFlags(
     setTier(limits, `R${flags['js-tier']}`, storage)
   } else if (isLimited && limits.tiered_limits) {
     throw new UsageError(
-      'the account has limits for each number of replicas',
+      'the account has tiered limits (for each number of replicas)',
       'name one with --js-tier, or remove all with --no-jetstream first',
     )
   } else if ((jetstream || isLimited) && !limits.tiered_limits) {

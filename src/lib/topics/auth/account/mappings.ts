@@ -43,7 +43,7 @@ export async function parseMappings(text: string, file: string): Promise<Mapping
       }
 
       if (weight !== undefined && !isWeight(weight)) {
-        document.fault(fields.get('weight')!.at, 'a weight is a number from 1 to 100')
+        document.fault(fields.get('weight')!.at, 'a weight must be a number from 1 to 100')
       }
 
       return {
@@ -91,7 +91,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
   if (twice) {
     throw new UsageError(
       `${quote(source)} would have the target ${quote(twice.subject)} twice; servers reject that`,
-      'see nats auth account mappings ls; remove the mapping first, to change the weight or cluster: nats auth account mappings rm',
+      'see nats auth account mappings ls; to change the weight or cluster, first remove the mapping: nats auth account mappings rm',
     )
   }
 
@@ -99,7 +99,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
     const sum = sumWeights(all.filter((mapping) => (mapping.cluster ?? '') === cluster))
     if (sum > 100) {
       throw new UsageError(
-        `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would be ${number(sum)} in all, of 100 at most`,
+        `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would add up to ${number(sum)}, but the maximum is 100`,
         'lower the weight, or see nats auth account mappings ls and remove existing mappings first: nats auth account mappings rm',
       )
     }

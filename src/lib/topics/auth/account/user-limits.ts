@@ -175,7 +175,10 @@ function checkPermission(subject: string, flag: string, isRole: boolean): boolea
   const [name = '', queue, ...more] = withoutTemplates(subject, flag).split(' ')
   checkSubject(name, flag, {wildcards: true})
   if (more.length > 0 || (queue !== undefined && flag.startsWith('--pub'))) {
-    throw new UsageError(`${flag} ${quote(subject)} is not one subject`, 'repeat the flag for each')
+    throw new UsageError(
+      `${flag} ${quote(subject)} is not one subject`,
+      'repeat the flag for each subject',
+    )
   }
 
   if (queue !== undefined) checkSubject(queue, `${flag}: the queue group`, {wildcards: true})
@@ -192,7 +195,7 @@ const hasTemplate = (subject: string): boolean => subject.includes('{{')
 function withoutTemplates(subject: string, flag: string): string {
   const fail = (text: string) =>
     new UsageError(
-      `${flag}: ${quote(text)} is not a function of roles`,
+      `${flag}: ${quote(text)} is not a valid template function`,
       'use {{name()}}, {{subject()}}, {{tag(NAME)}}, {{account-name()}}, {{account-subject()}} or {{account-tag(NAME)}}',
     )
 
@@ -241,7 +244,7 @@ function checkNetwork(text: string): string {
 
   throw new UsageError(
     `--address: ${quote(text)} is not a network`,
-    'add the number of bits, as in 10.0.0.0/8 or 192.0.2.7/32',
+    'add the prefix length, as in 10.0.0.0/8 or 192.0.2.7/32',
   )
 }
 

@@ -78,20 +78,20 @@ function readJson(text: string): unknown {
     const value = parseJsonWith(text, {parseNumber: Number, onRepeatedKey})
     if (!isAmbiguous) return value
   } catch {
-    throw invalid('it is neither true nor one JSON object')
+    throw invalid('it must be true or a single JSON object')
   }
-  throw invalid('a field has two values')
+  throw invalid('a field is given twice')
 }
 
 function readFields(value: unknown, what: string, known: string[]) {
-  if (!isObject(value)) throw invalid(`${what} is not one JSON object`)
+  if (!isObject(value)) throw invalid(`${what} must be a single JSON object`)
   if (Object.keys(value).every((key) => known.includes(key))) return value
   throw invalid(`${what} may only have the fields ${known.join(', ')}`)
 }
 
 function readText(value: unknown, field: string): string | undefined {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value
-  throw invalid(`${field} must be a string that is not empty`)
+  throw invalid(`${field} must be a non-empty string`)
 }
 
 function readExpiry(text: string | undefined): number | undefined {
@@ -99,12 +99,12 @@ function readExpiry(text: string | undefined): number | undefined {
   const duration = parseDuration(text)
   const time = duration === undefined ? parseTime(text)?.getTime() : Date.now() + duration
   if (time !== undefined && time > Date.now()) return Math.ceil(time / 1000)
-  throw invalid('expiry is neither a duration, such as "1h", nor a time in the future')
+  throw invalid('expiry must be a duration, such as "1h", or a time in the future')
 }
 
 function readPermissions(value: unknown): Permissions {
   const {pub, sub, resp = false} = readFields(value, 'permissions', ['pub', 'sub', 'resp'])
-  if (typeof resp !== 'boolean') throw invalid('resp is neither true nor false')
+  if (typeof resp !== 'boolean') throw invalid('resp must be true or false')
   const publish = readRules(pub, 'pub')
   const subscribe = readRules(sub, 'sub')
 

@@ -69,7 +69,7 @@ export function createOperatorIssuer(operator: Operator, role: string | undefine
       const account = findAccount(grant.account)
       const chosen = role === undefined ? undefined : findRole(account, role)
       if (chosen?.template && grant.permissions) {
-        throw new CliError(`the role ${role} sets the permissions, so the command may not`)
+        throw new CliError(`the role ${role} sets the permissions, so the command cannot set them`)
       }
       if (chosen?.template) checkNameForRole(grant, chosen.template)
 

@@ -55,7 +55,7 @@ export function applyCalloutFlags(
   if (xkey !== undefined) callout.xkey = readXkey(xkey, keys)
   if (!callout.auth_users?.length) {
     throw new UsageError(
-      'an auth callout needs the user of its service',
+      'an auth callout needs a user for its service',
       `add one with \`${shellLine`nats auth user add service ${account.name}`}\`, and give --callout-user service`,
     )
   }
@@ -64,7 +64,9 @@ export function applyCalloutFlags(
 
 function readAccounts({operator}: Account, names: string[]): string[] {
   if (!names.includes('*')) return names.map((name) => findAccountKey(operator, name))
-  if (names.length > 1) throw new UsageError("--callout-account '*' excludes other accounts")
+  if (names.length > 1) {
+    throw new UsageError("--callout-account '*' cannot be used with other accounts")
+  }
   return names
 }
 

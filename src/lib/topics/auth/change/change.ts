@@ -50,7 +50,7 @@ export async function changing<T>(operator: string, work: () => T): Promise<T> {
     if (!('code' in (cause as Error))) throw cause
     throw new CliError(`cannot change the store: ${(cause as Error).message}`, {
       cause,
-      hint: `it is in ${nscFolder()}; set XDG_DATA_HOME to a folder that can be written`,
+      hint: `it is in ${nscFolder()}; set XDG_DATA_HOME to a writable folder`,
     })
   }
 }
@@ -211,7 +211,7 @@ export async function createAccount(
   const signers = listAccountSigners(operator)
   if (signer !== undefined && !signers.includes(signer)) {
     throw new UsageError(
-      `${quote(signer)} is not a key that signs accounts of operator ${operator.name}`,
+      `${quote(signer)} is not a signing key of operator ${operator.name}`,
       `use ${signers.join(' or ')}`,
     )
   }

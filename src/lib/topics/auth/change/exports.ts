@@ -62,7 +62,7 @@ export function withExport(exports: Export[] = [], added: Export): Export[] {
   if (!other) return [...exports, added]
 
   throw new CliError(
-    `the ${other.type} ${quote(other.subject)} is exported already, as ${quote(other.name ?? '')}`,
+    `the ${other.type} ${quote(other.subject)} is already exported as ${quote(other.name ?? '')}`,
     {
       exitCode: ExitCode.Conflict,
       hint: `${quote(added.subject)} overlaps with it`,
@@ -105,7 +105,7 @@ export function findExported(nats: {exports?: Export[]}, wanted: string): Export
   if (wider.length === 1) return {...exported, subject: wanted}
   throw new UsageError(
     `${quote(wanted)} is exported as a stream and as a service`,
-    `give the name of one export, and --subject ${quoteForShell(wanted)}`,
+    `select the export by name, and pass --subject ${quoteForShell(wanted)}`,
   )
 }
 

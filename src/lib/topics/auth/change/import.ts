@@ -57,7 +57,7 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
   const key = nats.issuer_account ?? iss
   const account = listAccounts(operator).find(({claims}) => claims.sub === key)
   if (!account) {
-    const hint = `import it first, or: ${shellLine`nats auth account pull ${key} --save`}`
+    const hint = `import the account first, or run: ${shellLine`nats auth account pull ${key} --save`}`
     throw new NotFoundError(
       `operator ${operator.name} does not have the account of this user`,
       hint,

@@ -111,7 +111,7 @@ function findExport(source: Account, {subject, type}: Import, own: string): Expo
   if (place && token !== '*' && token !== own) {
     throw new UsageError(
       `token ${place} of ${quote(subject)} must be the public key of the importing account`,
-      `give * there, or ${own}`,
+      `set that token to * or ${own}`,
     )
   }
 
@@ -158,7 +158,7 @@ function findActivationProblem(
   own: string,
 ): string | undefined {
   if (sub !== own) return 'is for another account'
-  if ((nats.issuer_account ?? iss) !== account) return 'is not by the account of --source'
+  if ((nats.issuer_account ?? iss) !== account) return 'was not issued by the account of --source'
   if (nats.kind !== type) return `is for a ${nats.kind}`
   if (!covers(nats.subject, subject)) return `is for ${quote(nats.subject)}`
   if (exp !== undefined && Number(exp) * 1000 < Date.now()) return 'has expired'
@@ -199,7 +199,7 @@ export function checkRenaming(subject: string, local: string): void {
   const hasFullWildcard = (text: string) => text.split('.').at(-1) === '>'
   if (hasFullWildcard(subject) !== hasFullWildcard(local)) {
     throw new UsageError(
-      `--local ${quote(local)} must end with > if ${quote(subject)} does, and only then`,
+      `--local ${quote(local)} and ${quote(subject)} must both end with >, or neither`,
     )
   }
 
@@ -212,7 +212,7 @@ export function checkRenaming(subject: string, local: string): void {
   if (used.length !== wildcards.length || wildcards.some((_, i) => !used.includes(i + 1))) {
     throw new UsageError(
       `--local ${quote(local)} must use each * of ${quote(subject)} once`,
-      'write * for each, or $1, $2 … in another order',
+      'write * for each, or $1, $2 … to change their order',
     )
   }
 }
@@ -258,7 +258,7 @@ export function checkImport(others: Import[] = [], imported: Import): void {
 function refuseImported(other: Import | undefined): void {
   if (!other) return
   throw new CliError(
-    `the ${other.type} ${quote(localSubject(other))} is imported already, as ${quote(other.name ?? '')}`,
+    `the ${other.type} ${quote(localSubject(other))} is already imported as ${quote(other.name ?? '')}`,
     {
       exitCode: ExitCode.Conflict,
       hint: 'choose another name and another --local subject, or change that import',

@@ -54,13 +54,13 @@ export function readJwt<T>(
   }
   if (Number(claims.nats.version) > VERSION) {
     throw fail(
-      `the JWT is of version ${claims.nats.version}, and this release reads up to version ${VERSION}`,
+      `the JWT has version ${claims.nats.version}, but this release supports only versions up to ${VERSION}`,
     )
   }
 
   const found = (isVersion1(claims) ? claims.type : claims.nats.type) as Type
   if (!Object.hasOwn(KEYS, found)) {
-    throw fail(`it is a JWT of the unknown type ${JSON.stringify(found)}`)
+    throw fail(`the JWT has the unknown type ${JSON.stringify(found)}`)
   }
   if (type !== undefined && found !== type) {
     throw fail(`it is the JWT of an ${found}, not of an ${type}`.replaceAll('an user', 'a user'))

@@ -49,7 +49,7 @@ export function extractKey(text: string, where: string): KeyPair {
   const [seed] = SEED.exec(text) ?? []
   const key = seed ?? PUBLIC.exec(text)?.[0]
   if (!key) {
-    throw new CliError(`${where} has no nkey`, {
+    throw new CliError(`${where} does not contain an nkey`, {
       hint: 'a seed begins with S, a public key with the letter of its type',
     })
   }
@@ -57,7 +57,7 @@ export function extractKey(text: string, where: string): KeyPair {
   try {
     return seed ? fromSeed(Buffer.from(seed)) : fromPublic(key)
   } catch {
-    throw new CliError(`${where} has a damaged nkey: a letter is wrong`)
+    throw new CliError(`${where} has a damaged nkey: a character is wrong`)
   }
 }
 
@@ -121,11 +121,13 @@ export async function vanityKey(
 ): Promise<KeyPair> {
   const wanted = letters.toUpperCase()
   if (!/^[A-Z2-7]+$/.test(wanted)) {
-    throw new UsageError('--vanity: public keys only have the letters A to Z and the digits 2 to 7')
+    throw new UsageError(
+      '--vanity: public keys contain only the letters A to Z and the digits 2 to 7',
+    )
   }
   if (wanted.length > MAX_VANITY_LENGTH) {
     throw new UsageError(
-      `--vanity: at most ${MAX_VANITY_LENGTH} letters; each further letter takes 32 times as long`,
+      `--vanity must be at most ${MAX_VANITY_LENGTH} letters; each additional letter takes 32 times as long`,
     )
   }
 
@@ -164,7 +166,7 @@ export async function vanityKey(
 export function signWith(key: KeyPair, data: Uint8Array): string {
   if (isCurve(key)) {
     throw new UsageError(
-      'a curve key encrypts and cannot sign',
+      'a curve key can only encrypt, not sign',
       'create one: nats auth nkey gen user',
     )
   }
@@ -174,7 +176,9 @@ export function signWith(key: KeyPair, data: Uint8Array): string {
 }
 
 export function verifies(key: KeyPair, data: Uint8Array, signature: string): boolean {
-  if (isCurve(key)) throw new UsageError('a curve key encrypts and does not sign')
+  if (isCurve(key)) {
+    throw new UsageError('a curve key is for encryption, and cannot verify a signature')
+  }
   return key.verify(data, Buffer.from(signature.trim(), 'base64url'))
 }
 

@@ -24,7 +24,9 @@ export function comparePushed(account: Account, before: StoredVersion): string[]
   if (!before) return ['new']
 
   const lines = describeDifferences(before.claims, account.claims)
-  const warning = toWarning(`the servers have a newer version, of ${shownTime(before.claims.iat)}`)
+  const warning = toWarning(
+    `the servers have a newer version, issued at ${shownTime(before.claims.iat)}`,
+  )
   return lines.length > 0 && isNewer(before, account) ? [warning.text, ...lines] : lines
 }
 

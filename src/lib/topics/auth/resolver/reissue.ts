@@ -67,7 +67,7 @@ export const withLateDeletion = (updates: Update[]): Update[] =>
   updates.map((update) => (isDeleted(update) ? {...update, message: LATE_DELETION} : update))
 
 const LATE_DELETION =
-  'the deletion has the future time of the last version of the account; push again after that time'
+  'the deletion is dated in the future, like the last version of the account; push again after that time'
 
 /**
  * Signs an account again after servers have refused it, with a time that they accept.

@@ -117,7 +117,7 @@ export async function removeFromServers(audience: Audience, {claims, operator}: 
   if (failures.length === 0) return
 
   const needed = failures.some((failure) => failure.includes('re-issued'))
-    ? 'the servers have a newer version, whose time needs the permission for $SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP'
+    ? 'the servers have a newer version; reading its time needs the permission for $SYS.REQ.ACCOUNT.*.CLAIMS.LOOKUP'
     : 'the resolver needs allow_delete: true'
   throw new CliError(`the account was not removed on ${failures.join('; ')}`, {
     exitCode: failures.length < audience.names.length ? ExitCode.Partial : ExitCode.Failed,

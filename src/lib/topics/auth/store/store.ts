@@ -130,7 +130,7 @@ export function findKey(publicKey: string): KeyPair | undefined {
   const text = readIfExists(file)
   if (text === undefined) return undefined
   const key = extractKey(text, file)
-  if (key.getPublicKey() !== publicKey) throw new CliError(`${file} has another key`)
+  if (key.getPublicKey() !== publicKey) throw new CliError(`${file} contains a different key`)
   return key
 }
 

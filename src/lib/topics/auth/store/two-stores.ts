@@ -12,7 +12,7 @@ export function describeCopies(operator: string): string | undefined {
     .map((store) => join(store, operator))
     .filter((folder) => existsSync(join(folder, `${operator}.jwt`)))
   if (!usual || !other || realpathSync(usual) === realpathSync(other)) return undefined
-  return `operator ${operator} is in two stores: ${usual}, and ${other} by store_root in nsc.json`
+  return `operator ${operator} is in two stores: ${usual}, and ${other} (store_root in nsc.json)`
 }
 
 export function warnAboutCopies(operator: string, reporter: Reporter): void {

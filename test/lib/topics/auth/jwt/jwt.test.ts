@@ -51,9 +51,9 @@ describe('a JWT', () => {
     [`${head}.${base64(null)}.x`, 'it is not a NATS JWT'],
     [
       forged({nats: {type: 'account', version: 3}}),
-      'the JWT is of version 3, and this release reads up to version 2',
+      'the JWT has version 3, but this release supports only versions up to 2',
     ],
-    [forged({nats: {type: '__proto__'}}), 'it is a JWT of the unknown type "__proto__"'],
+    [forged({nats: {type: '__proto__'}}), 'the JWT has the unknown type "__proto__"'],
     [forged({sub: user.getPublicKey()}), 'the JWT does not contain the public key of its account'],
     [forged({iss: user.getPublicKey()}), 'the JWT is signed with a wrong key'],
     [

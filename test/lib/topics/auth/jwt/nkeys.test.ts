@@ -49,8 +49,8 @@ describe('an nkey', () => {
     const seed = getSeed(createKeyFromBytes('user', Buffer.alloc(32, 1)))
     expect(getSeed(extractKey(`x\r\n  ${seed}\r\n`, 'f'))).toBe(seed)
     const broken = seed.slice(0, -1) + (seed.endsWith('A') ? 'B' : 'A')
-    expect(() => extractKey(broken, 'f')).toThrow('f has a damaged nkey: a letter is wrong')
-    expect(() => extractKey('nothing', 'f')).toThrow('f has no nkey')
+    expect(() => extractKey(broken, 'f')).toThrow('f has a damaged nkey: a character is wrong')
+    expect(() => extractKey('nothing', 'f')).toThrow('f does not contain an nkey')
   })
 })
 
