@@ -240,7 +240,7 @@ test('a filter that drops delete markers is reported', async () => {
   const {edit} = await prepareBucket()
   const {report} = await edit('KV_CONFIG', '--payload-match .')
   expect(report.tombstones_removed).toBe(2)
-  expect(report.warnings).toEqual(['without 2 delete markers, deleted keys may be back'])
+  expect(report.warnings).toEqual(['without 2 delete markers, deleted keys may reappear'])
 })
 
 test('an obfuscated bucket is a bucket, whose deleted keys stay deleted', async () => {

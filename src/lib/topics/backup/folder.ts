@@ -107,11 +107,17 @@ export function readDescription(folder: string): BackupDescription {
     const [stream] = listAccountStreams(folder)
     if (stream?.startsWith(INCOMPLETE)) {
       const hint = `to restore that part, name ${join(folder, stream)}`
-      throw new NotFoundError(`no backup in ${folder}: its server could save only a part`, hint)
+      throw new NotFoundError(
+        `no backup in ${folder}: the server could save only a part of the stream`,
+        hint,
+      )
     }
     if (stream) {
       const hint = `name one of its streams, such as ${join(folder, stream)}, or use nats backup restore account`
-      throw new NotFoundError(`no backup in ${folder}: it has those of an account`, hint)
+      throw new NotFoundError(
+        `no backup in ${folder}: it contains the backup of a whole account`,
+        hint,
+      )
     }
 
     const hint = `a backup is a folder with ${DESCRIPTION} and ${NEW_ARCHIVE} or ${ARCHIVE}`
@@ -164,7 +170,7 @@ export function listAccountStreams(folder: string): string[] {
 export function refuseDash(folder: string): void {
   if (folder !== '-') return
   throw new UsageError(
-    'a backup is a folder, and cannot be on stdin or stdout',
+    'a backup is a folder, so it cannot use stdin or stdout',
     'name a folder; for messages in a pipe, use nats stream cat --json',
   )
 }

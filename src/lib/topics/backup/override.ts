@@ -26,7 +26,7 @@ export function overrideConfig(saved: StreamConfig, overrides: Overrides): Strea
   const {file, name = saved.name, subjects, cluster, tags, replicas} = overrides
   if (overrides.name !== undefined) checkName('stream', name)
   if (file?.name !== undefined && file.name !== saved.name && file.name !== name) {
-    const expected = name === saved.name ? 'that of the backup' : '--name'
+    const expected = name === saved.name ? 'the name in the backup' : '--name'
     throw new UsageError(
       `--config: the stream name ${JSON.stringify(file.name)} differs from ${expected}, "${name}"`,
       `to restore under that name, pass --name ${quoteForShell(String(file.name))}`,

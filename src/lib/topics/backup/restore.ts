@@ -166,7 +166,7 @@ async function openUpload(
     throw new CliError(error.message, {exitCode: error.exitCode, hint, cause: error})
   })
   if (typeof deliver_subject !== 'string') {
-    throw new CliError('the server sent no subject for the archive')
+    throw new CliError('the server did not return a subject for uploading the archive')
   }
 
   return deliver_subject

@@ -71,7 +71,7 @@ async function openName(
 
     const path = quoteForShell(`./${name}`)
     if (saved === name || range.follow) {
-      const hint = `to read the backup in the folder of this name, pass ${path}`
+      const hint = `to read the backup folder instead, pass ${path}`
       throw new CliError(message, {exitCode, hint, cause: error})
     }
 

@@ -165,16 +165,16 @@ describe('archives that are written byte by byte', () => {
     ['message 2 is out of order', [START, entry('a', 2), entry('a', 2), END]],
     ['before the first sequence', [state({first_seq: 5, last_seq: 9}), entry('a', 4), END]],
     ['has no subject', [START, entry('', 1), END]],
-    ['data follows the end mark', [START, END, END]],
+    ['there is data after the end mark', [START, END, END]],
     ['does not begin with state.json', [entry('a', 1), END]],
     ['"state.json" is not a JSON object', [entry('state.json', 0, '{'), END]],
-    ['first_seq in state.json is not a count', [state({first_seq: -1}), END]],
+    ['first_seq in state.json is not a valid count', [state({first_seq: -1}), END]],
     ['sequences 0 to 3', [state({last_seq: 3}), END]],
     ['sequences 5 to 3', [state({first_seq: 5, last_seq: 3}), END]],
     ['declares 3 messages', [state({messages: 3, first_seq: 1, last_seq: 2}), END]],
     ['0 of 1 consumers', [state({consumer_count: 1}), END]],
     ['has no configuration', [state({consumer_count: 1}), entry('consumers/C', 0, '{}'), END]],
-    ['in the place of a message', [START, entry('consumers/C', 0, '{}'), END]],
+    ['expected a message, but found', [START, entry('consumers/C', 0, '{}'), END]],
   ])('%s', async (problem, parts) => {
     expect((await read(archive(parts))).error).toContain(problem)
   })

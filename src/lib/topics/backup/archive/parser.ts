@@ -55,7 +55,7 @@ export class EntryParser {
     if (this.consumers.size < this.state.consumer_count) return this.parseConsumer(raw, this.state)
     if (raw.sequence !== 0) return this.parseMessage(raw, this.state)
     if (raw.name === '' && raw.headers.length + raw.body.length === 0) return undefined
-    throw new Damage(`${quote(raw.name)} is in the place of a message`)
+    throw new Damage(`expected a message, but found ${quote(raw.name)}`)
   }
 
   private parseConsumer(raw: RawEntry, declared: StreamState): ArchiveEntry {
@@ -113,7 +113,7 @@ function parseState(raw: RawEntry): StreamState {
 function readCount(json: Json, key: string): Integer {
   const value = json[key] ?? 0
   if (!isInteger(value) || value < 0 || value > MAX_UINT64) {
-    throw new Damage(`${key} in ${STATE_NAME} is not a count`)
+    throw new Damage(`${key} in ${STATE_NAME} is not a valid count`)
   }
   return toExact(value)
 }

@@ -70,7 +70,7 @@ export async function* readArchive(
       yield entry
     }
 
-    if (!(await input.isOver())) throw new Damage('data follows the end mark')
+    if (!(await input.isOver())) throw new Damage('there is data after the end mark')
   } catch (error) {
     throw explainDamage(error, path, parser)
   } finally {

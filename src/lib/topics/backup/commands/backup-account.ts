@@ -119,7 +119,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
       .sort()
       .filter((name) => !streams.includes(name))
     if (others.length > 0) {
-      this.warn(`${target} also contains ${others.join(', ')}, which the account does not have now`)
+      this.warn(`${target} also contains ${others.join(', ')}, which the account no longer has`)
     }
   }
 }

@@ -192,7 +192,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       this.log(`Skipping Stream "${name}", which exists`)
       if (isUnrelated) {
         this.warn(
-          `Stream ${name} lacks the messages of the backup: it has used their sequences for newer ones`,
+          `Stream ${name} lacks the messages of the backup: newer messages already use their sequences`,
         )
       }
       const missing = consumers

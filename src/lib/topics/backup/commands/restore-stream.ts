@@ -34,7 +34,7 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     }),
     name: textFlag('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
     subjects: repeatable('SUBJECTS', 'Subjects of the restored stream, separated by commas'),
-    config: textFlag('FILE', 'Use the configuration in this JSON file, not that of the backup'),
+    config: textFlag('FILE', 'Use the configuration in this JSON file instead of the saved one'),
     cluster: optionalTextFlag('CLUSTER', 'Place the stream in this cluster'),
     tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
     ...restoreFlags,

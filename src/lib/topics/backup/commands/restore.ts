@@ -13,7 +13,7 @@ import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 import {adviseOneReplica, type OtherStreams} from '../plan/replicas.ts'
 
 export const restoreFlags = {
-  replicas: count({summary: 'Number of replicas, instead of that in the backup'}),
+  replicas: count({summary: 'Number of replicas, overriding the backup'}),
   consumers: Flags.boolean({allowNo: true, default: true, summary: 'Restore the consumers'}),
   ...lossFlags,
 }

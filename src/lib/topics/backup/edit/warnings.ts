@@ -20,13 +20,13 @@ export function listEditWarnings(result: EditResult): string[] {
   )
 
   if (droppedMarkers > 0) {
-    warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may be back`)
+    warnings.push(`without ${counted(droppedMarkers, 'delete marker')}, deleted keys may reappear`)
   }
   if (droppedChunks > 0) {
     warnings.push(`without ${counted(droppedChunks, 'chunk')}, some objects cannot be read`)
   }
   if (flags.renumber && config.mirror) {
-    warnings.push('the sequences of this mirror are no longer those of its origin')
+    warnings.push('the sequences of this mirror no longer match its origin')
   }
   if (config.max_msg_size !== before.max_msg_size) {
     warnings.push(

@@ -82,7 +82,7 @@ export class StoredBackup {
 
     const expected = this.description.archive?.digest
     if (expected !== undefined && expected !== `SHA-256=${digest.toString('base64url')}`) {
-      throw new CliError(`${quote(this.path)} does not have the digest that is in backup.json`, {
+      throw new CliError(`digest mismatch: ${quote(this.path)} does not match backup.json`, {
         hint: 'the two files are not from the same backup',
       })
     }

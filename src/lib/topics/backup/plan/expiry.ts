@@ -22,7 +22,7 @@ function readTtl({sequence, headers}: ArchivedMessage): number | undefined {
   if (isReadable && ttl >= 1e9) return Math.floor(ttl / 1e9) * 1e9
   throw new CliError(
     `message ${sequence} has the header Nats-TTL with ${quote(text)}, which servers refuse in a restore`,
-    {hint: 'nothing was restored; leave the message out with `nats backup edit`'},
+    {hint: 'nothing was restored; remove the message from the backup with `nats backup edit`'},
   )
 }
 

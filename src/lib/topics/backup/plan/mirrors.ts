@@ -46,5 +46,5 @@ export function describeSkipping(mirror: Stream, origin: Stream, end: Integer): 
   const skipped = minus(mirror.state.last_seq, end)
   const {messages} = mirror.state
   const lost = greatest(least(skipped, messages), minus(messages, origin.state.messages))
-  return `it will skip the next ${counted(skipped, 'message')} of ${origin.config.name}. A new mirror would get them, but deleting this one loses about ${counted(lost, 'message')} that only it has`
+  return `it will skip the next ${counted(skipped, 'message')} of ${origin.config.name}. A new mirror would get them, but deleting this one loses about ${counted(lost, 'message')} stored nowhere else`
 }

@@ -56,7 +56,7 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
     `subjects overlap with an existing stream (${ErrorCode.StreamSubjectOverlap}): ${conflict}`,
     {
       exitCode: ExitCode.Conflict,
-      hint: "give the restored stream other subjects, such as --subjects 'restored.>'; its messages keep theirs",
+      hint: "give the restored stream other subjects, such as --subjects 'restored.>'; the stored messages keep their subjects",
     },
   )
 }
