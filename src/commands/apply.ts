@@ -46,7 +46,9 @@ export default class Apply extends NatsCommand {
       summary: 'Skip the confirmation, except for deleting messages',
     }),
     'dry-run': confirmation['dry-run'],
-    recreate: Flags.boolean({summary: 'Delete and create again what the server cannot change'}),
+    recreate: Flags.boolean({
+      summary: 'Delete and recreate resources that the server cannot change',
+    }),
     'allow-delete': repeatable(
       'STREAM',
       'Skip the confirmation to delete this stream, or messages in it',
@@ -174,6 +176,8 @@ export default class Apply extends NatsCommand {
       this.inform(`${formatAssetTitle(change)}: ${error}`)
     }
 
-    if (deleted) this.inform(`\`nats apply -f -\` creates it again from: ${toJson(deleted)}`)
+    if (deleted) {
+      this.inform(`to create it again, pass this to \`nats apply -f -\`: ${toJson(deleted)}`)
+    }
   }
 }

@@ -409,7 +409,7 @@ describe('apply', () => {
       'a.yaml:1:10: this file is for the context "prod", but "test" is in use',
       env,
     )
-    await fails('apply -f a.yaml --yes --context prod', 2, 'is not that of a context', {
+    await fails('apply -f a.yaml --yes --context prod', 2, 'no context selects the server', {
       ...env,
       NATS_URL: other,
     })
@@ -417,7 +417,7 @@ describe('apply', () => {
     await fails(
       `apply -f a.yaml --yes --context prod --server ${other}`,
       2,
-      'is not that of a context',
+      'no context selects the server',
       env,
     )
     expect((await run('apply -f a.yaml --yes --context prod', env)).code).toBe(0)

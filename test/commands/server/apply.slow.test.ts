@@ -57,7 +57,7 @@ describe('server exec --apply', () => {
     [
       'too few servers',
       'streams: [{name: S, replicas: 3}]',
-      /S has 3 replicas; start as many servers with --cluster 3/,
+      /S has 3 replicas; start enough servers with --cluster 3/,
       2,
     ],
     [

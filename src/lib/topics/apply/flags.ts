@@ -11,10 +11,10 @@ export const manifestFlags = {
     helpValue: 'PATH',
     summary: 'File or folder to read, - for stdin (repeatable; later files override earlier ones)',
   }),
-  account: textFlag('NAME', 'Read only manifests for Kubernetes of this account'),
-  set: textFlag('NAME', 'Mark what is created as part of this set'),
+  account: textFlag('NAME', 'Read only the Kubernetes manifests for this account'),
+  set: textFlag('NAME', 'Mark the created resources as part of this set'),
   prune: Flags.boolean({
-    summary: 'Delete what is marked as part of the set and no longer in the files',
+    summary: 'Delete the resources of the set that are no longer in the files',
   }),
 }
 
@@ -44,7 +44,7 @@ export function needSet({prune, set}: {prune?: boolean; set?: string}): void {
   if (prune && set === undefined) {
     throw new UsageError(
       '--prune needs --set NAME',
-      'it deletes only what `apply --set NAME` created',
+      '--prune deletes only the resources that `apply --set NAME` created',
     )
   }
 }

@@ -197,7 +197,7 @@ function checkReplicas(wanted: Wanted, size: number): void {
     const replicas = Number(config?.num_replicas ?? 1)
     if (replicas > size) {
       throw new UsageError(
-        `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start as many servers with --cluster ${replicas}`,
+        `--apply: ${formatAssetTitle({stream})} has ${replicas} replicas; start enough servers with --cluster ${replicas}`,
       )
     }
   }

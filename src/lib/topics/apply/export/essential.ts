@@ -73,7 +73,7 @@ export function describeUnknown({config, consumers}: StoredAsset): string[] {
       .join(', ')
     if (!names) return []
     return [
-      `${formatAssetTitle(asset)}: settings that this version of nats does not know are not exported, in: ${names}; update nats to export them`,
+      `${formatAssetTitle(asset)}: this version of nats cannot export unknown settings in: ${names}; update nats to export them`,
     ]
   }
   return [

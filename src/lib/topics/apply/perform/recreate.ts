@@ -76,7 +76,9 @@ export async function recreateStream(
   const file = {streams: [{...before, consumers: existing}]}
   await remove(api, () => deleteStream(api, name, announcement)).catch((error) => {
     const reason = describeError(error).message
-    throw new DeletedError(`it may be deleted, with ${lost}: ${reason}`, {result: file})
+    throw new DeletedError(`it may have been deleted, along with ${lost}: ${reason}`, {
+      result: file,
+    })
   })
 
   const next = canContinue ? plus(state.last_seq, 1) : 0
@@ -85,15 +87,18 @@ export async function recreateStream(
   } catch (error) {
     const reason = describeError(error).message
     await createOrFind(api, before, next, announcement).catch(() => {
-      throw new DeletedError(`deleted, with ${lost}, and could not be created again: ${reason}`, {
-        result: file,
-      })
+      throw new DeletedError(
+        `deleted, along with ${lost}, and could not be created again: ${reason}`,
+        {
+          result: file,
+        },
+      )
     })
 
     const old = pairs.map((pair) => ({...pair, after: pair.before}))
     await createConsumers(api, name, old, announcement)
     throw new CliError(
-      `could not be created again, and has its old configuration without ${lost}: ${reason}`,
+      `could not be created again; its old configuration was restored, but without ${lost}: ${reason}`,
     )
   }
 

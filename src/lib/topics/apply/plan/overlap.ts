@@ -88,7 +88,9 @@ function findCycle(
 /** Describes how to exchange subjects: one of the streams has to release its subjects first. */
 function exchangeProblem(change: StreamChange, cycle: StreamChange[]): string {
   const [first, ...others] = inNameOrder(cycle) as [StreamChange, ...StreamChange[]]
-  if (change !== first) return `it exchanges subjects with stream ${first.stream}: see there`
+  if (change !== first) {
+    return `it exchanges subjects with stream ${first.stream}: see the error for that stream`
+  }
 
   const released = releasedSubjects(first)
   const kept = listStoredSubjects(first.before).filter((subject) => !released.includes(subject))

@@ -106,7 +106,7 @@ function findKeyProblem(
   if (mirror) return 'the bucket is a mirror; set the key in its origin'
   const size = data.length + encodeHeaders([revisionHeader(revision)])!.length
   const takes = (who: string, limit: Integer) =>
-    `with its headers it has ${number(size)} bytes, and ${who} takes at most ${number(limit)}`
+    `it is ${number(size)} bytes with its headers, but ${who} allows at most ${number(limit)}`
   if (bucketLimit > 0 && size > bucketLimit) return takes('the bucket', bucketLimit)
   const serverLimit = getServerInfo(connection).max_payload
   return size > serverLimit ? takes('the server', serverLimit) : undefined

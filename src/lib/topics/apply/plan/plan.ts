@@ -115,7 +115,7 @@ function listAssets(wanted: Wanted, streams: Map<string, StreamInfo>): Given[] {
   return [...wanted].flatMap(([stream, {config, consumers, ...own}]) => {
     if (!config && !streams.has(stream)) {
       throw new CliError(
-        `stream ${stream} does not exist, and the files have only consumers of it`,
+        `stream ${stream} does not exist, and the files only define its consumers`,
         {exitCode: 3},
       )
     }

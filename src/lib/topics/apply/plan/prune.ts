@@ -91,13 +91,13 @@ export async function findObsolete(
   )
   if (used.length > 0) {
     throw new UsageError(
-      `the files have consumers of ${joinWithAnd(used.map(formatAssetTitle).sort())}, which --prune would delete`,
+      `the files define consumers of ${joinWithAnd(used.map(formatAssetTitle).sort())}, which --prune would delete`,
       'add the stream to the files, or remove its consumers from them',
     )
   }
   if (found.length > 0 && kept === 0) {
     throw new UsageError(
-      `--prune would delete all of set ${set}, because the files have nothing of it`,
+      `--prune would delete all of set ${set}, because the files define none of its resources`,
       'check -f and --set; to delete the whole set, delete its streams with `nats stream rm`',
     )
   }

@@ -93,7 +93,7 @@ function checkTopLevel(
   ) {
     document.fault(
       root.at,
-      `this file is for another program: it has none of ${joinWithAnd(sections)}; leave it out`,
+      `this file seems to be for another program, because it has none of ${joinWithAnd(sections)}; leave it out`,
     )
     return
   }
@@ -125,9 +125,9 @@ function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
 
   const used =
     source.context === undefined
-      ? 'the server is not that of a context'
+      ? 'no context selects the server'
       : `${quote(source.context)} is in use`
-  const fix = `pass --context ${quoteForShell(wanted || 'NAME')}, and neither --server nor NATS_URL`
+  const fix = `pass --context ${quoteForShell(wanted || 'NAME')}, without --server or NATS_URL`
   source.document.fault(
     entry.at,
     `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,

@@ -15,7 +15,7 @@ export type Keys = Map<string, Buffer>
  */
 export const MAX_VALUE_SIZE = 64 * 2 ** 20
 
-const FORMS = 'write a text, {file: PATH} or {env: NAME}; JSON needs quotes'
+const FORMS = 'the value must be a string, {file: PATH} or {env: NAME}; put JSON in quotes'
 
 export type KeySource = Omit<FileSource, 'dialect'> & {
   /**

@@ -20,7 +20,7 @@ import {selectTarget} from './targets.ts'
 import type {Protection} from './values.ts'
 
 const HINT = 'nats help apply-files describes the files'
-const TEMPLATE_HINT = 'templates of Helm are rendered first: helm template CHART | nats diff -f -'
+const TEMPLATE_HINT = 'render Helm templates first: helm template CHART | nats diff -f -'
 const MAX_SHOWN = 30
 
 /** The wanted fields of a consumer. */
@@ -220,7 +220,7 @@ function repetition(
   if (earlier?.argument !== argument) return undefined
   if (earlier.file === file) return `${name} is in this file twice`
   if (resource && earlier.resource && resource !== earlier.resource) {
-    return `${name} is also in the resource ${earlier.resource} (${earlier.place}); pass only the files for one`
+    return `${name} is also in the resource ${earlier.resource} (${earlier.place}); pass only the files for one of them`
   }
   if (dirname(earlier.file) === dirname(file)) return undefined
   return `${name} is also in another folder (${earlier.place}); pass the folders one by one: -f base -f prod`

@@ -38,7 +38,7 @@ function withoutValueFiles<T extends FileCandidate>(all: T[], reporter: Reporter
   return all.filter(({file, path, found}) => {
     if (file === path || !values.has(realPath(file))) return true
     if (found.length > 0) {
-      reporter.notice(`${file}: read only as the value of a key; to apply it too, add -f ${file}`)
+      reporter.notice(`${file}: used only as the value of a key; to apply it too, add -f ${file}`)
     }
     return false
   })

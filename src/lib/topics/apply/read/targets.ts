@@ -62,7 +62,7 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
       `--account: no manifest is for the account ${account}`,
       accounts.size > 0
         ? `there are ${formatPlaces(accounts)}`
-        : 'only manifests for Kubernetes name an account',
+        : 'only Kubernetes manifests name an account',
     )
   }
   if (account === undefined && accounts.size > 1) {
@@ -81,7 +81,7 @@ export function selectTarget<T extends Located>(found: T[], account: string | un
     if (places.size > 1) {
       throw new UsageError(
         `the manifests are for several ${plural}: ${formatPlaces(places)}`,
-        'pass only the files for one',
+        'pass only the files for one of them',
       )
     }
   }

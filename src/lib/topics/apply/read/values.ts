@@ -103,7 +103,7 @@ export function readConfigFields(
     if (name === undefined) continue
 
     if (!inner && name in config) {
-      document.fault(entry.keyAt, `${entry.key} is in ${what} under another name, too`)
+      document.fault(entry.keyAt, `${entry.key} is already set in ${what} under another name`)
     }
 
     const field = fields[name]!
@@ -407,7 +407,7 @@ export function readTextValue(
     if (inserted === undefined) {
       document.fault(
         value.at,
-        `${name}: the variable ${variable} is not set; \${${variable}:-DEFAULT} has a default`,
+        `${name}: the variable ${variable} is not set; to give it a default, write \${${variable}:-DEFAULT}`,
       )
     }
 

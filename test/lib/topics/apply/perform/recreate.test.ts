@@ -86,7 +86,7 @@ test('restores the old configuration and all consumers if the new one is refused
   expect({status, error}).toEqual({
     status: 'failed',
     error:
-      'could not be created again, and has its old configuration without 5 messages and the positions of 2 consumers: refused',
+      'could not be created again; its old configuration was restored, but without 5 messages and the positions of 2 consumers: refused',
   })
 
   const {config, state} = await client.api('STREAM.INFO.S')
@@ -112,7 +112,7 @@ test('returns a file for apply if nothing can be restored', async () => {
     refuses: (subject) => /^(STREAM|CONSUMER)/.test(subject),
   })
   expect(error).toContain(
-    'deleted, with 5 messages and the positions of 2 consumers, and could not be created again',
+    'deleted, along with 5 messages and the positions of 2 consumers, and could not be created again',
   )
 
   const applied = await nats('apply -f - --yes', {stdin: JSON.stringify(deleted)})
@@ -125,7 +125,7 @@ test('returns a file for apply if nothing can be restored', async () => {
 })
 
 describe('deletes nothing if somebody else changes', () => {
-  const GOT_CONSUMERS = 'it got consumers meanwhile, which this deletes'
+  const GOT_CONSUMERS = 'consumers were added meanwhile, which this would delete'
   const C_CHANGED = 'not deleted, because its consumer C was changed meanwhile'
   const addConsumer = () => putConsumer('NEW')
   const editC = () => putConsumer('C', {max_deliver: 8})

@@ -89,7 +89,7 @@ describe('values', () => {
     ['max_bytes: 1.5', 'is not a whole number'],
     ['storage: disk', 'storage: must be one of file, memory but is "disk"'],
     ['allow_direct: constructor', 'allow_direct: must be true or false'],
-    ['subjects: [a b]', 'subjects: "a b" contains white space'],
+    ['subjects: [a b]', 'subjects: "a b" contains whitespace'],
     ['subjects: [a..b]', 'has an empty token'],
     ['subjects: ["{{.Values.subject}}"]', 'is a template, not a subject'],
     ['subjects: [a, ""]', 'subjects has an empty item'],
@@ -98,7 +98,7 @@ describe('values', () => {
     ['description: !env NAME', 'the tag !env is not supported'],
     [
       'replicas: 1\n    num_replicas: 3',
-      'a.yaml:4:5: num_replicas is in a stream under another name, too',
+      'a.yaml:4:5: num_replicas is already set in a stream under another name',
     ],
     ['prevent_delete: ${UNSET:-}', 'prevent_delete is empty'],
     ['prevent_delete: yes', 'prevent_delete: must be true or false'],
@@ -175,7 +175,7 @@ describe('special characters of YAML', () => {
   test.each([
     [
       'filter_subject: *.paid',
-      '* begins an alias, but no anchor has its name; if it is a text, put it in quotes',
+      '* begins an alias, but there is no such anchor; if it is a string, put it in quotes',
     ],
     ['filter_subjects: [a, *.paid]', 'put it in quotes'],
     ['filter_subject: *', 'put it in quotes'],
@@ -405,7 +405,7 @@ streams:
     expect((await read(text, {context: 'test'})).error).toContain(
       'a.yaml:1:10: this file is for the context "prod", but "test" is in use',
     )
-    expect((await read(text)).error).toContain('the server is not that of a context')
+    expect((await read(text)).error).toContain('no context selects the server')
   })
 
   test('can protect streams, which later files can change', async () => {
