@@ -99,13 +99,13 @@ function checkStore(store: StreamInfo): void {
       `stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`,
       {
         exitCode,
-        hint: `change that, or free the subjects below ${CONSUMER_ADVISORIES} and run setup again: only one stream can have them`,
+        hint: `change that setting, or remove the subjects below ${CONSUMER_ADVISORIES} from the stream and run setup again: only one stream can store them`,
       },
     )
   }
   if (perConsumer > 0) {
     throw new CliError(
-      `stream ${name} keeps only ${counted(perConsumer, 'dead letter')} of each consumer`,
+      `stream ${name} keeps only ${counted(perConsumer, 'dead letter')} per consumer`,
       {
         exitCode,
         hint: `remove the limit: ${shellLine`nats stream edit ${name} --max-msgs-per-subject=-1`}`,

@@ -207,7 +207,7 @@ test('values of a bucket are not replaced by old ones', async () => {
   await servers.nats.fails(
     'dead-letters replay --all --force',
     1,
-    'publishing old ones again would change them',
+    'replaying old messages would change the current values',
   )
 })
 

@@ -167,7 +167,7 @@ describe.each([
       ['silent.x', 1, 'stream SILENT does not acknowledge messages'],
       ['$KV.B.key', 1, 'stream KV_B stores values'],
       ['$O.O.C.x', 1, 'stream OBJ_O stores values'],
-      [`${ADVISORIES}.MAX_DELIVERIES.W.C`, 1, 'stream DEAD_LETTERS is for dead letters'],
+      [`${ADVISORIES}.MAX_DELIVERIES.W.C`, 1, 'stream DEAD_LETTERS is reserved for dead letters'],
       ['small.x', 9, '2 messages not published: message size exceeds maximum allowed'],
       ['full.x', 9, '2 messages not published: maximum messages exceeded'],
       ['sealed.x', 9, '2 messages not published: stream SEALED is sealed'],
@@ -506,10 +506,10 @@ describe.each([
       await addDead({allow_msg_ttl: true, allow_msg_schedules: true}, [{subject: 'w.a', headers}])
       await addStream('RETRY')
       await addStream('COUNT', {allow_msg_counter: true})
-      await nats.fails(REPLAY, 1, 'a message on "w.a" would end the schedule in stream W')
+      await nats.fails(REPLAY, 1, 'a message on "w.a" would cancel the schedule in stream W')
       await nats.fails(`${REPLAY} --to count.x`, 1, 'stream COUNT stores values')
       expect((await nats(`${REPLAY} --to retry.x`)).stderr).toContain(
-        'Omitting headers that instruct the server: Nats-TTL',
+        'Omitting JetStream control headers: Nats-TTL',
       )
       expect(await readHeaders('RETRY')).toEqual([
         expect.stringMatching(/^NATS\/1.0\r\nNats-Msg-Id: \S+\r\n\r\n$/),

@@ -77,7 +77,7 @@ export class HeldMessages {
 
     const stored = await getMessage(this.api, HELD_STREAM, {seq})
     if (stored?.subject !== subject || Buffer.compare(toMessage(stored).data, message.data) !== 0) {
-      throw new CliError(`stream ${HELD_STREAM} does not keep messages`)
+      throw new CliError(`stream ${HELD_STREAM} did not keep the message`)
     }
     return {api: this.api, stream: HELD_STREAM, sequence: seq}
   }

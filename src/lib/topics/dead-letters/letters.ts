@@ -64,7 +64,7 @@ export async function findStores(
       reporter.inform(problem)
     } else {
       throw new CliError(`stream ${problem}`, {
-        hint: '`nats dead-letters setup` says what to change',
+        hint: 'run `nats dead-letters setup` to see what to change',
       })
     }
   }

@@ -31,7 +31,9 @@ const filterFlags = {
     'EXPRESSION',
     'Only dead letters for which this expression is true, for example: cause == "terminated" and data contains "acme"',
   ),
-  since: durationFlag({summary: 'Only messages that a consumer gave up on in this time: 2h'}),
+  since: durationFlag({
+    summary: 'Only messages that a consumer gave up on within this duration, such as 2h',
+  }),
   ...decodeFlags,
   decode: textFlag(
     'FORMAT',

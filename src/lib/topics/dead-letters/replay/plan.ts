@@ -87,7 +87,7 @@ function listWarnings(copies: Copy[], places: Places, consumers: Consumers): str
 
   const instructions = new Set(copies.flatMap(({originals}) => originals[0].instructions))
   if (instructions.size > 0) {
-    warnings.add(`Omitting headers that instruct the server: ${[...instructions].join(', ')}`)
+    warnings.add(`Omitting JetStream control headers: ${[...instructions].join(', ')}`)
   }
 
   let unreceived = 0
@@ -130,6 +130,6 @@ export function checkAsConfirmed(confirmed: Plan, plan: Plan): void {
   if (!doesMore) return
   throw new CliError('streams or consumers have changed meanwhile: nothing was published', {
     exitCode: ExitCode.Conflict,
-    hint: 'run the command again to see what it does now',
+    hint: 'run the command again to see the updated plan',
   })
 }

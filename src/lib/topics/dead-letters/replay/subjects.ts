@@ -36,7 +36,7 @@ export function findPublishSubject(
   const [only] = candidates
   if (only !== undefined && candidates.size === 1) return only
 
-  const cause = isCopying ? 'has it from a source or transform' : 'has a subject transform'
+  const cause = isCopying ? 'received it from a source or transform' : 'has a subject transform'
   throw refuse(
     `cannot tell on which subject ${quote(subject)} was published, because stream ${config.name} ${cause}`,
     [...routes.gaps, 'name the subject with --to, and select its messages with --subject'].join(

@@ -25,7 +25,7 @@ export function checkNoValues(originals: Original[]): void {
   if (!value) return
 
   throw new CliError(
-    `${value.config.name} stores values: publishing old ones again would change them`,
+    `${value.config.name} stores values: replaying old messages would change the current values`,
     {
       hint: 'select other messages, or publish these to another subject with --to',
     },
@@ -70,7 +70,7 @@ function checkEntry({stream: {config}}: CopyPlace): void {
     throw refuse(`stream ${name} stores values, which the messages would change`, OTHER_SUBJECT)
   }
   if (hasOnlyDeadLetters(config) || name === HELD_STREAM) {
-    throw refuse(`stream ${name} is for dead letters`, OTHER_SUBJECT)
+    throw refuse(`stream ${name} is reserved for dead letters`, OTHER_SUBJECT)
   }
   if (config.no_ack) {
     throw refuse(
@@ -108,7 +108,7 @@ function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
       const last = await getMessage(api, config.name, {last_by_subj: subject})
       if (last && toMessage(last).headers?.some(([name]) => name === 'Nats-Schedule')) {
         throw refuse(
-          `a message on ${quote(subject)} would end the schedule in stream ${config.name}`,
+          `a message on ${quote(subject)} would cancel the schedule in stream ${config.name}`,
           OTHER_SUBJECT,
         )
       }
@@ -120,14 +120,14 @@ function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
 export function findRefusal(copy: Copy, consumers: Consumers): string | undefined {
   const maxPayload = copy.places[0].api.connection.info?.max_payload ?? Infinity
   if (copy.size > maxPayload) {
-    return `maximum payload exceeded: with its ID, a copy has more than ${bytes(maxPayload)}`
+    return `maximum payload exceeded: with its ID, a copy is larger than ${bytes(maxPayload)}`
   }
 
   for (const {stream, addedBytes} of listEssential(copy, consumers)) {
     const {name, sealed, max_msg_size: maxSize = -1} = stream.config
     if (sealed) return `stream ${name} is sealed`
     if (maxSize > 0 && copy.size + addedBytes > maxSize) {
-      return `message size exceeds maximum allowed: with its ID, a copy has more than the ${bytes(maxSize)} of stream ${name}`
+      return `message size exceeds maximum allowed: with its ID, a copy exceeds the ${bytes(maxSize)} that stream ${name} allows`
     }
   }
   return undefined
