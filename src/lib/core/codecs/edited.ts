@@ -40,7 +40,7 @@ export async function openDecodedCheck(
     }
 
     if (isDecodable(message, values, Boolean(options.schema?.length))) {
-      throw new CliError('"decoded" is not the value of the body, which would be sent unchanged', {
+      throw new CliError('"decoded" does not match the body, which would be sent unchanged', {
         hint,
       })
     }

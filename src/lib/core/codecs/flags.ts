@@ -6,7 +6,7 @@ import {schemaFlags} from '#core/message/encoding.ts'
 export const decodeFlags = {
   decode: textFlag(
     'FORMAT',
-    'Show bodies as JSON: auto (as their headers say), json, msgpack, cbor, protobuf or avro; compressed with gzip, zstd or s2: json,gzip; hex shows bytes',
+    'Show bodies as JSON: auto (by their headers), json, msgpack, cbor, protobuf or avro; add gzip, zstd or s2 if compressed (json,gzip); hex shows bytes',
   ),
   ...schemaFlags,
   'emit-defaults': Flags.boolean({

@@ -42,7 +42,11 @@ export function parseDecode(text: string, where = '--decode'): Decoding | undefi
   const others = names.filter((name) => name !== 'hex')
   const kind =
     others.length > 0
-      ? parseKind(others.join(), where, '; hex shows bytes; auto and none are written alone')
+      ? parseKind(
+          others.join(),
+          where,
+          '; hex shows bytes; auto and none cannot be combined with others',
+        )
       : {}
   if (others.length === names.length) return kind
   if (kind.format) {
@@ -64,8 +68,8 @@ export function parseKind(text: string, where: string, more = ''): BodyKind {
     const compression = compressions.find((known) => known === name)
     if (!format && !compression) {
       throw new UsageError(
-        `${where}: ${quote(name)} is not a format`,
-        `known: ${formats.join(', ')}, and the compressions ${compressions.join(', ')}; both are written json,gzip${more}`,
+        `${where}: ${quote(name)} is not a valid format`,
+        `formats: ${formats.join(', ')}; compressions: ${compressions.join(', ')}; combine them as json,gzip${more}`,
       )
     }
     if ((format && kind.format) || (compression && kind.compression)) {

@@ -10,7 +10,7 @@ export type PlainMap = {[key: string]: unknown}
  * The note for a body with a key that replaces another. Without the key, so that a run reports it
  * once.
  */
-export const REPEATED_KEY = 'has a key twice in one map, and is shown with the last value'
+export const REPEATED_KEY = 'has a duplicate key in a map, and is shown with the last value'
 
 /** NaN and the infinities become text. */
 export const toPlainNumber = (value: number): number | string =>

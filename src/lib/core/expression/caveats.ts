@@ -13,7 +13,7 @@ export function noteBareNumber(context: CheckContext, operand: Checked, duration
   const isBare = isNumeric(value) && Number(value) > 0 && !hasFormat(operand.type, 'duration')
   if (!isBare || !hasFormat(duration.type, 'duration')) return
 
-  const text = `${value} means nanoseconds beside ${formatTree(duration.tree)}; write a unit, such as "${value}s"`
+  const text = `${value} is read as nanoseconds when compared with ${formatTree(duration.tree)}; write a unit, such as "${value}s"`
   context.caveats.push({text, at: operand.tree.at})
 }
 

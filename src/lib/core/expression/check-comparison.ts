@@ -61,7 +61,7 @@ export function checkOrder(
 ): Pair {
   for (const operand of [left, right]) {
     if (readConstant(operand) === null) {
-      throw fault(context, operand.tree, 'nothing is less or greater than nil')
+      throw fault(context, operand.tree, 'nil can only be compared with == or !=')
     }
     needKind(context, operand, operator, ['number', 'text'])
   }
@@ -179,12 +179,7 @@ function checkConstant(context: CheckContext, field: Checked, constant: Checked)
   const isIncomplete = typeof value === 'string' && (isDate(value) || isPartOfTime(value))
   if (isIncomplete && hasFormat(field.type, 'time')) {
     const hint = `write ${formatTree(field.tree)} startsWith ${written}`
-    throw fault(
-      context,
-      constant.tree,
-      `${describe(field)}, and ${written} is only a part of one`,
-      hint,
-    )
+    throw fault(context, constant.tree, `${describe(field)}, but ${written} is incomplete`, hint)
   }
 
   const kind = isNumeric(value) ? 'number' : 'boolean'

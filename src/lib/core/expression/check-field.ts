@@ -31,7 +31,7 @@ export function checkFieldName(context: CheckContext, tree: Tree & {type: 'name'
     throw fault(
       context,
       tree,
-      '# and .field need a function of a list',
+      '# and .field can only be used inside a list function',
       suggestParent(context, tree) ?? 'for example: any(list, .field > 5)',
     )
   }

@@ -26,7 +26,7 @@ export function refuseWildcards(
     fault(
       context,
       constant.tree,
-      `${operator} knows no wildcards, as in ${written}`,
+      `${operator} does not support wildcards, as in ${written}`,
       `write ${form}`,
     )
   const not = operator === '!=' ? 'not ' : ''

@@ -211,8 +211,13 @@ function checkInList(context: CheckContext, tree: Binary, value: Checked, trees:
 function checkIn(context: CheckContext, tree: Binary, item: Checked, container: Checked): Checked {
   const {type} = container
   if (!mayBe(type, 'list', 'map', 'object')) {
-    const hint = `to search in a text, write ${formatTree(container.tree)} contains ${formatTree(item.tree)}`
-    throw fault(context, container.tree, `${describe(container)}, which in cannot use`, hint)
+    const hint = `to search in a string, write ${formatTree(container.tree)} contains ${formatTree(item.tree)}`
+    throw fault(
+      context,
+      container.tree,
+      `${describe(container)}, which cannot be used with "in"`,
+      hint,
+    )
   }
 
   if (container.tree.type === 'binary' && container.tree.operator === '..') {

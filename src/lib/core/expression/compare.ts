@@ -72,7 +72,7 @@ export function compare(a: unknown, b: unknown): number {
   const left = toSingle(a)
   const right = toSingle(b)
   if (typeof left === 'string' && typeof right === 'string') return compareTexts(left, right)
-  throw new UsageError(`${formatValue(a)} is neither less nor greater than ${formatValue(b)}`)
+  throw new UsageError(`${formatValue(a)} cannot be compared with ${formatValue(b)}`)
 }
 
 const DECIMAL = /^-?\d+(?:\.\d+)?$/

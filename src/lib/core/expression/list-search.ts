@@ -17,7 +17,11 @@ export function watchListSearch(context: CheckContext, tree: Binary): Binary {
   const path = formatPath(context, tree.left)
   const hint = `write ${wanted} in ${list} for a whole item, or any(${list}, # ${search}) for a part of one`
   const partial = {text: `${search} matched only a part of an item of ${path}`, hint, at}
-  const missed = {text: `${search} missed an item of ${path}, which it reads as one text`, hint, at}
+  const missed = {
+    text: `${search} missed an item of ${path}, because it reads the list as one string`,
+    hint,
+    at,
+  }
 
   function onList(items: unknown[], value: unknown, isFound: boolean): void {
     if (isFound && operator !== 'contains') return

@@ -92,7 +92,7 @@ function addDuration(a: unknown, b: unknown): unknown {
   const duration = toNumber(b)
   const sum = Number.isFinite(Number(duration)) ? time + toBigInt(duration) : LAST_TIME
   if (sum < FIRST_TIME || sum >= LAST_TIME) {
-    throw new UsageError('a time is not between the years 0 and 9999')
+    throw new UsageError('a time must be between the years 0 and 9999')
   }
   return nanoTime(sum)
 }
@@ -101,7 +101,9 @@ function isIn(item: unknown, container: unknown): boolean {
   if (isNil(container)) return false
   const list = container instanceof HeaderValues ? unwrap(container) : container
   if (Array.isArray(list)) return list.some((each) => isEqual(item, each))
-  if (!isContainer(container)) throw wrongValue(container, 'a list; `contains` searches in a text')
+  if (!isContainer(container)) {
+    throw wrongValue(container, 'a list; use `contains` to search in a string')
+  }
   return readField(container, item) !== undefined
 }
 
@@ -112,7 +114,7 @@ function listRange(a: unknown, b: unknown): unknown[] {
   const first = toNumber(a)
   const length = Number(subtract(toNumber(b), first)) + 1
   if (!isInteger(length) || length > MAX_RANGE) {
-    throw new UsageError('a range needs whole numbers, and at most a million')
+    throw new UsageError('a range must have whole numbers, and at most a million of them')
   }
   return Array.from({length}, (_, i) => add(first, i))
 }

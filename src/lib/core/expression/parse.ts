@@ -237,7 +237,7 @@ function tokenize(source: string): Token[] {
     else if (kind !== 'space') tokens.push({kind, text, at})
     at += text.length
   }
-  return [...tokens, {kind: 'end', text: 'the end', at: source.length}]
+  return [...tokens, {kind: 'end', text: 'end of expression', at: source.length}]
 }
 
 function match(source: string, at: number): [Token['kind'] | 'space', text: string] {

@@ -106,7 +106,7 @@ test('what is encoded is what was given, or an error', () => {
         body = encode(codec, given)
       } catch (error) {
         expect((error as Error).message).toMatch(
-          / is wrong| is missing| is not a field| fits |surrogate/,
+          / does not match its type| is missing| is not a field| matches no type |surrogate/,
         )
         counts.refused++
         continue

@@ -88,16 +88,16 @@ describe('values', () => {
   test.each<[unknown, string, string]>([
     ['int', '2147483648', 'does not fit into 32 bits'],
     ['long', '9223372036854775808', 'does not fit into 64 bits'],
-    ['long', '1.0000000000000000001', 'its type is long'],
-    ['long', '"17"', 'its type is long'],
+    ['long', '1.0000000000000000001', 'does not match its type, long'],
+    ['long', '"17"', 'does not match its type, long'],
     ['float', '16777217', 'it would become 16777216'],
     ['float', '1e39', 'it would become Infinity'],
     ['double', '9007199254740993', 'it would become 9007199254740992'],
     ['bytes', '"two words!"', 'not base64'],
     [fixed(2), '"AAAA"', 'needs 2 bytes, not 3'],
     [{type: 'enum', name: 'E', symbols: ['A', 'B']}, '"C"', 'write one of A, B'],
-    [['null', 'string'], '17', 'its type is null or string'],
-    [['null', 'string'], '{"string":17}', 'string is wrong'],
+    [['null', 'string'], '17', 'does not match its type, null or string'],
+    [['null', 'string'], '{"string":17}', 'string does not match its type'],
     [
       ['null', record('To', {city: 'string'})],
       '{"ctiy":"Oslo"}',
@@ -109,7 +109,11 @@ describe('values', () => {
       'fits A and B: write {"A": …}',
     ],
     [record('R', {toString: ['null', 'int']}), '{}', 'toString is missing'],
-    [{type: 'array', items: {type: 'map', values: 'int'}}, '[{}, {"a": []}]', '1.a is wrong'],
+    [
+      {type: 'array', items: {type: 'map', values: 'int'}},
+      '[{}, {"a": []}]',
+      '1.a does not match its type',
+    ],
     [MONEY, '"100.00"', 'at most 2 digits before the point and 2 after it'],
     [MONEY, '0.001', 'at most 2 digits'],
     [MONEY, '"free"', 'at most 2 digits'],
@@ -120,7 +124,7 @@ describe('values', () => {
       '"2026-01-01T00:00:00+01:00"',
       'local-timestamp-millis',
     ],
-    [logical('string', 'uuid'), '"17"', 'its type is uuid'],
+    [logical('string', 'uuid'), '"17"', 'does not match its type, uuid'],
   ])('%j refuses %s', (schema, given, error) => {
     expect(() => encode(open(schema), given)).toThrow(error)
   })
@@ -165,7 +169,7 @@ describe('values', () => {
     expect(decode(open({type: 'map', values: 'int'}), '01 06 026102 02 026104 00', notes)).toBe(
       '{"a":2}',
     )
-    expect(notes).toEqual([expect.stringContaining('a key twice')])
+    expect(notes).toEqual([expect.stringContaining('a duplicate key')])
   })
 
   test('defaults have the format of the specification, and are checked when they are used', () => {
@@ -183,7 +187,7 @@ describe('values', () => {
     expect(decode(codec, encode(codec, '{"wrong":"a"}'))).toBe(
       '{"note":null,"raw":"/w==","total":"0.01","at":"1970-01-01T00:00:00Z","id":9007199254740993,"pi":3.1415927,"wrong":"a"}',
     )
-    expect(() => encode(codec, '{}')).toThrow('wrong is missing, and its default does not fit')
+    expect(() => encode(codec, '{}')).toThrow('wrong is missing, and its default does not match')
   })
 
   test('branches that differ only after their nested values are tried once', () => {
@@ -230,7 +234,7 @@ describe('headers and files', () => {
     expect(decode(both, '00 0000000a 0202020200', notes)).toBe(
       '{"a":0,"b":0,"c":0,"d":0,"e":"AgICAgA="}',
     )
-    expect(notes).toEqual([expect.stringContaining('could begin with a header of Confluent')])
+    expect(notes).toEqual([expect.stringContaining('may begin with a Confluent header')])
   })
 
   const withCrc = (data: Buffer) =>

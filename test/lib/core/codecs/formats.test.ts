@@ -147,7 +147,7 @@ describe('formats', () => {
     }
 
     expect(() => avro.encode({millis: '2026-01-01T00:00:00.0001Z'})).toThrow(
-      'millis is wrong, its type is timestamp-',
+      'millis does not match its type, timestamp-',
     )
     expect(() => avro.encode({millis: '2026-01-01'})).toThrow('micros is missing')
   })

@@ -143,7 +143,7 @@ describe('values', () => {
     ],
     ['All', '5801 0a00', '{"bool":true}', 'without field 1, which has another type in All'],
     ['All', '08 8180808010', '{"i32":1}', 'only its lower 32 bits'],
-    ['All', 'aa0100 aa01021001', '{"byId":{"0":"PAID"}}', 'has a key twice in the map by_id'],
+    ['All', 'aa0100 aa01021001', '{"byId":{"0":"PAID"}}', 'has a duplicate key in the map by_id'],
     [
       'All',
       'da0109 0a03742f58 12020801',
@@ -158,8 +158,8 @@ describe('values', () => {
 
   test.each<[Name, string, string]>([
     ['All', '4a01ff', 'the text in order_id is not UTF-8'],
-    ['All', '6a01 0801', 'it ends within a field'],
-    ['All', 'd20103 000000', 'it ends within a field'],
+    ['All', '6a01 0801', 'it ends in the middle of a field'],
+    ['All', 'd20103 000000', 'it ends in the middle of a field'],
     ['All', 'e20107 08808080808010', 'is out of range'],
     ['All', '820209 11000000000000f87f', 'is NaN'],
     ['Old', '1200', 'the required field id of Old is missing'],

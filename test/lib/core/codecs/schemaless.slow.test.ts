@@ -216,6 +216,6 @@ test('JSON keeps whole numbers, and reports others that a double rounds', () => 
   expect(decode(json, Buffer.from('[1767225600.123456789, 1e-400]'), notes)).toBe(
     '[1767225600.1234567,0]',
   )
-  expect(notes).toEqual(Array(2).fill(expect.stringContaining('more digits than a double')))
+  expect(notes).toEqual(Array(2).fill(expect.stringContaining('exceeds double precision')))
   expect(() => decode(json, Buffer.from('-1e309'))).toThrow('too large for a double')
 })

@@ -140,16 +140,16 @@ describe('Condition', () => {
 
   test.each([
     ['nosuch > 3', 'unknown name nosuch\n | nosuch > 3\n | ^'],
-    ['state.', 'unexpected the end\n | state.\n | ......^'],
-    ['state.messages >', 'unexpected the end'],
-    ['(true', 'expected ) but got the end'],
+    ['state.', 'unexpected end of expression\n | state.\n | ......^'],
+    ['state.messages >', 'unexpected end of expression'],
+    ['(true', 'expected ) but got end of expression'],
     ['true true', 'unexpected true'],
     ['a@b', 'cannot read "@"\n | a@b\n | .^'],
     ['system("x")', 'unknown function system'],
     ['constructor("x")', 'unknown function constructor'],
     ['state.messages', 'state.messages is a number, which is neither true nor false'],
     ['config.name matches "("', 'matches: "(" is not a regular expression'],
-    ['', 'unexpected the end'],
+    ['', 'unexpected end of expression'],
   ])('rejects %j', (source, message) => {
     expect(() => holds(source)).toThrow(`--expression: ${message}`)
   })
@@ -172,7 +172,7 @@ describe('Condition', () => {
     ['state.constructor == nil', 'no stream has the field state.constructor'],
     ['messages > 0', 'unknown name messages; did you mean state.messages?'],
     ['any(info.cluster.replicas, current)', 'did you mean .current?'],
-    ['.current', '# and .field need a function of a list'],
+    ['.current', '# and .field can only be used inside a list function'],
     [
       'config.subjects.length > 0',
       'config.subjects is a list, which has no field length; use len(…)',
@@ -194,8 +194,8 @@ describe('Condition', () => {
     ['config.sealed != "true"', 'cannot be compared'],
     ['headers.Type != true', 'write "true" in quotes'],
     ['config.name > 5', '"ORDERS" is not a number'],
-    ['1 < state.messages < 5', 'which < cannot use'],
-    ['state.messages > nil', 'nothing is less or greater than nil'],
+    ['1 < state.messages < 5', 'which cannot be used with <'],
+    ['state.messages > nil', 'nil can only be compared with == or !='],
     ['info.created < "yesterday"', 'write a time such as'],
     ['body.at < "yesterday"', '"yesterday" is not a time'],
     ['info.created > 1700000000', 'write a time such as'],
@@ -204,7 +204,7 @@ describe('Condition', () => {
     ['config.max_age > "1 hour"', '"1 hour" is not a duration'],
     ['conns.uptime > 60', 'write a unit, such as "60s"'],
     ['body.list != 1', 'body.list is compared with a number, but it is a list in every stream'],
-    ['len(state.messages) == 0', 'which len cannot use'],
+    ['len(state.messages) == 0', 'which cannot be used with len'],
     ['len(config.name, 1) == 0', 'len has too many arguments'],
   ])('finds the mistake in %s', (source, message) => {
     expect(findError(source)).toContain(message)

@@ -75,7 +75,7 @@ test.each<[search: string, tags: unknown, isMatch: boolean, warning?: string]>([
 })
 
 test.each([
-  ['config.max_age > 3600', {max_age: 5}, '3600 means nanoseconds'],
+  ['config.max_age > 3600', {max_age: 5}, '3600 is read as nanoseconds'],
   ['config.max_age < "1h"', {max_age: 0}, 'no limit'],
   ['100 > config.max_msgs', {max_msgs: -1}, 'no limit'],
   ['state.last_ts < now()', {}, 'never'],

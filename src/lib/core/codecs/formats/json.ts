@@ -93,7 +93,7 @@ function parseNumber(text: string, note?: (text: string) => void): number | bigi
   if (whole !== undefined) return toPlainInteger(whole)
   if (!Number.isFinite(double)) throw new Error('it has a number that is too large for a double')
   if (!decimal.describes(double)) {
-    note?.('has a number with more digits than a double, and is shown with it rounded')
+    note?.('has a number that exceeds double precision, which is shown rounded')
   }
   return double
 }

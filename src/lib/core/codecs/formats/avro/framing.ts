@@ -56,7 +56,7 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
       )
     }
     if (framed.error) return plain
-    plain.notes.add('could begin with a header of Confluent, and is shown as if it had none')
+    plain.notes.add('may begin with a Confluent header, but is decoded without one')
     return plain.error ? framed : plain
   }
 

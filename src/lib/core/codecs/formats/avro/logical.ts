@@ -71,7 +71,7 @@ const isUuid = (value: unknown): value is string =>
 
 const UUID_TEXT: LogicalType = {
   name: 'uuid',
-  expects: 'a text such as "123e4567-e89b-12d3-a456-426614174000"',
+  expects: 'a string such as "123e4567-e89b-12d3-a456-426614174000"',
   allows: isUuid,
   parse: (value) => (isUuid(value) ? value : undefined),
 }

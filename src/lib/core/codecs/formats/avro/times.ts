@@ -44,7 +44,7 @@ function count(
   return {
     name,
     kind: name === 'date' || name === 'time-millis' ? 'int' : 'long',
-    expects: `a whole number, or a text such as "${example}"`,
+    expects: `a whole number, or a string such as "${example}"`,
     parse(value) {
       const nanoseconds = typeof value === 'string' ? parse(value) : undefined
       return nanoseconds === undefined || nanoseconds % unit !== 0n ? undefined : nanoseconds / unit

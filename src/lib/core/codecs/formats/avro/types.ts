@@ -92,11 +92,13 @@ export class Mismatch {
   }
 
   static wrong(type: AvroType, reason?: string): Mismatch {
-    return new Mismatch(`is wrong, its type is ${describeType(type)}${reason ? `: ${reason}` : ''}`)
+    return new Mismatch(
+      `does not match its type, ${describeType(type)}${reason ? `: ${reason}` : ''}`,
+    )
   }
 
   static missing(type: AvroType): Mismatch {
-    return new Mismatch(`is missing, its type is ${describeType(type)}`)
+    return new Mismatch(`is missing; its type is ${describeType(type)}`)
   }
 
   /** The same problem, as seen from the record, array or map that has the value. */

@@ -152,7 +152,7 @@ function explain(union: UnionType, [only, other]: Mismatch[]): Mismatch {
   const hasRecords = only !== undefined && only.path.length > 0
   return Mismatch.wrong(
     union,
-    hasRecords ? 'it fits none; to see why, write {"TYPE": …}' : undefined,
+    hasRecords ? 'it matches no type of the union; to see why, write {"TYPE": …}' : undefined,
   )
 }
 
@@ -161,7 +161,7 @@ function writeDefault(field: AvroField, depth: number): Result {
 
   const result = new Writer(true).write(field.type, field.default, depth)
   return result instanceof Mismatch
-    ? new Mismatch('is missing, and its default does not fit its type')
+    ? new Mismatch('is missing, and its default does not match its type')
     : result
 }
 

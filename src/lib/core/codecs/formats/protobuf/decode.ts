@@ -175,7 +175,7 @@ export class BodyDecoder {
     const type = this.findType(url)
     if (!type) {
       this.notes.add(
-        `has an Any of the type ${quote(url)}, which the schema lacks, and shows its bytes as "@value"`,
+        `has an Any of the type ${quote(url)}, which is not in the schema; its bytes are shown as "@value"`,
       )
       return {'@type': url, '@value': bytes.toString('base64')}
     }

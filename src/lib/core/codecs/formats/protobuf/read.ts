@@ -184,7 +184,9 @@ export class MessageReader {
     if (size === 0) values[field.name] = map
     map.set(String(key), value)
     if (map.size === size) {
-      this.notes.add(`has a key twice in the map ${field.name}, and is shown with the last value`)
+      this.notes.add(
+        `has a duplicate key in the map ${field.name}, and is shown with the last value`,
+      )
     }
   }
 

@@ -58,7 +58,9 @@ export class Reader {
       return low
     }
 
-    return this.fail(position < end ? 'a number has more than 10 bytes' : 'it ends within a field')
+    return this.fail(
+      position < end ? 'a number has more than 10 bytes' : 'it ends in the middle of a field',
+    )
   }
 
   /** Returns the lower 32 bits, with a sign. */
@@ -84,7 +86,7 @@ export class Reader {
   /** Skips bytes, and returns the position of the first. */
   advance(length: number): number {
     const start = this.position
-    if (length > this.end - start) return this.fail('it ends within a field')
+    if (length > this.end - start) return this.fail('it ends in the middle of a field')
     this.position += length
     return start
   }

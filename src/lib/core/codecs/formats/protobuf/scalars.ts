@@ -46,7 +46,7 @@ export function parseScalar(kind: ScalarName, value: unknown, path: string): Pro
       return value
     case 'bool':
       if (typeof value !== 'boolean') {
-        throw createValueError(path, value, 'is neither true nor false')
+        throw createValueError(path, value, 'must be true or false')
       }
       return value
     case 'bytes':
