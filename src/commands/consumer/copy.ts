@@ -83,7 +83,7 @@ export default class ConsumerCopy extends NatsCommand {
   /** @throws CliError (8) if the copy would deliver to the inbox of a running application */
   private async checkTarget(api: JetStreamApi, source: ConsumerInfo, copy?: string): Promise<void> {
     const {deliver_subject: target = ''} = source.config
-    const effect = `the copy delivers to ${target}, as ${source.name} does, so its subscribers get the messages twice`
+    const effect = `the copy delivers to ${target}, like ${source.name}, so its subscribers get the messages twice`
     const hint = 'give the copy its own subject with --target, or use --pull'
     const isInbox =
       target.startsWith('_INBOX') || target.startsWith(`${inboxPrefix(api.connection)}.`)

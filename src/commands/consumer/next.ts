@@ -47,7 +47,7 @@ ${COMMAND_HELP}`
     term: Flags.boolean({summary: 'Reject the messages permanently'}),
     raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
     ...printFlags,
-    wait: durationFlag({summary: 'Wait a random time up to this before each acknowledgement'}),
+    wait: durationFlag({summary: 'Maximum random delay before each acknowledgement'}),
     count: count({default: 1, summary: 'Number of messages to fetch'}),
     ...commandFlags,
   })
@@ -63,7 +63,7 @@ ${COMMAND_HELP}`
     const command = readCommand(flags)
     if (command && flags.count === 0) {
       throw new UsageError(
-        '--count 0 would run --command for no message',
+        '--count 0 cannot be used with --command',
         `to process all messages, use: ${shellLine`nats sub --stream ${args.stream} --durable ${args.consumer} --command …`}`,
       )
     }
@@ -80,7 +80,7 @@ ${COMMAND_HELP}`
     )
     if (isPush(info.config)) {
       throw new CliError(`${stream} > ${consumer} is a push consumer`, {
-        hint: `see what it pushes: ${shellLine`nats consumer sub ${stream} ${consumer}`}`,
+        hint: `to receive its messages, run: ${shellLine`nats consumer sub ${stream} ${consumer}`}`,
       })
     }
 

@@ -24,7 +24,9 @@ export default class ConsumerUnpin extends NatsCommand {
     })
     const {config, priority_groups} = info
     if (config.priority_policy !== 'pinned_client') {
-      throw new UsageError(`${stream} > ${consumer} pins no clients: it has no --pinned-groups`)
+      throw new UsageError(
+        `${stream} > ${consumer} does not pin clients: it has no --pinned-groups`,
+      )
     }
 
     const pinned = (priority_groups ?? []).filter(({pinned_client_id}) => pinned_client_id)

@@ -4,7 +4,10 @@ testRefusals('consumer', [
   ['add S X Y Z', 'unexpected argument "Y"'],
   ['add S X --pull --target t --defaults', '--pull and --target contradict each other'],
   ['add S X --pull --wait bad --defaults', '--wait: "bad" is not a duration'],
-  ['add S X --pull --sample 101 --defaults', '--sample: "101" is not a share'],
+  [
+    'add S X --pull --sample 101 --defaults',
+    '--sample must be a percentage from 0 to 100, not "101"',
+  ],
   ['add S X --pull --max-deliver x --defaults', '--max-deliver: "x" is not a count'],
   ['add S X --pull --ack foo --defaults', '--ack=foo'],
   ['add S X --config nofile', '--config: nofile: there is no such file'],

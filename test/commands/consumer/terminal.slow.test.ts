@@ -106,7 +106,7 @@ describe('consumer add asks', () => {
       ],
       [
         [/Start policy/, `soon${ENTER}`],
-        [/"soon" is no place to start/, `\b\b\b\blast${ENTER}`],
+        [/"soon" is not a valid start position/, `\b\b\b\blast${ENTER}`],
         [/Deliver headers only/, ENTER],
       ],
     )

@@ -23,12 +23,12 @@ export async function findUnfinished(
   const from = {sequence: await findFirstUnfinished(api, info, reporter)}
   if (unacknowledged > 0) {
     reporter.inform(
-      `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not say which, so acknowledged ones may be shown, too`,
+      `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not report which ones, so the output may include acknowledged messages`,
     )
   }
   if (await skipsSome(api, info, from.sequence, reporter)) {
     reporter.inform(
-      `${name} starts with the last message of each subject. Earlier ones, which it does not get, may be shown, too`,
+      `${name} starts with the last message of each subject. The output may include earlier messages that it will not receive`,
     )
   }
   return {subject, from}

@@ -107,7 +107,7 @@ type Late = {
 export function lateError({received, count, time, info}: Late): CliError {
   const message =
     received > 0
-      ? `only ${number(received)} of ${number(count)} messages came, and none for ${time}`
+      ? `received only ${number(received)} of ${number(count)} messages, then none for ${time}`
       : `no message received within ${time}`
   return new CliError(message, {exitCode: ExitCode.Timeout, hint: explainDelay(info)})
 }
@@ -120,12 +120,12 @@ function explainDelay(info: Late['info']): string {
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
   if (problem) return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}`
   if ((info.num_pending ?? 0) === 0) {
-    return 'the consumer has delivered all there is; --timeout waits longer'
+    return 'the consumer has no more messages; raise --timeout to wait longer'
   }
 
   const [group] = info.config.priority_groups ?? []
   if (info.priority_groups?.some((state) => state.group === group && state.pinned_client_id)) {
-    return `only the pinned client gets messages; if it has ended: ${suggestUnpin(info)}`
+    return `only the pinned client gets messages; if it has exited, run: ${suggestUnpin(info)}`
   }
 
   return 'raise --timeout to wait longer'

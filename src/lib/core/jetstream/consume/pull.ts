@@ -35,7 +35,7 @@ const OUTAGE_MS = 30_000
 /** The duration of a request if the reader may have to drain. */
 const DRAIN_REQUEST_MS = 1000
 const UNSEEN_HINT =
-  'this user is not permitted to look it up: check its name, or create it with `nats consumer add`'
+  'this user is not permitted to look up the consumer: check its name, or create it with `nats consumer add`'
 
 export type PullOptions = {
   /** Ends after exactly this number of messages. */
@@ -264,7 +264,7 @@ export class Pull implements Listener {
    */
   private async react(how: Outcome): Promise<void> {
     if (how === 'filled') return
-    if (how === 'lost') return this.retry('has fallen silent')
+    if (how === 'lost') return this.retry('has stopped responding')
 
     const {meaning, code, description} = how
     if (meaning === 'gone') throw this.gone()
@@ -327,7 +327,7 @@ export class Pull implements Listener {
     // With another inbox, late messages of the old requests do not count for the next ones.
     this.subscribe()
     if (this.waitLimit.silence()) {
-      this.options.reporter.inform(`Consumer ${this.lookUp.name} ${reason}; asking it again`)
+      this.options.reporter.inform(`Consumer ${this.lookUp.name} ${reason}; retrying`)
     }
 
     const info = await this.lookUp.lookForCause()
@@ -367,7 +367,7 @@ export class Pull implements Listener {
     const {received, options} = this
     const all = options.count === Infinity ? '' : `of ${number(options.count)} `
     return this.lookUp.gone(
-      received > 0 ? `; ${number(received)} ${all}messages came before that` : '',
+      received > 0 ? `; ${number(received)} ${all}messages were received before that` : '',
     )
   }
 }

@@ -21,7 +21,9 @@ export async function listConsumerWarnings(
   ])
   if (denied.length > 0) {
     const reason = describeRefusal(api, 'list them')
-    warnings.push(`not checked the consumers of ${counted(denied.length, 'stream')}: ${reason}`)
+    warnings.push(
+      `the consumers of ${counted(denied.length, 'stream')} were not checked: ${reason}`,
+    )
   }
   return failure
     ? [...warnings, `cannot list all consumers: ${describeError(failure).message}`]

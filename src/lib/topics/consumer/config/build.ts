@@ -143,7 +143,7 @@ function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
 
 /** `steps` waits that grow evenly from `min` to less than `max`, as in the Go client. */
 function linearBackoff(steps: number, min: Integer, max: Integer): Integer[] {
-  if (steps < 1) throw new UsageError('--backoff-steps: 0 is not a number of steps; give 1 or more')
+  if (steps < 1) throw new UsageError('--backoff-steps must be at least 1')
   const [low, high] = min <= max ? [min, max] : [max, min]
   const step = BigInt(minus(high, low)) / BigInt(steps)
   return Array.from({length: steps}, (_, i) => toInteger(BigInt(low) + BigInt(i) * step))

@@ -13,7 +13,7 @@ export const refuseDelays: Translate = ({value}) => {
   if (!/^\[?\d/.test(value)) return undefined
   throw new UsageError(
     '--backoff takes linear or none, not delays',
-    'use --backoff linear with --backoff-min, --backoff-max and --backoff-steps, or list the delays as "backoff" in the file of --config',
+    'use --backoff linear with --backoff-min, --backoff-max and --backoff-steps, or list the delays as "backoff" in a --config file',
   )
 }
 

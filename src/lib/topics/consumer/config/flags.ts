@@ -30,7 +30,9 @@ const percent = Flags.custom<number>({
     if (input === '-1') return 0
     const value = /^\d+(\.\d+)?%?$/.test(input) ? Number.parseFloat(input) : Number.NaN
     if (value <= 100) return value
-    throw new UsageError(`--sample: ${JSON.stringify(input)} is not a share; give 0 to 100 percent`)
+    throw new UsageError(
+      `--sample must be a percentage from 0 to 100, not ${JSON.stringify(input)}`,
+    )
   },
 })
 
@@ -46,7 +48,7 @@ export const editableFlags = {
         {translate: refuseDelays},
       ),
       'backoff-steps': count({
-        summary: 'Number of steps of a linear backoff; by default fewer than a low --max-deliver',
+        summary: 'Number of steps of a linear backoff; the default is reduced to fit --max-deliver',
       }),
       'backoff-min': durationNsFlag({summary: 'Shortest delay of a linear backoff'}),
       'backoff-max': durationNsFlag({summary: 'Longest delay of a linear backoff'}),
@@ -71,9 +73,9 @@ export const editableFlags = {
     aliases: ['max-outstanding'],
     summary: 'Maximum pending acknowledgements before delivery stops',
   }),
-  'max-pull-batch': orDefault({summary: 'Maximum number of messages of one pull request'}),
-  'max-pull-expire': durationNsFlag({summary: 'Maximum wait of one pull request'}),
-  'max-pull-bytes': sizeLimit(0)({summary: 'Maximum size of the messages of one pull request'}),
+  'max-pull-batch': orDefault({summary: 'Maximum number of messages per pull request'}),
+  'max-pull-expire': durationNsFlag({summary: 'Maximum wait time of a pull request'}),
+  'max-pull-bytes': sizeLimit(0)({summary: 'Maximum total size of the messages per pull request'}),
   sample: percent({
     summary: 'Percentage of acknowledgements to publish metrics for; 0 or -1 for none',
   }),

@@ -66,13 +66,13 @@ export async function correctStart(
     : api.safetyCheck(find))
   if (sequence === undefined) {
     reporter.warn(
-      `this server may start at another message than the first from ${start} on; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,
+      `this server may not start at the first message since ${start}; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,
     )
     return config
   }
 
   reporter.inform(
-    `The consumer starts at sequence ${sequence}, the first from ${start} on: given the time, the server could start at another message`,
+    `The consumer starts at sequence ${sequence}, the first since ${start}: with a start time, the server could pick the wrong message`,
   )
   return {...rest, deliver_policy: 'by_start_sequence', opt_start_seq: sequence}
 }

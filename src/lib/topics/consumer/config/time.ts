@@ -32,7 +32,7 @@ export function startPolicy(given: string, now: Date): Partial<ConsumerConfig> {
     ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
   throw new UsageError(
-    `--deliver: ${JSON.stringify(given)} is no place to start`,
+    `--deliver: ${JSON.stringify(given)} is not a valid start position`,
     'give all, new, last, subject, a sequence from 1 up, how long ago (1h), a time (2026-01-02T03:04:05Z, local without a zone), or a Unix time in seconds (@1797709129)',
   )
 }
@@ -50,7 +50,7 @@ export function pauseUntil(text: string, now: Date): Date {
     ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(time)
   if (until) return until
   throw new UsageError(
-    `${JSON.stringify(text)} is neither a duration nor a time to pause until`,
-    'give for example 1h, or 2026-01-02T03:04:05Z; without a zone it is local time',
+    `${JSON.stringify(text)} is not a valid duration or time for the pause`,
+    'give a duration (1h) or a time (2026-01-02T03:04:05Z, local without a zone)',
   )
 }

@@ -22,13 +22,13 @@ const MAX_INTERVAL_MS = 500
 
 const NOT_VISIBLE = {
   interrupted:
-    'Answers were not visible during a reconnect or an election. The deliveries of that time were not judged',
+    'Answers were not visible during a reconnect or an election. The deliveries during that time were not checked',
   unseen:
     'Some answers are not visible here, so missing ones prove nothing. Workers may be in another account or behind a leaf node, or the stream has deleted their messages',
   foreign:
     'A consumer in another domain or account has the same names. Its answers look the same, so the counts include them, and no cause is named',
   remote:
-    'No answer of a worker was visible. Watch from the account and the servers of the workers',
+    'No answer from a worker was visible. Watch from the same account and servers as the workers',
 }
 
 /** Old clusters report slightly different times of creation after an election. */
@@ -221,7 +221,7 @@ export class ConsumerWatcher implements Recipient {
   private describeDoubt(): string | undefined {
     if (this.deliveries.hasForeignAnswers) return NOT_VISIBLE.foreign
     if (this.hasSeenAnswer || this.deliveries.count === 0) return undefined
-    if (this.refusals[0]) return `No answer of a worker was visible: ${this.refusals[0]}`
+    if (this.refusals[0]) return `No answer from a worker was visible: ${this.refusals[0]}`
     const isRemote = this.api.isForeign || !this.api.connection.info?.jetstream
     return isRemote ? NOT_VISIBLE.remote : undefined
   }

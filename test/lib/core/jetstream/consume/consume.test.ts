@@ -133,7 +133,7 @@ describe('lateError', () => {
   test.each([
     ['silent', 'the consumer does not answer either: it may have no leader'],
     ['denied', 'raise --timeout to wait longer'],
-    [{num_pending: 0}, 'the consumer has delivered all there is; --timeout waits longer'],
+    [{num_pending: 0}, 'the consumer has no more messages; raise --timeout to wait longer'],
     [{num_pending: 9}, 'raise --timeout to wait longer'],
     [
       {stream_name: 'S', name: 'C', config: {max_ack_pending: 2}, num_ack_pending: 2},
@@ -152,7 +152,7 @@ describe('lateError', () => {
   })
 
   test('reports how many messages arrived', () => {
-    expect(late({}, 3).message).toBe('only 3 of 5 messages came, and none for 5s')
+    expect(late({}, 3).message).toBe('received only 3 of 5 messages, then none for 5s')
   })
 })
 

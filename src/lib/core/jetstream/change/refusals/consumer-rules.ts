@@ -100,7 +100,7 @@ const COMMON_RULES: RefusalRule<ConsumerRequest>[] = [
   ],
   [
     ErrorCode.ConsumerInvalidPolicy,
-    'the deliver policy does not fit opt_start_seq and opt_start_time',
+    'the deliver policy does not match opt_start_seq and opt_start_time',
     ({config: {deliver_policy: policy, opt_start_seq: sequence, opt_start_time: time}}) =>
       (policy === 'by_start_sequence') !== Boolean(sequence) ||
       (policy === 'by_start_time') !== Boolean(time),
