@@ -47,7 +47,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     const {args, flags} = await this.parse(StreamCopy)
     if (args.source.includes('/') || args.destination.includes('/')) {
       throw new InvalidArgument(
-        'stream copy takes no CONTEXT/STREAM: it copies a configuration within one account',
+        'stream copy does not accept CONTEXT/STREAM: it copies a configuration within one account',
         'to copy a stream with its messages to another server: nats backup stream STREAM FOLDER, then nats backup restore stream FOLDER --context OTHER',
       )
     }
@@ -68,7 +68,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     }
     if (origins.some((origin) => origin.consumer && listOrigins(base).includes(origin))) {
       this.warn(
-        `the copy reads its origin with the same consumer as ${args.source}, so both can miss messages; name another one in --source or --mirror`,
+        `the copy and ${args.source} share a consumer, so both can miss messages; set a different consumer in --source or --mirror`,
       )
     }
 

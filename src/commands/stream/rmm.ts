@@ -30,7 +30,7 @@ export default class StreamRmm extends NatsCommand {
     const api = await this.jetstream()
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const seq = args.id ?? (await askSequence('Message Sequence to remove', 'the argument ID'))
-    if (seq < 1) throw new UsageError('the sequence of a message is 1 or more')
+    if (seq < 1) throw new UsageError('the message sequence must be at least 1')
     const result = {stream, seq, deleted: true}
     const effect = `delete message ${seq} of Stream ${stream}`
     if (flags['dry-run']) {

@@ -21,7 +21,7 @@ describe.each(VERSIONS)('a cluster of servers %s', (version) => {
       `stream add ${name} --subjects ${name} --defaults ${flags}`
 
     expect(await followHint(nats, add('A', '--replicas 5'))).toContain('fewer than 5 servers')
-    expect(await followHint(nats, add('B', '--cluster nope'))).toContain('in a cluster nope')
+    expect(await followHint(nats, add('B', '--cluster nope'))).toContain('in a cluster named nope')
     expect(await readHint(nats, add('C', '--tag ssd'))).toMatch(/tag ssd .*other --tag,/)
     expect(await readHint(nats, 'kv add C --tags ssd')).toContain('other --tags,')
     expect(await readHint(nats, add('C', '--max-bytes 1GB'))).toBe(

@@ -90,7 +90,7 @@ test('cat reports that the stream was deleted while it was read', async () => {
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(3))
   expect(stderr).toMatch(
-    /error: the stream GONE is gone, it was deleted while it was read\n.*up to sequence 3 was read/,
+    /error: the stream GONE was deleted while it was being read\n.*up to sequence 3 was read/,
   )
   expect(code).toBe(3)
 })
@@ -109,7 +109,7 @@ test('cat neither loses nor repeats a message when the server restarts', async (
 
   const {stdout, stderr, code} = await running.done
   expect(stdout).toBe(numbers(6000))
-  expect(stderr).toContain('Reading goes on after sequence 5000')
+  expect(stderr).toContain('Reading resumes after sequence 5000')
   expect(code).toBe(0)
 })
 

@@ -47,7 +47,7 @@ buckets:
 })
 
 test.for([
-  ['"domain": "a.b"', 'is not a name without spaces'],
+  ['"domain": "a.b"', 'must be a name without spaces'],
   ['"domain": "hub", "external": {"api": "$JS.other.API"}', 'contradicts external.api'],
 ])('a wrong domain is refused: %s', async ([fields, error]) => {
   const mirror = `{"name": "ORDERS", ${fields}}`

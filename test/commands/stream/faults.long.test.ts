@@ -44,7 +44,7 @@ describe('reading and backing up a stream while servers of its cluster fail', ()
     const {stdout, stderr, code} = await running.done
     await victim.restart()
     expect(stdout).toBe(numbers(22_000))
-    expect(stderr).toMatch(/Reading goes on after sequence \d+: /)
+    expect(stderr).toMatch(/Reading resumes after sequence \d+: /)
     expect(code).toBe(0)
   })
 

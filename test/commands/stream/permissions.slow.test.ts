@@ -70,7 +70,7 @@ test.each([
 test('reading warns if a missing permission makes the end of the stream less certain', async () => {
   expect((await as('noget', 'stream cat S --raw --subject s.2')).stderr).toBe('')
   expect((await as('nolook', 'stream cat S --raw')).stderr).toContain(
-    'STREAM.INFO.S": Permissions Violation for Publish to "$JS.API.STREAM.INFO.S": the end is where the consumer has no more\n',
+    'STREAM.INFO.S": Permissions Violation for Publish to "$JS.API.STREAM.INFO.S": reading until the consumer has no pending messages\n',
   )
 })
 

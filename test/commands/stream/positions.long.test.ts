@@ -242,7 +242,7 @@ describe('positions beyond the end', async () => {
     await storeNumbers('last.b', 2, 1)
     await nats('consumer add LAST C --pull --defaults --deliver subject')
     const cat = () => nats('stream cat LAST --consumer C --raw')
-    expect((await cat()).stderr).toContain('which it does not get, may be shown')
+    expect((await cat()).stderr).toContain('may include earlier messages that it will not receive')
 
     await nats('consumer next LAST C --count 2')
     await storeNumbers('last.a', 1, 3)

@@ -16,7 +16,7 @@ testRefusals('stream', [
   ['edit S --max-msgs 9223372036854775808 --force', '--max-msgs: "9223372036854775808" is not'],
   ['copy S', "required argument 'destination'"],
   ['purge S --seq 3 --keep 2 --force', '--seq'],
-  ['graph', 'at a terminal only'],
+  ['graph', 'a graph needs a terminal'],
   ['rmm S x --force', 'id: "x" is not a sequence'],
   ['get S x', 'is not a sequence'],
   ['get S 0', 'sequences start at 1'],

@@ -76,7 +76,7 @@ describe('answers are checked at once', () => {
       ['did you mean "late.>"', ''],
       ['Subjects', `late${ENTER}`],
       ['Replication', `3${ENTER}`],
-      ['the same one to keep it', ''],
+      ['repeat this one to keep it', ''],
       ['Replication', `3${ENTER}`],
       ['Duplicate tracking', `1h${ENTER}`],
       ['larger then max age', ''],
@@ -134,7 +134,7 @@ describe('stream add at a terminal', () => {
     await answer(running, [
       ['? for help', ''],
       ['Stream Name', ENTER],
-      ['a name has no spaces', `WIZ${ENTER}`],
+      ['a name must not contain spaces', `WIZ${ENTER}`],
       ['Subjects', `wiz.>,wiz2${ENTER}`],
       ['Storage', DOWN + ENTER],
       ['Replication', ENTER],

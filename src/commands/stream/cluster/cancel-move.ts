@@ -39,7 +39,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
     const info = await streamInfo(api, stream).catch((error) => {
       // A stuck move can leave a stream without a leader.
       if (!flags.force || flags['dry-run'] || error.exitCode === ExitCode.NotFound) throw error
-      this.inform(`Stream ${stream}: not checked what is cancelled: ${error.message}`)
+      this.inform(`Stream ${stream}: not checked which move this cancels: ${error.message}`)
       return undefined
     })
     if (info) {
@@ -75,7 +75,7 @@ function checkCancellable({config, cluster}: StreamInfo, isForced: boolean): voi
   if (!cluster.desired && !isForced) throw new CliError(`stream is not busy moving: ${config.name}`)
   if (cluster.desired && !cluster.desired.origin) {
     throw new CliError(`stream "${config.name}" is being evacuated, which cannot be cancelled`, {
-      hint: 'start the servers that are down, so that it can end; then evacuate the new server if necessary',
+      hint: 'start the servers that are down, so that the evacuation can finish; then evacuate the new server if necessary',
     })
   }
 }

@@ -56,7 +56,7 @@ export async function readCounter(
   const header = (name: string) => headers?.find(([given]) => given === name)?.[1]
   const value = readInteger(readObject(Buffer.from(data).toString())?.val)
   if (value === undefined) {
-    throw new CliError(`the newest message on ${subject} is no counter`, {
+    throw new CliError(`the last message on ${subject} is not a counter`, {
       exitCode: ExitCode.Partial,
     })
   }
@@ -102,7 +102,7 @@ export async function addTo(api: JetStreamApi, subject: string, amount: Integer)
   const value = readInteger((ack as {val?: unknown}).val)
   if (value !== undefined) return value
   throw new CliError(
-    `the stream ${ack.stream} took it as a message, not as an increment of a counter`,
+    `the stream ${ack.stream} stored it as an ordinary message, not as a counter increment`,
   )
 }
 

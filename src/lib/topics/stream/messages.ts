@@ -108,7 +108,7 @@ export class MessageWriter {
 
 export const consumerFlag = textFlag(
   'CONSUMER',
-  'Only what this consumer has not finished, from its ack floor on, without consuming it',
+  "Only messages after this consumer's ack floor, without consuming them",
 )
 
 export const rangeFlags = {

@@ -19,7 +19,7 @@ export function checkName(
   const Refusal = kind === 'stream' ? InvalidArgument : UsageError
   throw new Refusal(
     `${quote(name)} is not a valid ${kind} name`,
-    `a name has no spaces, dots, slashes, * or >, and at most ${MAX_LENGTH} bytes`,
+    `a name must not contain spaces, dots, slashes, * or >, and must be at most ${MAX_LENGTH} bytes`,
   )
 }
 

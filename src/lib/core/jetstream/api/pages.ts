@@ -90,8 +90,8 @@ export async function collectPages<T>(
     const found =
       listing.items.length + listing.missing.length + Object.keys(listing.offline).length
     if (Number(total) > 0 && found === 0) {
-      throw new CliError(`the server announces ${total} ${key} and lists none of them`, {
-        hint: 'its answer contradicts itself: see the whole of it with --trace',
+      throw new CliError(`the server reports ${total} ${key}, but lists none of them`, {
+        hint: "use --trace to see the server's response",
       })
     }
 

@@ -19,7 +19,7 @@ export type PickOptions = {
 /** The flag `--all` of commands that ask for confirmation. */
 export const offerAll = Flags.boolean({
   char: 'a',
-  summary: 'Also offer the streams of buckets and object stores in the list to choose from',
+  summary: 'Include the streams of buckets and object stores in the prompt',
 })
 
 /**

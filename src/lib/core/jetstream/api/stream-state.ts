@@ -99,7 +99,9 @@ export async function currentEnd(api: JetStreamApi, stream: string, reporter: Re
     return {state, end: state.lastSequence}
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
-    reporter.inform(`${(error as Error).message}: the end is where the consumer has no more`)
+    reporter.inform(
+      `${(error as Error).message}: reading until the consumer has no pending messages`,
+    )
     return {end: 'pending' as const}
   }
 }

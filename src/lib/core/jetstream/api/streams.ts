@@ -115,7 +115,7 @@ const ENVELOPE = ['type', 'total', 'offset', 'limit', 'did_create']
 export function readStreamInfo(answer: Json): StreamInfo {
   const {config, state} = answer
   if (!isObject(config) || typeof config.name !== 'string') {
-    throw new CliError('cannot read the answer about a stream: it has no configuration')
+    throw new CliError('cannot read the stream information: it has no configuration')
   }
 
   const info = Object.fromEntries(Object.entries(answer).filter(([key]) => !ENVELOPE.includes(key)))

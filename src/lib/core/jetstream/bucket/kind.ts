@@ -56,7 +56,7 @@ export function checkBucket(name: string): string {
   if (/^[\w-]+$/.test(name)) return name
   throw new InvalidArgument(
     `${quote(name)} is not a valid bucket name`,
-    'a name has letters, digits, _ and - only',
+    'a name may contain only letters, digits, _ and -',
   )
 }
 
@@ -93,7 +93,7 @@ export function describeOtherKind(name: string, streams: string[]): string | und
   if (streams.includes(name)) return `${name} is a stream: ${shellLine`nats stream info ${name}`}`
   const kind = [KV, OBJECT].find(({prefix}) => streams.includes(prefix + name))
   return (
-    kind && `${name} is a bucket of \`nats ${kind.topic}\`; its stream is ${kind.prefix}${name}`
+    kind && `${name} is managed with \`nats ${kind.topic}\`; its stream is ${kind.prefix}${name}`
   )
 }
 
@@ -155,7 +155,7 @@ export async function pickBucket(
  */
 export const removalFlags = (name: string) => ({
   ...confirmation,
-  whole: Flags.boolean({summary: `Delete the whole bucket, as without ${name}`}),
+  whole: Flags.boolean({summary: `Delete the whole bucket, the same as omitting ${name}`}),
 })
 
 /**
@@ -166,7 +166,7 @@ export const removalFlags = (name: string) => ({
 export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): name is undefined {
   if (name !== undefined && whole) {
     throw new UsageError(
-      `--whole deletes the bucket, and ${quote(name)} names something in it`,
+      `--whole deletes the bucket, so it cannot be used with ${quote(name)}`,
       'leave out one of them',
     )
   }

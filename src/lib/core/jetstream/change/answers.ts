@@ -54,7 +54,7 @@ export async function askQuestions<Options extends object, Question extends {opt
       }
 
       for (const text of objections) show(text)
-      show('Give another answer, or the same one to keep it')
+      show('Give another answer, or repeat this one to keep it')
       previous = options
     }
   }

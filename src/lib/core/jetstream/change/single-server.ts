@@ -50,7 +50,7 @@ export async function checkReplicasPossible(api: JetStreamApi, config: StreamCon
 
   const announced = findOwnServer(api)?.connect_urls?.length ?? Infinity
   if (announced >= replicas || placement?.cluster) return undefined
-  return `${problem} the cluster announces ${counted(announced, 'server')}`
+  return `${problem} the cluster reports ${counted(announced, 'server')}`
 }
 
 /**
@@ -74,6 +74,6 @@ export async function checkReplicaChange(
   if ((await sendStreamUpdate(api, toUpdatedConfig(before), announcement)).cluster) return
 
   const error = refuseReplicas()
-  error.hint = 'a single server holds one replica: use --replicas 1'
+  error.hint = 'a single server can hold only one replica: use --replicas 1'
   throw error
 }

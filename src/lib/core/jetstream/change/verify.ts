@@ -86,6 +86,6 @@ export function findDropped(
   if (missing.length === 0) return undefined
   return new CliError(`${result} the server ignored ${missing.join(', ')}`, {
     exitCode,
-    hint: 'the server is too old for this: update it, or omit it',
+    hint: 'the server is too old for this setting: update the server, or omit the setting',
   })
 }

@@ -168,18 +168,18 @@ const CHECKS: {
     (value) => typeof value === 'string' && isName(value),
     'a name without spaces, dots, slashes, * and >',
   ],
-  text: [isText, `a text of at most ${MAX_SUBJECT_LENGTH} bytes`],
+  text: [isText, `a string of at most ${MAX_SUBJECT_LENGTH} bytes`],
   flag: [(value) => typeof value === 'boolean', 'true or false'],
   duration: [isDuration, 'a duration: 1h30m, or a whole number of nanoseconds from 0 up'],
   time: [
     (value) => typeof value === 'string' && toRfc3339(value) === value,
     'a time: 2026-01-02T03:04:05Z',
   ],
-  texts: [isListOf(isText), `a list of texts of at most ${MAX_SUBJECT_LENGTH} bytes`],
+  texts: [isListOf(isText), `a list of strings of at most ${MAX_SUBJECT_LENGTH} bytes`],
   durations: [isListOf(isDuration), 'a list of durations'],
   notes: [
     (value) => isObject(value) && Object.values(value).every((v) => typeof v === 'string'),
-    'texts by name',
+    'a map of strings',
   ],
 }
 

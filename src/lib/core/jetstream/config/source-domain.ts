@@ -12,7 +12,7 @@ export function expandDomain(given: Json): Json {
   const {domain, ...source} = given
   if (domain === null || domain === '') return source
   if (typeof domain !== 'string' || /[\s.*>]/.test(domain)) {
-    throw new UsageError(`domain: ${toJson(domain)} is not a name without spaces, dots, * and >`)
+    throw new UsageError(`domain: ${toJson(domain)} must be a name without spaces, dots, * or >`)
   }
 
   const api = `$JS.${domain}.API`

@@ -107,7 +107,7 @@ export function configFromYaml(text: string, fields: Fields): Json {
     throw new UsageError(`line ${lines.linePos(error.pos[0]).line}: not YAML: ${error.message}`)
   }
   if (document.contents !== null && !isMap(document.contents)) {
-    throw new UsageError('fields are written as NAME: VALUE')
+    throw new UsageError('fields must have the form NAME: VALUE')
   }
 
   const reviver = (_: unknown, value: unknown) =>

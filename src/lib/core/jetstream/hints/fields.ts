@@ -126,4 +126,4 @@ function isAlwaysFixed(field: string, topic: string): boolean {
 }
 
 const describeFixed = (what: string, topic: string) =>
-  `leave the flag out: ${what} cannot be changed after \`nats ${topic} add\`; another value needs a new ${topic === 'kv' || topic === 'object' ? 'bucket' : topic}`
+  `omit the flag: ${what} cannot be changed after \`nats ${topic} add\`; to use another value, create a new ${topic === 'kv' || topic === 'object' ? 'bucket' : topic}`

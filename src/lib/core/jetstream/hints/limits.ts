@@ -55,7 +55,7 @@ export async function explainFull({api, stream, description}: Failure) {
 }
 
 const ANY_CONSUMER_LIMIT =
-  'the limit is that of the stream or the account; without one, servers since 2.15 allow 1,000 consumers per stream'
+  'the limit is set by the stream or the account; without one, servers since 2.15 allow 1,000 consumers per stream'
 
 /** Explains error 10026: a stream has too many consumers, or its configuration allows too many. */
 export async function explainConsumerLimit(failure: Failure): Promise<string> {

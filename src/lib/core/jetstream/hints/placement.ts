@@ -46,12 +46,13 @@ function listReasons(failure: Failure, config: StreamConfig): string[] {
     'peer offline': 'servers are offline: start those that `nats server doctor` names',
     'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${findServerLimit(config)} of the servers`)}`,
     'server tag not unique':
-      'each replica needs a server with another value of the unique_tag: add such servers',
-    'exclude tag set': 'servers with the tag !jetstream take no streams: remove it from them',
-    'miscellaneous issue': `a server has just started, or has reached ${MAX_HA_ASSETS}: its log says so`,
+      'each replica needs a server with a different value of the unique_tag: add such servers',
+    'exclude tag set':
+      'servers with the tag !jetstream do not host streams: remove the tag from them',
+    'miscellaneous issue': `a server has just started, or has reached ${MAX_HA_ASSETS}: check its log`,
     'jetstream not enabled in cluster': 'no server of the cluster has JetStream: enable it',
-    'tags not matched': `servers without the tag ${readTags('not matched')} cannot take it: ${otherTags}`,
-    'tags excluded': `servers with the tag ${readTags('excluded')} cannot take it: ${otherTags}`,
+    'tags not matched': `servers without the tag ${readTags('not matched')} cannot host it: ${otherTags}`,
+    'tags excluded': `servers with the tag ${readTags('excluded')} cannot host it: ${otherTags}`,
   }
   return Object.entries(reasons).flatMap(([words, hint]) =>
     description.includes(`, ${words}`) ? [hint] : [],
@@ -69,7 +70,7 @@ async function explainClusterSize(failure: Failure, config: StreamConfig): Promi
     const problem =
       replicas > 1
         ? `cluster ${wanted} does not exist, or has fewer than ${replicas} servers with JetStream`
-        : `no server with JetStream is in a cluster ${wanted}`
+        : `no server with JetStream is in a cluster named ${wanted}`
     const own = server?.cluster && suggestValue(failure, 'placement.cluster', server.cluster)
     return own ? `${problem}: for the cluster of this server, ${own}` : problem
   }
@@ -89,7 +90,7 @@ export const SERVER_IS_FULL =
 export async function explainResources(failure: Failure): Promise<string | undefined> {
   if (isRestore(failure)) return SERVER_IS_FULL
 
-  const tooMany = `a server has as many replicated streams and consumers as it may: raise ${MAX_HA_ASSETS}`
+  const tooMany = `a server has reached its limit of replicated streams and consumers: raise ${MAX_HA_ASSETS}`
   if (isUpdate(failure)) return tooMany
   if (failure.action !== 'consumer') return undefined
 

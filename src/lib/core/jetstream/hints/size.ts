@@ -173,5 +173,5 @@ function explainUsage(failure: Failure, config: StreamConfig, {account, stored}:
     flag ? `lower ${flag}` : 'lower the size limit of a stream',
     `raise ${findServerLimit(config)} in its configuration`,
   )
-  return `the server has too little ${storage} storage left, whatever the account allows: ${remedy}`
+  return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}`
 }

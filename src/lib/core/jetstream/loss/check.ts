@@ -49,7 +49,7 @@ export function checkAsAnnounced(loss: Loss, announced: Loss): void {
     throw conflict(`it received messages meanwhile: this would delete ${numbers}`)
   }
   if (loss.positions > announced.positions) {
-    throw conflict('it got consumers meanwhile, which this deletes')
+    throw conflict('consumers were added meanwhile, which this would delete')
   }
 }
 

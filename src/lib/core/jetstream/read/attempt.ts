@@ -440,13 +440,17 @@ class Attempt implements OrderedReader {
         {...slice, start: plan.start},
         position,
       )
-      if (position !== session.position) this.disagreements = 0
-      else if (isEnd) this.end({kind: 'done'})
-      else if (++this.disagreements > MAX_DISAGREEMENTS) this.lost('the consumer lacks messages')
+      if (position !== session.position) {
+        this.disagreements = 0
+      } else if (isEnd) {
+        this.end({kind: 'done'})
+      } else if (++this.disagreements > MAX_DISAGREEMENTS) {
+        this.lost('the consumer has not delivered all messages')
+      }
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error
       session.reporter.inform(
-        `${(error as Error).message}: the end is where the consumer has no more`,
+        `${(error as Error).message}: reading until the consumer has no pending messages`,
       )
       plan.trustsConsumer = true
       this.wasRefused = true
@@ -472,6 +476,6 @@ class Attempt implements OrderedReader {
     plan.lostEarly++
     if (plan.mode === 'push') plan.mode = 'pull'
     else if (consumer.isCutShort()) plan.mode = 'single'
-    this.lost('the consumer has fallen silent')
+    this.lost('the consumer has stopped responding')
   }
 }

@@ -39,7 +39,7 @@ export function checkPosition(
   } else if (isBeyond(sequence, end)) {
     throw new UsageError(
       `${describeBeyond(flag, sequence, end)}, and looks like a time`,
-      `a number is a sequence; for a time, write ${flag} ${time}`,
+      `a number is read as a sequence; for a time, write ${flag} ${time}`,
     )
   }
 }

@@ -72,7 +72,7 @@ export async function getDirect(
   const message = readDirectMessage({headers, body: Buffer.from(answer.data)})
   if (message) return message
 
-  const {code = 0, description = 'it makes no sense'} = answer.headers ?? {}
+  const {code = 0, description = 'invalid response'} = answer.headers ?? {}
   if (code === 404) return undefined
   throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
 }

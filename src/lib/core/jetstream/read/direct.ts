@@ -103,7 +103,7 @@ async function recover(session: ReadSession, cause: CliError): Promise<void> {
 
   if (session.state?.allowsDirect === false) {
     throw new CliError(`stream ${stream} does not allow direct gets`, {
-      hint: `leave out --direct, or allow them: ${shellLine`nats stream edit ${stream} --allow-direct`}`,
+      hint: `omit --direct, or allow direct gets: ${shellLine`nats stream edit ${stream} --allow-direct`}`,
     })
   }
 }
@@ -120,7 +120,7 @@ async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
     reporter.inform(
-      `${(error as Error).message}: the end is where the server that answers has no more`,
+      `${(error as Error).message}: reading until the responding server has no more messages`,
     )
     return true
   }
@@ -197,7 +197,7 @@ class Batch implements Listener {
       return
     }
     if (answer.previous !== this.previous) {
-      this.lost('messages were lost on the way')
+      this.lost('messages were lost in transit')
       return
     }
 
@@ -255,14 +255,14 @@ function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
  * @throws CliError if the stream refuses the request
  */
 function readOutcome(frame: Frame, stream: string): Outcome {
-  const {code = 0, description = 'it makes no sense'} = readStatus(frame) ?? {}
+  const {code = 0, description = 'invalid response'} = readStatus(frame) ?? {}
   const pending = Number(
     /^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0,
   )
   if (code === 204) return pending > 0 ? 'more' : 'all'
   if (code === 404) return 'all'
   if (code === 503) {
-    return new CliError('the stream is out of reach', {exitCode: ExitCode.NoResponders})
+    return new CliError('the stream is unreachable', {exitCode: ExitCode.NoResponders})
   }
   if (code !== 413) {
     throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)

@@ -78,7 +78,9 @@ export async function chooseGetter(
   }
 
   const reason =
-    retention === 'workqueue' ? 'a work queue allows no' : 'this server deletes dead messages for a'
+    retention === 'workqueue'
+      ? 'a work queue does not allow a'
+      : 'this server would delete failed messages when it creates a'
   throw new CliError(denial, {
     exitCode: ExitCode.Auth,
     hint: `${reason} temporary consumer: ${PERMISSION_HINT}`,

@@ -13,7 +13,7 @@ import {listUnlessHarmful} from './subjects.ts'
 const ROUNDS = 3
 /** Concurrent requests for single messages. */
 const FETCHES = 100
-const MAY_BE_MISSING = 'what is overwritten all the time may be missing'
+const MAY_BE_MISSING = 'values that are constantly overwritten may be missing'
 
 type Source = Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'state'>
 

@@ -251,7 +251,7 @@ export class OrderedConsumer {
     this.silent = 0
     if (!this.delivery.read(frame)) return this.handleStatus(frame)
     if (this.delivery.consumerSequence !== this.delivered + 1) {
-      return this.reader.lost('messages were lost on the way')
+      return this.reader.lost('messages were lost in transit')
     }
 
     this.delivered++
@@ -294,7 +294,7 @@ export class OrderedConsumer {
 
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
     if (newest > this.delivered) {
-      this.reader.lost('messages were lost on the way')
+      this.reader.lost('messages were lost in transit')
     } else if (answerTo) {
       this.handleFlowControl(answerTo, frame.reply !== '')
     } else if (meaning === 'expired' || meaning === 'complete') {
@@ -304,7 +304,7 @@ export class OrderedConsumer {
         new CliError(`stream ${this.options.stream} cannot be read: ${description} (${code})`),
       )
     } else if (meaning !== 'alive') {
-      this.reader.lost(description.toLowerCase() || 'the consumer is out of reach')
+      this.reader.lost(description.toLowerCase() || 'the consumer is unreachable')
     } else {
       if (this.remaining > 0 && !this.isPaused) this.stalled++
       this.reader.idle()

@@ -27,7 +27,7 @@ export function refuseOversized(
   if (size <= limit) return
 
   throw new OversizedMessageError(
-    `the message with sequence ${sequence} of stream ${stream} has ${bytes(size)}, more than the max_payload of the leaf node (${bytes(limit)})`,
+    `the message with sequence ${sequence} of stream ${stream} is ${bytes(size)}, more than the max_payload of the leaf node (${bytes(limit)})`,
     {
       exitCode: ExitCode.Timeout,
       hint: 'each attempt to read it closes the leaf node connection: raise max_payload there, or connect to a server of the stream',

@@ -123,7 +123,7 @@ export class ReadSession {
 
     this.outage.end()
     this.reporter.inform(
-      `Reading goes on after sequence ${this.position}: ${describeError(cause).message}`,
+      `Reading resumes after sequence ${this.position}: ${describeError(cause).message}`,
     )
   }
 
@@ -186,7 +186,7 @@ export class ReadSession {
     const {api, stream, signal, outage} = this
     signal.throwIfAborted()
     if (isNotFound(error)) {
-      const message = `the stream ${stream} is gone, it was deleted while it was read`
+      const message = `the stream ${stream} was deleted while it was being read`
       throw new NotFoundError(message, this.describeProgress())
     }
     if (isFinal(error)) throw error

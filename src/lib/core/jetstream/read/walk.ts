@@ -62,7 +62,7 @@ class Walker {
     const isShort = !this.isOver && session.position < last
     if (getter.mayBeBehind && isShort) {
       session.reporter.inform(
-        `${slice.stream} was read with direct gets: the end is where a replica has no more`,
+        `${slice.stream} was read with direct gets: the newest messages may be missing if a replica is behind`,
       )
     }
     return undefined

@@ -26,8 +26,7 @@ export const streamsArg = Args.string({
 /** The flag `--all` of commands that take patterns for streams. */
 export const matchAll = {
   ...offerAll,
-  summary:
-    'Include the streams of buckets and object stores in patterns and in the list to choose from',
+  summary: 'Include the streams of buckets and object stores in patterns and in the prompt',
 }
 
 export const consumersArgs = {
@@ -167,8 +166,7 @@ function select(kind: Kind, words: string[], offered: (pattern: string) => strin
   return [...new Set(selected)].sort()
 }
 
-const UNQUOTED =
-  'write patterns in quotes; without them, the shell replaces them with the names of files'
+const UNQUOTED = 'write patterns in quotes; without them, the shell replaces them with file names'
 
 /** @throws UsageError for the name of an existing file that is not a valid name on the server */
 function refuseFile(word: string): void {

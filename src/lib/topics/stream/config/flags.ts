@@ -248,7 +248,7 @@ function changeSubjects({name, subjects, sources}: StreamConfig, options: Stream
   for (const subject of removed) {
     if (added.includes(subject)) {
       throw new UsageError(
-        `--add-subject and --remove-subject both have ${quote(subject)}`,
+        `${quote(subject)} cannot be in both --add-subject and --remove-subject`,
         'give one of them',
       )
     }

@@ -64,7 +64,7 @@ describe('collectPages', () => {
     {total: 5, limit: 2},
   ])('does not treat %j as an empty listing', async (answer) => {
     await expect(collectPages(async () => answer, 'streams')).rejects.toThrow(
-      `the server announces ${answer.total} streams and lists none of them`,
+      `the server reports ${answer.total} streams, but lists none of them`,
     )
   })
 

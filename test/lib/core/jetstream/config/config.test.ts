@@ -245,23 +245,23 @@ describe('configFaults', () => {
     ],
     [
       {name: 'A', subjects: 'a'},
-      '/subjects: must be a list of texts of at most 4096 bytes but is "a"',
+      '/subjects: must be a list of strings of at most 4096 bytes but is "a"',
     ],
     [{name: 'A', placement: 'C1'}, '/placement: must be an object but is "C1"'],
     [
       {name: 'A', placement: {tags: [1]}},
-      '/placement/tags: must be a list of texts of at most 4096 bytes but is [1]',
+      '/placement/tags: must be a list of strings of at most 4096 bytes but is [1]',
     ],
     [
       {name: 'A', sources: [{name: 'B'}, {name: 'x y'}]},
       '/sources/1/name: must be a name without spaces, dots, slashes, * and > but is "x y"',
     ],
     [{name: 'A', sources: [{}]}, '/sources/0/name: is missing'],
-    [{name: 'A', metadata: {n: 1}}, '/metadata: must be texts by name but is {"n":1}'],
+    [{name: 'A', metadata: {n: 1}}, '/metadata: must be a map of strings but is {"n":1}'],
     [{name: 'A', sealed: 'yes'}, '/sealed: must be true or false but is "yes"'],
     [
       {name: 'A', description: ['x'.repeat(99)]},
-      `/description: must be a text of at most 4096 bytes but is ["${'x'.repeat(58)}…`,
+      `/description: must be a string of at most 4096 bytes but is ["${'x'.repeat(58)}…`,
     ],
   ])('of a stream: %j', (config, fault) =>
     expect(configFaults(config as never, STREAM_FIELDS)).toEqual([fault]),

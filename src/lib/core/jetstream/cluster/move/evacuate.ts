@@ -49,7 +49,7 @@ export async function finishEvacuation<T extends Evacuated>(
     const problem = `has only ${peers.length} of ${replicas} replicas: ${peers.join(', ')}`
     throw new CliError(`${group.title} has left ${begun.peer}, but ${problem}`, {
       exitCode: ExitCode.Partial,
-      hint: 'too few servers can take a replica; add one, or lower --replicas',
+      hint: 'too few servers can host a replica; add a server, or lower --replicas',
       result,
     })
   }

@@ -6,7 +6,7 @@ export const peerArg = Args.string({
 
 export const moveFlags = {
   wait: durationFlag({
-    summary: 'How long to wait for the end of the move; 0 does not wait',
+    summary: 'How long to wait for the move to finish; 0 does not wait',
     default: 300_000,
     defaultHelp: async () => '5m',
   }),

@@ -25,7 +25,8 @@ export type WaitOptions = {timeout: number; signal: AbortSignal}
 export function explainInterrupt(signal: AbortSignal): void {
   signal.addEventListener('abort', () => {
     const reason: CliError = signal.reason
-    reason.hint = 'the servers continue to move the replicas; `nats stream report` shows how far'
+    reason.hint =
+      'the servers continue to move the replicas; `nats stream report` shows the progress'
   })
 }
 
@@ -72,7 +73,7 @@ export async function waitForMove(
     `the move of ${group.title} has not ended after ${goDuration(timeout)}: ${step}`,
     {
       exitCode: ExitCode.Timeout,
-      hint: 'the servers continue it; start those that are down, or raise --wait to wait longer',
+      hint: 'the move continues; start the servers that are down, or raise --wait to wait longer',
       result,
     },
   )
