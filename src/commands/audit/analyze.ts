@@ -51,7 +51,7 @@ export default class AuditAnalyze extends NatsCommand {
       'Show a report written by --save instead of checking an archive',
     ),
     save: optionalTextFlag('FILE', 'Also write the report to a JSON file'),
-    force: {...force, summary: 'Replace the file of --save without confirmation'},
+    force: {...force, summary: 'Replace the --save file without confirmation'},
     markdown: Flags.boolean({summary: 'Print the report as Markdown'}),
     verbose: Flags.boolean({
       summary: 'Show the number of servers, accounts, streams and leaf nodes in the archive',

@@ -45,7 +45,7 @@ export default class ServerExec extends LaunchCommand {
     port: port({summary: 'Port for clients (default: a free one)'}),
     ...serverFlags,
     'no-system-account': Flags.boolean({
-      summary: 'Add no system account user; server 2.9 then accepts any login, too',
+      summary: 'Do not add a system account user; server 2.9 then also accepts any login',
     }),
   }
   static override contradictions = [{'no-restart': ['restart-delay'] as const}]

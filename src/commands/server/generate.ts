@@ -90,7 +90,7 @@ export default class ServerGenerate extends NatsCommand {
     const servers = planServers(templates[template].servers, name, flags)
     const choices = {name, folder, ...(await certificates(template, flags))}
     if (flags.operator !== undefined && template !== 'operator') {
-      throw new UsageError('--operator is for the template operator')
+      throw new UsageError('--operator can only be used with the template "operator"')
     }
 
     if (flags['mem-resolver'] && flags.operator === undefined) {
@@ -206,7 +206,9 @@ async function certificates(
   {cert, key, ca}: Certificates,
 ): Promise<Certificates> {
   if (template !== 'tls') {
-    if (cert ?? key ?? ca) throw new UsageError('--cert, --key and --ca are for the template tls')
+    if (cert ?? key ?? ca) {
+      throw new UsageError('--cert, --key and --ca can only be used with the template "tls"')
+    }
     return {}
   }
 

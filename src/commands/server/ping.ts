@@ -34,7 +34,7 @@ export default class ServerPing extends NatsCommand {
   /** Times are in nanoseconds. */
   async run() {
     const {args, flags} = await this.parse(ServerPing)
-    if (flags.count < 1) throw new UsageError('--count: at least 1 is needed')
+    if (flags.count < 1) throw new UsageError('--count must be at least 1')
 
     const {pinged, rtts, faults} = await this.ping(flags, args.expect || undefined)
 

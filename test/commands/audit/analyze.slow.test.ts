@@ -292,11 +292,7 @@ describe('the report', () => {
     )
     writeFileSync(path, '{}')
 
-    await nats.fails(
-      ['audit', 'analyze', '--load', path],
-      1,
-      'is no report that `nats audit analyze --save` wrote',
-    )
+    await nats.fails(['audit', 'analyze', '--load', path], 1, 'is not a saved audit report')
   })
 
   test('is Markdown, with escaped names', async () => {

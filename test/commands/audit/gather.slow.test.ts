@@ -394,7 +394,9 @@ test('supports an old server without a cluster, and an account name with slashes
   })
 
   const files = await contents(path)
-  expect(files.get('misc/audit_gather_log.log')).toMatch(/S1, version 2\.9\.\d+, knows no RAFTZ\n/)
+  expect(files.get('misc/audit_gather_log.log')).toMatch(
+    /S1, version 2\.9\.\d+, does not support RAFTZ\n/,
+  )
   expect(files.has('accounts/..%2Fa/servers/unclustered__S1/account_info/0001.json')).toBe(true)
   const shown = await sys.json(['server', 'account', 'info', '../a', '--archive', path])
   expect(shown).toMatchObject({account_name: '../a'})

@@ -205,7 +205,7 @@ describe('server cluster', () => {
       await system.nats.fails(
         `server ${line} --js-api-prefix other`,
         2,
-        '--js-api-prefix: the system account only has the JetStream API of its own cluster',
+        '--js-api-prefix: the system account can only use the JetStream API of its own cluster',
       )
     }
   })

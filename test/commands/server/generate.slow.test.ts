@@ -153,8 +153,11 @@ testRefusals('server generate', [
     'x --template cluster --port 65000',
     '--port: "65000" is not a port for clients; give a number from 1 to 60000',
   ],
-  ['x --template cluster --operator O', '--operator is for the template operator'],
-  ['x --template cluster --cert x', '--cert, --key and --ca are for the template tls'],
+  ['x --template cluster --operator O', '--operator can only be used with the template "operator"'],
+  [
+    'x --template cluster --cert x',
+    '--cert, --key and --ca can only be used with the template "tls"',
+  ],
   [
     'x --template tls',
     'cannot prompt for "Certificate of the server"\nnats: hint: pass --cert instead',

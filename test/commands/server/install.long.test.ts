@@ -64,7 +64,7 @@ describe('the release', () => {
     const {stdout, stderr, code} = await nats(install, {env})
     expect(stdout).toBe('')
     expect(stderr).toMatch(
-      /error: \S+\.tar\.gz has a wrong checksum: its SHA-256 is [0-9a-f]{64}, not [0-9a-f]{64}/,
+      /error: checksum mismatch for \S+\.tar\.gz: its SHA-256 is [0-9a-f]{64}, not [0-9a-f]{64}/,
     )
     expect(code).toBe(1)
     expect(await left()).toEqual([])

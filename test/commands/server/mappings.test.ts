@@ -55,7 +55,7 @@ testRefusals('server mappings', [
   ['', 'cannot prompt for "Source subject"\nnats: hint: pass SOURCE instead'],
   ['a', 'cannot prompt for "Destination"\nnats: hint: pass DEST instead'],
   ["'a.*' 'b.{{bogus(1)}}' a.x", 'invalid mapping destination: unknown function in {{bogus(1)}}'],
-  ["'a.*' b.* a.x", 'has a wildcard: name those of SOURCE'],
+  ["'a.*' b.* a.x", 'has a wildcard: refer to the wildcards of SOURCE'],
   ["'a.*' b 'a.*'", 'subject "a.*" has a wildcard'],
   ['a..b c a', 'SOURCE "a..b" has an empty token'],
 ])

@@ -134,7 +134,11 @@ describe('two clusters', () => {
     expect(code).toBe(0)
     expect(await requests()).toBe(before)
 
-    await nats.fails(`server info N2 --monitor ${address('N1')}`, 3, 'has no address of a server')
+    await nats.fails(
+      `server info N2 --monitor ${address('N1')}`,
+      3,
+      'none of the --monitor addresses belongs to a server',
+    )
     await nats.fails(`server info --monitor ${all.join()}`, 2, '--monitor has several servers')
     expect(await nats(`server list 2 --monitor ${address('N1')}`)).toMatchObject({code: 9})
   })

@@ -26,7 +26,7 @@ test('server graph plots a server, and needs a terminal', async () => {
       code: 0,
     })
   }
-  await system.fails('server graph old', 2, 'a graph can be drawn at a terminal only')
+  await system.fails('server graph old', 2, 'a graph needs a terminal')
 })
 
 test('top and graph need no name for a single server', async () => {

@@ -77,8 +77,8 @@ test('prints a generated password, which the server accepts', async () => {
 
 testRefusals('server passwd', [
   ['', 'cannot prompt for "Password"\nnats: hint: pass --pass instead'],
-  ['--pass 123456789', 'a password has at least 10 characters'],
-  [['--pass', 'é'.repeat(37)], 'a password has at most 72 bytes'],
+  ['--pass 123456789', 'the password must be at least 10 characters long'],
+  [['--pass', 'é'.repeat(37)], 'the password must be at most 72 bytes long'],
   ['--pass 1234567890 --cost 3', '--cost: "3" is not a bcrypt cost; give a number from 4 to 31'],
   ['--pass 1234567890 --cost 32', '--cost: "32" is not a bcrypt cost'],
   ['--pass 1234567890 --generate', '--generate and --pass contradict each other'],

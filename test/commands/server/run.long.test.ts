@@ -330,7 +330,7 @@ describe('failures', () => {
     expect(stdout).toBe('')
     expect(stderr).toMatch(/error: .*address already in use/)
     expect(stderr).toContain(
-      'hint: another program listens there; choose another port with --port, 0 for a free one',
+      'hint: another program listens there; choose another port with --port, or 0 for a free one',
     )
     expect(code).toBe(1)
   })

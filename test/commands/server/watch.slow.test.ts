@@ -115,7 +115,7 @@ describe('server watch', () => {
     await system.nats.fails(
       'server watch api requests --rate 0',
       2,
-      '--rate: more than 0s is needed',
+      '--rate must be greater than 0',
     )
   })
 })

@@ -61,7 +61,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     if ((key === undefined) !== (cert === undefined)) {
       throw new UsageError(
         '--https-key and --https-certificate only work together',
-        'give both, or none',
+        'give both, or neither',
       )
     }
 

@@ -47,7 +47,10 @@ export default class ServerClusterBalance extends NatsCommand {
     const {args, flags} = await this.parse(ServerClusterBalance)
     const {account, subject, kind: kinds, idle = 0, cluster, 'server-name': server} = flags
     if (subject && !account) {
-      throw new UsageError('--subject needs --account', 'servers only search one account')
+      throw new UsageError(
+        '--subject needs --account',
+        'servers can search only one account at a time',
+      )
     }
     const {timeout} = await this.settings()
     const choice = {cluster, server, account, subject, kinds, idle}

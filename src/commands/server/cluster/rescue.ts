@@ -120,7 +120,7 @@ async function chooseQuorum(
   if (flags.quorum !== undefined) {
     if (flags.quorum <= largest) return flags.quorum
     throw new UsageError(
-      `--quorum: ${flags.quorum} is more than the running servers or the current quorum`,
+      `--quorum: ${flags.quorum} exceeds the number of running servers or the current quorum`,
       wanted,
     )
   }

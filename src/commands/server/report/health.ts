@@ -45,7 +45,7 @@ export default class ServerReportHealth extends ReportCommand {
     'server-only': Flags.boolean({
       char: 'S',
       allowNo: true,
-      summary: 'Check no streams and consumers',
+      summary: 'Do not check streams and consumers',
     }),
     account: optionalTextFlag('ACCOUNT', 'Check only the streams of this account'),
     stream: optionalTextFlag('STREAM', 'Check only this stream of the account'),

@@ -151,7 +151,7 @@ export class Archive implements Servers {
     )
     const of = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
     throw new NotFoundError(
-      `the archive ${quote(this.path)} has no ${REQUEST_KINDS[kind].file} of ${of}`,
+      `the archive ${quote(this.path)} does not contain ${REQUEST_KINDS[kind].file} for ${of}`,
     )
   }
 

@@ -18,7 +18,7 @@ export function readNamedDomain(settings: Settings): string | undefined {
   const domain = readDomain(prefix.value)
   if (domain !== undefined) return domain
   throw new UsageError(
-    `${describeSource(prefix, 'js-api-prefix')}: the system account only has the JetStream API of its own cluster, and of domains`,
+    `${describeSource(prefix, 'js-api-prefix')}: the system account can only use the JetStream API of its own cluster or of a domain`,
     'remove it, or name a domain with --js-domain',
   )
 }

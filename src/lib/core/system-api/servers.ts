@@ -171,7 +171,7 @@ export function noUsableAnswer(faults: AnswerFault[]): CliError {
   return new CliError(`no server could answer: ${describeFaults(faults)}`, {
     exitCode: isSilent ? ExitCode.Timeout : ExitCode.Failed,
     hint: faults.some(mayBeTooLarge)
-      ? 'connect to that server itself, or ask for fewer details'
+      ? 'connect to that server directly, or ask for fewer details'
       : undefined,
   })
 }
@@ -191,7 +191,7 @@ export function noSuchServer(select: ServerSelection, names: string[], silent = 
   if (silent > 0) {
     return new CliError(`no server with ${describeSelection(select)} answered`, {
       exitCode: ExitCode.Timeout,
-      hint: `${counted(silent, 'server')} did not answer at all; those that did are ${known}`,
+      hint: `${counted(silent, 'server')} did not answer at all; these answered: ${known}`,
     })
   }
 

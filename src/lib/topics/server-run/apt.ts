@@ -21,7 +21,7 @@ export async function fetchPackage(
 ): Promise<string> {
   const source = await debianSource()
   if (!source) {
-    throw new CliError("apt has no source of Debian's packages here", {
+    throw new CliError('apt has no Debian package source on this machine', {
       exitCode: ExitCode.Unreachable,
     })
   }

@@ -123,7 +123,7 @@ async function clusterFormed(
   if (await poll(isFormed, {timeout: within, interval: 50, until: Boolean, signal})) return
 
   throw new ClusterNotFormed(
-    `the ${servers.length} servers formed no JetStream cluster within ${within / 1000} seconds`,
+    `the ${servers.length} servers did not form a JetStream cluster within ${within / 1000} seconds`,
   )
 }
 

@@ -215,12 +215,12 @@ export const serverFlags = {
   }),
   'restart-delay': durationFlag({
     summary:
-      'Restart every server that ends after this time (default: 2s, only after a crash or kill -9)',
+      'Restart any server that exits, after this delay (default: 2s, only after a crash or kill -9)',
   }),
   'no-restart': Flags.boolean({summary: 'Do not restart a server that crashes or is killed'}),
   apply: repeatable(
     'PATH',
-    'Apply this file or folder, again whenever it changes. Without --config, it enables JetStream',
+    'Apply this file or folder, and again whenever it changes. Without --config, it enables JetStream',
   ),
   'http-port': portFlag({summary: 'Port for HTTP monitoring, 0 for a free one'}),
   name: textFlag('NAME', 'Name of the server, or NAME-1, NAME-2, … in a cluster'),

@@ -92,7 +92,7 @@ export async function fetchRelease(
   const sum = await withRetries(() => download(`${release}/${file}`, archive, network), network)
   if (sum !== published.get(file)) {
     throw new CliError(
-      `${file} has a wrong checksum: its SHA-256 is ${sum}, not ${published.get(file)}`,
+      `checksum mismatch for ${file}: its SHA-256 is ${sum}, not ${published.get(file)}`,
       {
         hint: 'the download is damaged or was changed; try again',
       },

@@ -282,5 +282,5 @@ function takenHint(port?: number, httpPort?: number): string {
   const named = [port !== undefined && '--port', httpPort !== undefined && '--http-port']
     .filter(Boolean)
     .join(' or ')
-  return `another program listens there; choose another port${named && ` with ${named}`}, 0 for a free one`
+  return `another program listens there; choose another port${named && ` with ${named}`}, or 0 for a free one`
 }

@@ -10,8 +10,12 @@ const MAX_BYTES = 72
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
 
 export function findPasswordProblem(password: string): string | undefined {
-  if ([...password].length < MIN_LENGTH) return `a password has at least ${MIN_LENGTH} characters`
-  if (Buffer.byteLength(password) > MAX_BYTES) return `a password has at most ${MAX_BYTES} bytes`
+  if ([...password].length < MIN_LENGTH) {
+    return `the password must be at least ${MIN_LENGTH} characters long`
+  }
+  if (Buffer.byteLength(password) > MAX_BYTES) {
+    return `the password must be at most ${MAX_BYTES} bytes long`
+  }
   return undefined
 }
 

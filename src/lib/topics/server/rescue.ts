@@ -107,10 +107,13 @@ export async function readSettledViews(servers: Servers): Promise<MetaView[]> {
   const views = await readViews(servers)
   if (isSettled(views)) return views
 
-  throw new CliError('the servers name a leader, but it or most of its followers do not respond', {
-    exitCode: ExitCode.Timeout,
-    hint: 'they may be running and cut off from this connection; see nats server report jetstream',
-  })
+  throw new CliError(
+    'the servers report a leader, but it or most of its followers do not respond',
+    {
+      exitCode: ExitCode.Timeout,
+      hint: 'they may be running but unreachable; see nats server report jetstream',
+    },
+  )
 }
 
 /** Undefined if none is elected in time. */

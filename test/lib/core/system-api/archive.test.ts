@@ -128,12 +128,12 @@ test('selects servers, and reports errors in responses', async () => {
     'there is no server with name N',
   )
   await expect(ask({kind: 'JSZ', options: {account: 'APP'}})).rejects.toThrow(
-    'has no jetstream_info of account APP',
+    'does not contain jetstream_info for account APP',
   )
 })
 
 test('a server that lacks one kind of response is still known', async () => {
-  const missing = 'has no routes of N1: it is not in the archive'
+  const missing = 'does not contain routes for N1: it is not in the archive'
   for (const select of [{name: 'N1'}, {id: 'N1'}, {tags: ['az:1']}]) {
     await expect(ask({kind: 'ROUTEZ', select})).rejects.toThrow(missing)
     expect(await ask({kind: 'STATSZ', select})).toMatchObject({

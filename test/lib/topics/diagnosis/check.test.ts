@@ -39,7 +39,7 @@ test.each<[warn: number | undefined, critical: number | undefined, limits: objec
 
 test('rejects an alert before its warning, unless low values can be bad', () => {
   expect(() => readLimits({a: 2, b: 1}, 'a', 'b')).toThrow(
-    '--a is above --b: the warning would come after the alert',
+    '--a is above --b: the warning would come after the critical alert',
   )
   expect(() => readLimits({a: 1, b: 2}, 'a', 'b', {isLow: true})).toThrow('--a is below --b')
   expect(readLimits({a: 2, b: 1}, 'a', 'b', {})).toMatchObject({warn: 2, critical: 1})

@@ -62,18 +62,18 @@ checks:
   ).rejects.toThrow(`F:1:10: context not found: "nosuch"
 F:3:21: kind: "conection" is not valid; did you mean connection?
 F:4:32: a check has no "propertys"; did you mean properties?
-F:5:44: a check of kind stream has the property stream
+F:5:44: a check of kind stream needs the property stream
 F:5:57: a check of kind stream has no "streem"; did you mean stream?
 F:5:83: msgs-critical: "many" is not a count; give a whole number from 0 up, for example 1000 or 10k
-F:6:70: mem-warn is above mem-critical: the warning would come after the alert
-F:7:67: subject "a b" contains white space; write it like "a.b"
+F:6:70: mem-warn is above mem-critical: the warning would come after the critical alert
+F:7:67: subject "a b" contains whitespace; write it like "a.b"
 F:9:5: two checks are called "f"; give one another name
 F:10:5: a check has a name`))
 
 test.each([
-  ['', 'F:1:1: a configuration is written as lines of NAME: VALUE'],
-  ['checks: 1', 'F:1:9: checks is a list, for example - name: orders'],
-  ['- a', 'F:1:1: a configuration is written as lines of NAME: VALUE'],
+  ['', 'F:1:1: a configuration must be a mapping, with lines of NAME: VALUE'],
+  ['checks: 1', 'F:1:9: checks must be a list, for example - name: orders'],
+  ['- a', 'F:1:1: a configuration must be a mapping, with lines of NAME: VALUE'],
   ['checks: [', 'F:1:10: not YAML'],
   ['#'.repeat(2 ** 20 + 1), '"F" is too large: the maximum is 1 MiB'],
 ])('rejects %j', (text, message) => expect(read(text)).rejects.toThrow(message))

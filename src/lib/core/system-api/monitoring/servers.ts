@@ -175,8 +175,8 @@ class Round {
 
     const names = [...this.identified.values()].map(({server}) => server.name).toSorted()
     return new NotFoundError(
-      `--monitor has no address of a server with ${describeSelection(this.question.select ?? {})}`,
-      `its addresses are those of ${names.join(', ')}`,
+      `none of the --monitor addresses belongs to a server with ${describeSelection(this.question.select ?? {})}`,
+      `the addresses of --monitor belong to ${names.join(', ')}`,
     )
   }
 }

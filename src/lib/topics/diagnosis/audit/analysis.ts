@@ -157,7 +157,7 @@ const ANALYSIS = {
 export function parseAnalysis(text: string, file: string, maxExamples: number): Analysis {
   const saved = parseDocument(quote(file), text)
   if (!isObject(saved) || saved.type !== TYPE) {
-    throw new CliError(`${quote(file)} is no report that \`nats audit analyze --save\` wrote`)
+    throw new CliError(`${quote(file)} is not a saved audit report`)
   }
 
   const analysis = conform(saved, ANALYSIS)

@@ -344,9 +344,9 @@ const server = [
     'TLS certificates are valid and not expiring soon',
     {
       configuration: {
-        tls_expire_critical: {description: 'Days before expiry that are critical', default: 7},
+        tls_expire_critical: {description: 'Critical this many days before expiry', default: 7},
         tls_expire_warning: {
-          description: 'Days before expiry that are worth a warning',
+          description: 'Warn this many days before expiry',
           default: 30,
         },
       },

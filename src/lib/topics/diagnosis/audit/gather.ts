@@ -119,7 +119,9 @@ async function planSteps(
       await take(answer)
     }
 
-    if (!isKnown) notes.add(`${server.name}, version ${server.ver}, knows no ${question.kind}`)
+    if (!isKnown) {
+      notes.add(`${server.name}, version ${server.ver}, does not support ${question.kind}`)
+    }
   }
 
   /**

@@ -50,7 +50,9 @@ export const outputFlags = (format: CheckFormat) =>
     {format, namespace: NAMESPACE},
   )
 
-export const wait = durationFlag({summary: 'Repeat the check until it is OK, for this long'})
+export const wait = durationFlag({
+  summary: 'Repeat the check until it is OK, for at most this long',
+})
 
 export const commonFlags = {...outputFlags('nagios'), wait}
 

@@ -44,7 +44,7 @@ export async function readChecks(
 
   const listed = file.get('checks')
   if (!listed) {
-    document.fault(document.root.at, 'a configuration has checks: a list of what is checked')
+    document.fault(document.root.at, 'the configuration needs a list named "checks"')
   }
 
   /** Checks of the same context share their settings, and thereby a connection. */
@@ -117,7 +117,7 @@ async function readProperties(
     const property = properties.get(name)
     options[name] = property ? await flagValue(document, property, flag) : flag.default
     if (!property && flag.required) {
-      document.fault(entry?.keyAt ?? at, `a check of kind ${kind} has the property ${name}`)
+      document.fault(entry?.keyAt ?? at, `a check of kind ${kind} needs the property ${name}`)
     }
     if (options[name] === undefined && (property || flag.required)) isComplete = false
 

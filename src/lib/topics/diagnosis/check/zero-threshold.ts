@@ -9,7 +9,7 @@ const THRESHOLD = /-(warn|critical|crit)$|^(peer-)?expect$|^max-sources$/
 const DRAINED =
   'to require a drained consumer, use --unprocessed-critical 1 --outstanding-ack-critical 1'
 const NOT_EMPTY =
-  '1 alerts at one message or none; to require a message, use `nats server check message`'
+  'a threshold of 1 alerts at one message or none; to require a message, use `nats server check message`'
 const REPLICAS = 'give the number of servers'
 
 /** Advice for the thresholds to which the general one does not apply. */

@@ -223,7 +223,7 @@ export function readLimits<W extends string, C extends string>(
   if (isWrong(given)) {
     const order = isLow ? 'below' : 'above'
     throw new UsageError(
-      `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the alert`,
+      `--${warnFlag} is ${order} --${criticalFlag}: the warning would come after the critical alert`,
       undefined,
       'thresholds',
     )

@@ -26,7 +26,8 @@ const LABELS = {
   moving: 'still moving',
 }
 
-const UNSEEN = 'streams with their only replica on it are not known, and move only when it is back'
+const UNSEEN =
+  'streams with their only replica on it cannot be listed, and move only when it is back'
 
 const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>) =>
   `Stream ${stream} of account ${account}`
