@@ -69,7 +69,7 @@ export default class Events extends NatsCommand<Json> {
           summary: 'Events on this subject, for example service latencies (repeatable)',
         }),
         stream: optionalTextFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
-        since: durationFlag({summary: 'With --stream: start with events of this long ago'}),
+        since: durationFlag({summary: 'With --stream: start with the events from this long ago'}),
         'terminate-at-end': Flags.boolean({
           char: 'T',
           summary: 'With --stream: stop after the last stored event',

@@ -28,7 +28,7 @@ export default class Trace extends NatsCommand {
     deliver: Flags.boolean({summary: 'Also deliver the message'}),
     timestamp: Flags.boolean({
       char: 'T',
-      summary: 'Show the time of each step since the first one, by the clocks of the servers',
+      summary: 'Show the time of each step since the first one, as measured by the servers',
     }),
     header,
   }

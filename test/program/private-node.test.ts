@@ -50,7 +50,7 @@ describe.skipIf(process.env.NATS_PROGRAM).each([
     const {nats, env, readConsumer} = await start()
     const line = 'nats consumer next JOBS C --count 20 --command yes | head -1'
     const {stderr} = await nats.shell(line, {env})
-    expect(stderr).toContain('the reader of the output of yes has exited')
+    expect(stderr).toContain('the pipe for the output of yes was closed')
     expect((await readConsumer()).num_pending).toBe(19)
   })
 })

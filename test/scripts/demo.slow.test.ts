@@ -60,7 +60,7 @@ test('the demo downloads a missing server from NATS_SERVER_RELEASES', async ({sk
   const {code, stderr} = await nats.shell(DEMO, {env: {...env, NATS_SERVER_RELEASES: url}})
   expect(code).toBe(1)
   expect(stderr).toContain(`downloading the release from ${url}`)
-  expect(stderr).toContain(`${name} has a wrong checksum`)
+  expect(stderr).toContain(`checksum mismatch for ${name}`)
 })
 
 test.each([

@@ -39,7 +39,7 @@ export default class AccountTls extends NatsCommand {
     if (flags.ocsp && EXECUTABLE === 'bun') {
       throw new UsageError(
         '--ocsp: this executable cannot request the OCSP status',
-        'use the npm package for it',
+        'use the npm package of nats for this flag',
       )
     }
 

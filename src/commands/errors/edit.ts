@@ -96,7 +96,7 @@ function errorFromYaml(text: string, others: ErrorCode[]): ErrorCode {
   }
 
   const fields: unknown = document.toJS()
-  if (!isObject(fields)) throw new CliError('fields are written as NAME: VALUE')
+  if (!isObject(fields)) throw new CliError('fields must have the form NAME: VALUE')
 
   const error = conform(fields as ErrorCode, NO_ERROR)
   const faults = entryFaults([...others, error]).at(-1)!

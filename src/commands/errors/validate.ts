@@ -20,7 +20,7 @@ export default class ErrorsValidate extends NatsCommand {
       throw new MissingArgument('no file given', 'name it: nats errors validate errors.json')
     }
     if (args.file !== undefined && flags.errors !== undefined) {
-      throw new UsageError('the file is given twice, as FILE and by --errors')
+      throw new UsageError('the file is given twice, as FILE and with --errors')
     }
 
     const errors = parseErrorCodes(

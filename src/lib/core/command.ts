@@ -250,7 +250,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** @throws UsageError if the file is `-`, and stdout is needed for JSON */
   protected checkOutputFile(file: string | undefined): void {
     if (file !== '-' || !this.jsonOutput) return
-    throw new UsageError('--json and the file - would both write to stdout', 'give a file name')
+    throw new UsageError(
+      '--json cannot be used with the file -, because both write to stdout',
+      'give a file name',
+    )
   }
 
   /** Uses a context named by an argument, like --context. */
@@ -301,7 +304,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** For commands that run or describe other commands. */
   protected get wholeProgram(): RunningProgram {
     if (this.program) return this.program
-    throw new CliError('this command needs the other commands: start it with bin/nats.js')
+    throw new CliError('this command only works when it is started with bin/nats.js')
   }
 
   protected get jsonOutput(): boolean {

@@ -62,7 +62,7 @@ testRefusals('counter increment', [
   ),
   [['ctr.*', '1'], 'subject "ctr.*" has a wildcard'],
   [['ctr.a*', '1'], 'subject "ctr.a*" has a wildcard within a token'],
-  [['ctr.a b', '1'], 'contains white space'],
+  [['ctr.a b', '1'], 'contains whitespace'],
   [['ctr.a'], "required argument 'value' not provided"],
 ])
 

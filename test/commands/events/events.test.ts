@@ -56,7 +56,7 @@ testRefusals('events', [
   ['--stream A --all', '--stream and --all contradict each other'],
   ['--stream A --no-srv-advisory', '--stream and --no-srv-advisory contradict each other'],
   ['--short --json', 'contradict each other'],
-  ['--subjects "a b"', '--subjects: "a b" contains white space'],
+  ['--subjects "a b"', '--subjects: "a b" contains whitespace'],
   ['--filter "("', '--filter: "(" is not a regular expression'],
   ['--severity loud', '--severity'],
 ])

@@ -1,7 +1,7 @@
 import {testRefusals} from '#support/run/refusals.ts'
 
 testRefusals('plugins register', [
-  ['stream sh', '"stream" is a command of nats already'],
-  ['pub sh', '"pub" is a command of nats already'],
-  ['../x sh', 'is not a name'],
+  ['stream sh', '"stream" is already a built-in command'],
+  ['pub sh', '"pub" is already a built-in command'],
+  ['../x sh', 'is not a valid plugin name'],
 ])

@@ -33,5 +33,5 @@ testRefusals('schema', [
   ['info', "'schema' not provided"],
   ['validate stream_action', "'file' not provided"],
   ['validate stream_action nofile.json', '"nofile.json": there is no such file'],
-  ['request "a b"', 'contains white space'],
+  ['request "a b"', 'contains whitespace'],
 ])

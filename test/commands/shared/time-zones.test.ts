@@ -22,7 +22,7 @@ describe('a time without a zone', () => {
 
   testOnLinux('date', 'is refused for a deletion if the system has another zone', async () => {
     const {stderr} = await nats.fails(purge('2099-01-02 03:04'), 2, '+1307', withDate('echo +1307'))
-    expect(stderr).toContain('write the offset in the time: 2099-01-02 03:04+1307')
+    expect(stderr).toContain('include the UTC offset: 2099-01-02 03:04+1307')
     expect((await client.api('STREAM.INFO.ORDERS')).state.messages).toBe(5)
   })
 

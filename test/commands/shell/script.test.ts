@@ -117,7 +117,7 @@ describe('a script', () => {
     expect(await run('set --timeout 3s --password=s3cret\nset\nset --count 3\n')).toMatchObject({
       stdout: '--timeout 3s\n--password ***\n',
       code: 2,
-      stderr: expect.stringContaining('--count is not a flag that all commands have'),
+      stderr: expect.stringContaining('--count is not a global flag'),
     })
   })
 })

@@ -74,7 +74,7 @@ describe('a line of a script', () => {
     ['kv put CONFIG theme lost && nosuch', 'unknown command "nosuch"'],
     ['nats kv put CONFIG theme lost; nats nosuch', 'unknown command "nosuch"'],
     ['kv put CONFIG theme lost; kv put CONFIG theme $NOT_SET', 'the variable NOT_SET is not set'],
-    ['kv put CONFIG theme $(date)', '$( works only in your shell'],
+    ['kv put CONFIG theme $(date)', '$( works only in your system shell'],
     ['kv put CONFIG theme lost &', '& starts a background job'],
     ['kv put CONFIG theme lost | cat; exit', 'exit works only without pipes'],
     ['kv put CONFIG theme "lost', 'a quote is not closed'],
@@ -214,10 +214,10 @@ describe('secrets', () => {
 
 describe('a line that can be read in two ways', () => {
   test.each([
-    ['kv put CONFIG color #ff0000', '# can begin an argument or a comment'],
-    ['nats --timeout 9s kv put CONFIG color #', '# can begin'],
-    ['pub chat #general | cat', '# can begin'],
-    ['object del -f FILES #notes', '# can begin'],
+    ['kv put CONFIG color #ff0000', '# is ambiguous here: it can begin an argument or a comment'],
+    ['nats --timeout 9s kv put CONFIG color #', '# is ambiguous here: it can begin'],
+    ['pub chat #general | cat', '# is ambiguous here: it can begin'],
+    ['object del -f FILES #notes', '# is ambiguous here: it can begin'],
     ['kv put CONFIG color color:red;', '; can be part of the value'],
     ['pub a one;rtt', '; can be part of the body'],
     ['pub a 10>5', '> is part of a word'],

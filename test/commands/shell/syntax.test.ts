@@ -57,10 +57,10 @@ test.each([
 
 test.each([
   ['pub a $MISSING', 'the variable MISSING is not set'],
-  ['pub a "$(date)"', '$( works only in your shell'],
-  ['pub a `date`', '` works only in your shell'],
-  ['pub price $5', '$5 works only in your shell'],
-  ['pub a ${MISSING:-x}', '${ works only in your shell'],
+  ['pub a "$(date)"', '$( works only in your system shell'],
+  ['pub a `date`', '` works only in your system shell'],
+  ['pub price $5', '$5 works only in your system shell'],
+  ['pub a ${MISSING:-x}', '${ works only in your system shell'],
   ['pub a x&y', '& starts a background job'],
   ['kv get C a>b', '> is part of a word'],
   ['sub > --count 1', 'a flag follows >'],
@@ -71,12 +71,14 @@ test.each([
   ['pub a \\', 'nothing follows the \\'],
   ['rtt ||', 'a command is missing after ||'],
   ['kv get C a |', 'a command is missing after |'],
-  ['kv put C a <<E\nx', 'the line E is missing'],
+  ['kv put C a <<E\nx', 'missing its closing line E'],
 ])('refuses %j', (line, problem) => expect(() => parse(line)).toThrow(problem))
 
 test('a variable with the name of a NATS prefix is not used by accident', () => {
   vi.stubEnv('KV', 'other')
-  expect(() => parse('pub $KV.C.a x')).toThrow('$KV is a variable, and also a name in NATS')
+  expect(() => parse('pub $KV.C.a x')).toThrow(
+    '$KV is ambiguous: it is both a variable and a NATS name',
+  )
   expect(wordsOf("pub '$KV'.C.a ${KV}")).toEqual([['pub', '$KV.C.a', 'other']])
 })
 

@@ -20,9 +20,7 @@ const NEED_OTHER_SERVERS = {
 }
 
 const isUsageError = ({result, requests}: Run) =>
-  result.code === 2 &&
-  requests.length === 0 &&
-  !/needs a terminal|at a terminal/.test(result.stderr)
+  result.code === 2 && requests.length === 0 && !/needs a terminal/.test(result.stderr)
 
 test('no command deletes a message without saying so, and reading commands change nothing', async () => {
   const runs = await checkConservation({

@@ -10,7 +10,10 @@ export const followsGoClient = (): boolean => process.env.NATS_COMPAT === 'go'
 export function checkCompatVariable(): void {
   const value = process.env.NATS_COMPAT
   if (!value || followsGoClient()) return
-  throw new UsageError(`NATS_COMPAT: ${quote(value)} is not known`, 'set it to go, or unset it')
+  throw new UsageError(
+    `NATS_COMPAT: ${quote(value)} is not a valid value`,
+    'set it to go, or unset it',
+  )
 }
 
 /** What a command declares about its counterpart in the Go client. */

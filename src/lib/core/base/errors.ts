@@ -208,7 +208,7 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
       const isSubscription = error.operation === 'subscription'
       const hint =
         isSubscription && INBOX.test(subject)
-          ? 'replies arrive there: set a prefix you may subscribe to with --inbox-prefix or in the context'
+          ? 'replies use this inbox: set a prefix you may subscribe to with --inbox-prefix or in the context'
           : PERMISSION_HINT
       const action = isSubscription ? 'subscribe to' : 'publish to'
       // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.

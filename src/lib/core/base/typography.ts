@@ -4,4 +4,4 @@ export const CLOSING_QUOTE = /[“”‘’«»]$/
 export const withoutQuotes = (text: string) => text.replace(/[“”„‘’‚«»]/g, '')
 
 export const TYPOGRAPHIC_DASH = /^-?[‐-―−][-‐-―−]?/
-export const ASCII_DASH = 'a flag begins with - or --, not with a typographic dash'
+export const ASCII_DASH = 'a flag must begin with - or --, not with a typographic dash'

@@ -101,9 +101,11 @@ export function jsonProblem(text: string): string {
  */
 export function describeJsonError(text: string, at = 0, isComplete = false): string {
   const found = text[at]
-  if (found === undefined) return 'the text ends too early'
+  if (found === undefined) return 'the text ends unexpectedly'
   if (text.startsWith('```', at)) return 'remove the lines with ``` around the JSON'
-  if (/^(\/[/*]|#)/.test(text.slice(at, at + 2))) return 'remove the comment; JSON has none'
+  if (/^(\/[/*]|#)/.test(text.slice(at, at + 2))) {
+    return 'remove the comment; JSON does not allow comments'
+  }
   if (/[}\]]/.test(found) && /,\s*$/.test(text.slice(Math.max(0, at - 1000), at))) {
     return `remove the comma before the ${found}`
   }

@@ -37,7 +37,7 @@ export function replaceAliases(document: Document.Parsed, fail: Fail): void {
     // The name is not shown, because it may be a password without quotes.
     const problem = anchor
       ? 'this alias contains itself'
-      : '* begins an alias, but no anchor has its name; if it is a text, put it in quotes'
+      : '* begins an alias, but there is no such anchor; if it is a string, put it in quotes'
     fail(alias.range?.[0] ?? 0, problem)
     return undefined
   }

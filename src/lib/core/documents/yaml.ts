@@ -93,9 +93,7 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
       replaceAliases(document, (at, message) => document.errors.push(problem(at, message)))
       const space = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
       if (space >= 0) {
-        document.errors.unshift(
-          problem(space, 'replace the no-break space here by an ordinary one'),
-        )
+        document.errors.unshift(problem(space, 'replace this no-break space with an ordinary one'))
       }
     }
 
@@ -229,7 +227,7 @@ export class YamlDocument {
   entries({node, at}: YamlValue, what: string): Map<string, YamlEntry> {
     const entries = new Map<string, YamlEntry>()
     if (!isMap<Node, Node | null>(node)) {
-      this.fault(at, `${what} is written as lines of NAME: VALUE`)
+      this.fault(at, `${what} must be a mapping, with lines of NAME: VALUE`)
       return entries
     }
 
@@ -267,7 +265,7 @@ export class YamlDocument {
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
     if (!isSeq<Node | null>(node)) {
-      this.fault(at, `${name} is a list, for example ${example ?? '[a, b]'}`)
+      this.fault(at, `${name} must be a list, for example ${example ?? '[a, b]'}`)
     } else if (node.items.length === 0 && example) {
       this.fault(at, `${name} is empty`)
     } else {
@@ -303,13 +301,13 @@ export class YamlDocument {
   text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
     const tag = node?.tag
     if (isSeq(node)) {
-      this.fault(at, `${name} is one value, not a list`)
+      this.fault(at, `${name} must be a single value, not a list`)
     } else if (isMap(node)) {
-      this.fault(at, `${name} is one value, not a mapping`)
+      this.fault(at, `${name} must be a single value, not a mapping`)
     } else if (tag && /^!./.test(tag)) {
       this.fault(at, `${name}: the tag ${tag} is not supported`)
     } else if (isScalar(node) && node.type === 'BLOCK_FOLDED' && node.value === '') {
-      this.fault(at, `${name}: put ">" in quotes; without them, it begins a text of several lines`)
+      this.fault(at, `${name}: put ">" in quotes; without them, it begins a multi-line string`)
     } else if (!isScalar(node) || (!mayBeEmpty && String(node.value).trim() === '')) {
       this.fault(at, `${name} is empty`)
     } else {
@@ -427,12 +425,15 @@ async function oneValue(
 
   if (flag.type === 'boolean') {
     if (text === 'true' || text === 'false') return text === 'true'
-    document.fault(at, `${key}: ${quote(text)} is neither true nor false`)
+    document.fault(at, `${key} must be true or false, not ${quote(text)}`)
     return undefined
   }
 
   if (flag.options && !flag.options.includes(text)) {
-    document.fault(at, `${key}: ${quote(text)} is none of ${joinWithAnd(flag.options)}`)
+    document.fault(
+      at,
+      `${key}: ${quote(text)} is not valid; the choices are ${joinWithAnd(flag.options)}`,
+    )
     return undefined
   }
 

@@ -120,7 +120,7 @@ function findQuote(word: Word): Alteration | undefined {
   const plain = withoutQuotes(text).replace(/\.$/, '.>')
   return {
     word: text,
-    advice: `to a shell, typographic quotes are text; type ' in their place`,
+    advice: "the shell does not recognize typographic quotes; type ' instead",
     meant: isSubject(word) && /[*>]/.test(plain) ? quoteForShell(plain) : undefined,
   }
 }
@@ -131,7 +131,7 @@ function findLostWildcard(word: Word): Alteration | undefined {
   if (!isSubject(word) || !/[^.]\.$/.test(text) || OPENING_QUOTE.test(text)) return undefined
   return {
     word: text,
-    advice: 'if you typed > after the dot, the shell took it for a redirection; put it in quotes',
+    advice: 'if you typed > after the dot, the shell read it as a redirection; put it in quotes',
     meant: quoteForShell(`${text}>`),
     isInvalid: true,
   }
@@ -154,7 +154,7 @@ function findFiles(words: Word[], start: number): Alteration | undefined {
     : count > 1 && count === listFolder().filter((name) => name[0] !== '.').length
   if (!isExpanded) return undefined
 
-  const advice = 'if you typed a *, the shell replaced it with names of files; put it in quotes'
+  const advice = 'if you typed a *, the shell replaced it with file names; put it in quotes'
   return {word: first.text, advice}
 }
 

@@ -307,7 +307,7 @@ export const globalFlags = {
   'minimal-requests': boolean({
     allowNo: true,
     ...connection(
-      'Omit optional requests, which servers may log as violations. Gives up hints, cleanup and some checks for lost messages; reads may come from a replica that is behind',
+      'Omit optional requests, which servers may log as permission violations. This disables hints, cleanup and some checks for lost messages; reads may come from a replica that is behind',
       'NATS_MINIMAL_REQUESTS',
     ),
   }),

@@ -64,10 +64,10 @@ function refuseGoSyntax(where: string, text: string): void {
   let isInClass = false
   for (const [token, negation, name = ''] of text.matchAll(TOKEN)) {
     const range = isInClass ? POSIX_CLASSES.get(name) : undefined
-    const replacement = negation ? `a class of its own, [^${range}],` : range
+    const replacement = negation ? `a separate class, [^${range}],` : range
     const hint = range ? `write ${replacement} instead` : GO_ESCAPES.get(token)
     if (hint) {
-      const message = `${where}: ${token} is syntax of Go, and regular expressions are those of JavaScript`
+      const message = `${where}: ${token} is Go syntax, but regular expressions use JavaScript syntax`
       throw new UsageError(message, hint)
     }
     if (token[0] !== '\\') isInClass = token === '['

@@ -44,7 +44,7 @@ export const namesOfGiven = (raw: Token[]): Set<string> =>
 
 /** The hint must not suggest to omit it: many commands then delete more. */
 const emptyValue = (name: string): UsageError =>
-  new UsageError(`${name} is empty`, 'give it a value; an unset shell variable is empty')
+  new UsageError(`${name} is empty`, 'give it a value, and check for an unset shell variable')
 
 /** The name of a flag or of its negation: `ack`, `no-ack`. */
 type Name<F> = (keyof F & string) | `no-${keyof F & string}`

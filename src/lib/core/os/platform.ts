@@ -26,7 +26,7 @@ export function homeFolder(env: Environment = process.env, platform = SYSTEM): s
     return given || process.getBuiltinModule('node:os').userInfo().homedir
   } catch (cause) {
     throw new CliError('no home folder is known for this user', {
-      hint: 'set HOME to a folder of yours',
+      hint: 'set HOME to a folder that you own',
       cause,
     })
   }
@@ -88,8 +88,12 @@ const DEVICE = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin\$|conout\$) 
 export function nameFault(name: string, platform = SYSTEM): string | undefined {
   if (platform !== 'win32') return undefined
   const [character] = /[<>:"/\\|?*\u0000-\u001f]/.exec(name) ?? []
-  if (character) return `has a ${JSON.stringify(character)}, which Windows allows in no file name`
-  if (/[. ]$/.test(name)) return 'ends with a dot or a space, which Windows allows for no file name'
+  if (character) {
+    return `contains ${JSON.stringify(character)}, which Windows does not allow in file names`
+  }
+  if (/[. ]$/.test(name)) {
+    return 'ends with a dot or a space, which Windows does not allow in file names'
+  }
   return DEVICE.test(name) ? 'is the name of a device on Windows' : undefined
 }
 

@@ -23,7 +23,7 @@ export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
     const own = formatOffset(-time.getTimezoneOffset())
     if (system !== undefined && system !== own) {
       const problem = `${text} has no time zone: it is read as ${own}, but the system uses ${system}`
-      const hint = `write the offset in the time: ${text.includes(':') ? text : `${text}T00:00`}${system}`
+      const hint = `include the UTC offset: ${text.includes(':') ? text : `${text}T00:00`}${system}`
       // The runtime has its own data on named zones, so it is right where the system has none.
       const isNamed = !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')
       if (isDeleting && !isNamed) throw new UsageError(problem, hint)

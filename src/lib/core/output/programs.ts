@@ -27,7 +27,7 @@ export async function editText<T, R>(
 ): Promise<R> {
   const fallback = isInputTerminal() ? defaultEditor() : undefined
   const editor = process.env.VISUAL || process.env.EDITOR || fallback
-  const example = 'name yours in EDITOR, for example: EDITOR=vi (on Windows: set EDITOR=notepad)'
+  const example = 'set EDITOR, for example: EDITOR=vi (on Windows: set EDITOR=notepad)'
   if (!editor) throw new UsageError('no editor is set', example)
 
   const path = join(mkdtempSync(join(tmpdir(), 'nats-edit-')), file)
@@ -90,7 +90,7 @@ async function runEditor(editor: string, path: string, onExit: () => void): Prom
     child.on('close', (status, signal) => resolve(status ?? signal ?? 'unknown'))
   }).finally(() => process.removeListener('exit', stop))
   const hint =
-    code === NOT_FOUND ? 'name another one in EDITOR, for example: EDITOR=nano' : undefined
+    code === NOT_FOUND ? 'set EDITOR to another editor, for example: EDITOR=nano' : undefined
   if (code !== 0) throw new CliError(`the editor failed (${code}): ${editor}`, {hint})
 }
 

@@ -32,7 +32,7 @@ export const NO_ERROR: ErrorCode = {
 
 export const errorsFlag = optionalTextFlag(
   'FILE',
-  'Table to use instead of the built-in one, as errors.json of the server',
+  "Table to use instead of the built-in one, in the format of the server's errors.json",
 )
 
 /**
@@ -67,10 +67,10 @@ export function entryFaults(entries: ErrorCode[]): string[][] {
     const faults: [boolean, string][] = [
       [!(number >= 10_000 && number <= 65_535), 'error_code must be a number from 10000 to 65535'],
       [isTaken(number), `error_code ${number} is taken`],
-      [!(code >= 300 && code <= 599), 'code must be one of HTTP, from 300 to 599'],
+      [!(code >= 300 && code <= 599), 'code must be an HTTP status from 300 to 599'],
       [
         !/^[A-Z]\w*$/.test(constant),
-        'constant must be a name in Go that begins with a capital letter',
+        'constant must be a Go identifier that begins with a capital letter',
       ],
       [constant !== '' && isTaken(constant), `constant ${constant} is taken`],
       [description === '', 'description is required'],

@@ -16,7 +16,7 @@ export abstract class RunsPlugin extends NatsCommand {
     if (lost) {
       throw new UsageError(
         `--${lost} has no effect on plugins`,
-        'plugins get their settings from environment variables, and this flag has none: save it in a context, or use a flag of the plugin',
+        'plugins get their settings from environment variables, and there is none for this flag: save it in a context, or use a flag of the plugin',
       )
     }
 

@@ -34,8 +34,10 @@ const isName = (name: string) => /^[a-z\d][\w.-]*$/i.test(name)
 
 /** Returns the reason why a plugin cannot have this name, if any. */
 export function pluginNameFault(name: string, commands = NONE): string | undefined {
-  if (!isName(name)) return `${quote(name)} is not a name: give letters, digits, dots and dashes`
-  return isCommand(name, commands) ? `${quote(name)} is a command of nats already` : undefined
+  if (!isName(name)) {
+    return `${quote(name)} is not a valid plugin name: use letters, digits, dots and dashes`
+  }
+  return isCommand(name, commands) ? `${quote(name)} is already a built-in command` : undefined
 }
 
 export const registrationFile = (name: string): string =>

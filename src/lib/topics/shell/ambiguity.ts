@@ -34,7 +34,10 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
 
   // The errors do not quote the word, which may be a secret.
   if (word.startsWith('#')) {
-    throw new UsageError('# can begin an argument or a comment here', "write '#text' or # comment")
+    throw new UsageError(
+      '# is ambiguous here: it can begin an argument or a comment',
+      "write '#text' or # comment",
+    )
   }
 
   const [, next] = /^(;|&&|.)/s.exec(word.slice(read[at]?.length ?? 0).replace(/^\d+/, '')) ?? []
@@ -42,7 +45,7 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
   if (isSeparator && !DATA.includes(command.args.get(at) ?? '')) return
   if (isSeparator) {
     throw new UsageError(
-      `${next} can be part of the ${command.args.get(at)} or end the command here`,
+      `${next} is ambiguous here: it can be part of the ${command.args.get(at)}, or end the command`,
       `put the text in quotes, or a space before ${next}`,
     )
   }

@@ -37,7 +37,7 @@ export class CmdScript {
    * of the shell.
    */
   finish(script: string): string {
-    if (script.includes('\n')) throw new UsageError('on Windows, a pipe must be in one line')
+    if (script.includes('\n')) throw new UsageError('on Windows, a pipe must be on one line')
     return script.replace(/"[^"]*"|(^|[|&(])(\s*)nats(?=\s|$)/g, (text, before, blanks) =>
       before === undefined ? text : before + blanks + this.addCommand([]),
     )

@@ -247,10 +247,7 @@ const maskValue = (flag: string, value: string): string =>
   flag === 'server' || flag.endsWith('-proxy') ? maskUrls(value) : maskSecrets(value)
 
 const notGlobal = (action: string, written: string) =>
-  new UsageError(
-    `${action}: ${shownFlag(written)} is not a flag that all commands have`,
-    'see: help flags',
-  )
+  new UsageError(`${action}: ${shownFlag(written)} is not a global flag`, 'see: help flags')
 
 function findName(word: string): string {
   const written = word.startsWith('-') ? word : `--${word}`

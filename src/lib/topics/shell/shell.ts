@@ -176,7 +176,7 @@ export class Shell implements ShellSession {
     if (own) {
       throw new UsageError(
         `${own} works only without pipes and redirections`,
-        'write it in a line of its own',
+        'write it on a separate line',
       )
     }
 

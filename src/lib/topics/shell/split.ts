@@ -242,6 +242,6 @@ const isEnd = (line: string, end: string) =>
   (end[0] === '-' ? line.replace(/^\t+/, '') : line) === end.slice(1)
 
 const unfinishedDocument = (end: string) =>
-  new Unfinished(`the line ${end.slice(1)} is missing, which ends the text after <<`, (line) =>
+  new Unfinished(`the here-document (<<) is missing its closing line ${end.slice(1)}`, (line) =>
     isEnd(line, end),
   )

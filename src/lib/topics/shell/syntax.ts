@@ -43,7 +43,7 @@ export function parseLine(
   }
 
   if (cmd && parts.slice(1).some(({after}) => after === ';')) {
-    throw new UsageError('on Windows, a line with a pipe cannot have ;', 'use &&, or another line')
+    throw new UsageError('on Windows, ";" cannot be used with a pipe', 'use &&, or another line')
   }
 
   const names: string[] = []

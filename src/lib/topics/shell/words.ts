@@ -96,7 +96,7 @@ function readVariable(written: string, at: number): {piece: Piece; length: numbe
   if (!whole) {
     const start = written[at] === '$' ? written.slice(at, at + 2) : written[at]
     throw new UsageError(
-      `${start} works only in your shell`,
+      `${start} works only in your system shell`,
       "put the text in single quotes ('); to run the line in your shell, begin it with !nats",
     )
   }
@@ -108,7 +108,7 @@ function readVariable(written: string, at: number): {piece: Piece; length: numbe
 function natsName(name: string): string {
   if (process.env[name] === undefined) return `$${name}`
   throw new UsageError(
-    `$${name} is a variable, and also a name in NATS`,
+    `$${name} is ambiguous: it is both a variable and a NATS name`,
     `write '$${name}' for the name, \${${name}} for the variable`,
   )
 }
@@ -126,7 +126,7 @@ export const getWordText = (word: Word): string =>
       if (value !== undefined) return value
       throw new UsageError(
         `the variable ${piece.variable} is not set`,
-        `for the text, write '$${piece.variable}'`,
+        `for the literal text, write '$${piece.variable}'`,
       )
     })
     .join('')

@@ -37,17 +37,17 @@ test('explains code fences and further documents', () => {
 test.each([
   [
     'filter: *.paid',
-    '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes',
+    '1: * begins an alias, but there is no such anchor; if it is a string, put it in quotes',
   ],
   [
     'a: *b\nb: &b 1',
-    '1: * begins an alias, but no anchor has its name; if it is a text, put it in quotes',
+    '1: * begins an alias, but there is no such anchor; if it is a string, put it in quotes',
   ],
   ['a: &a {b: [*a]}', '1: this alias contains itself'],
   ['a: *', '1: Alias cannot be an empty string; put it in quotes'],
   ['a: [b, >]', '1: Plain value cannot start with block scalar indicator >; put it in quotes'],
   ['a: 1\nb: 2\na: 3', '3: Map keys must be unique'],
-  ['a: b\nb:\u00a0c\nd: e', '2: replace the no-break space here by an ordinary one'],
+  ['a: b\nb:\u00a0c\nd: e', '2: replace this no-break space with an ordinary one'],
 ])('refuses %s', (text, error) => {
   expect(parse(text)).toContain(error)
 })

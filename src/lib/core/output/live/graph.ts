@@ -11,7 +11,7 @@ const KEPT = 1000
 
 /** @throws UsageError if stdout is not a terminal */
 export function needTerminal(): void {
-  if (!isOutputTerminal()) throw new UsageError('a graph can be drawn at a terminal only')
+  if (!isOutputTerminal()) throw new UsageError('a graph needs a terminal')
 }
 
 /**
