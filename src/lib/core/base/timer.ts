@@ -4,25 +4,6 @@ export const MAX_TIMER_MS = 2 ** 31 - 1
 const LATE_MS = 10
 const MAX_CATCH_UP_MS = 1000
 
-/** The last microsecond of a millisecond. */
-const MAX_FRACTION_MS = 0.999
-/** How far the calendar clock has moved away from the steady one, such as while a laptop slept. */
-let clockShift = 0
-
-/**
- * `Date.now()`, with fractions of a millisecond from the steady clock. It goes backwards only if
- * the calendar clock does. For durations, use `performance.now()`.
- */
-export function readWallClock(): number {
-  // The npm package replaces `performance.now` by a clock whose origin is less exact.
-  const {performance: clock} = globalThis
-  const steady = clock.timeOrigin + clock.now()
-  const calendar = Date.now()
-  const time = Math.min(Math.max(steady + clockShift, calendar), calendar + MAX_FRACTION_MS)
-  clockShift = time - steady
-  return time
-}
-
 /**
  * Calls `act` after any number of milliseconds.
  *

@@ -9,7 +9,7 @@ import {decodeRecord, type Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
 import {type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
-import {readBody, readLines, readObjects, readsStdin} from './stdin.ts'
+import {readBody, readLines, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
 import {
   compileBodyTemplate,
@@ -139,6 +139,7 @@ export class Composer {
     limit: number,
   ): AsyncGenerator<string[]> {
     const {encoder, openDecodedCheck} = this.options
+    const {readObjects} = await import('./read-objects.ts')
     for await (const texts of readObjects(input, limit)) {
       // Few inputs need the code of all formats.
       if (!encoder && texts.some((text) => text.includes('"decoded"'))) {

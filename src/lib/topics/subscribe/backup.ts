@@ -1,5 +1,5 @@
 import type {Integer} from '#core/base/integers.ts'
-import {readWallClock} from '#core/base/timer.ts'
+import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
-import {readWallClock} from '#core/base/timer.ts'
+import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'

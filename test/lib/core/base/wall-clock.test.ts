@@ -1,5 +1,5 @@
 import {afterEach, expect, test, vi} from 'vitest'
-import {readWallClock} from '#core/base/timer.ts'
+import {readWallClock} from '#core/base/wall-clock.ts'
 
 const DAY = 86_400_000
 const {now} = Date

@@ -1,5 +1,6 @@
 import {describe, expect, test} from 'vitest'
-import {readBody, readLines, readObjects, readsStdin} from '#core/message/stdin.ts'
+import {readObjects} from '#core/message/read-objects.ts'
+import {readBody, readLines, readsStdin} from '#core/message/stdin.ts'
 
 /** The input cut into chunks of `size` bytes. */
 async function* chunks(text: string | Buffer, size: number) {
