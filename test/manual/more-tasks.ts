@@ -27,7 +27,8 @@ export async function runMoreTasks(page: string, url: string, nats: Nats, option
       if (command.includes('--dump')) return existsSync(join(options.cwd!, 'messages', '1.json'))
       return running.stdout() + running.stderr() !== ''
     })
-    running.kill('SIGINT')
+    // A signal to the whole group could kill the program of --translate, which fails the command.
+    running.child.kill('SIGINT')
     return running.done
   }
 
