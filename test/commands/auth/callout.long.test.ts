@@ -1,6 +1,7 @@
 import {chmodSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {compareVersions} from '#core/base/versions.ts'
 import {listen, startConfigured, stop} from '#support/fixtures/auth-callout.ts'
 import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
 import {place} from '#support/fixtures/auth-store.ts'
@@ -150,7 +151,10 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   await watcher.waitFor('stdout', /kim from 127.0.0.1: admitted to SHOP/)
   await stop(service)
 
-  expect(await codes('rtt --context kim --timeout 1m')).toEqual([4])
+  // Without an answer of the service, servers up to 2.12 close the connection without an error.
+  const [, version] = /Version: +(\S+)/.exec(server.log())!
+  const code = compareVersions(version!, '2.14.0') < 0 ? 5 : 4
+  expect(await codes('rtt --context kim --timeout 1m')).toEqual([code])
   await watcher.waitFor('stdout', /no answer in time \(start the service/)
   await listen(`auth callout serve --account BUYER --allow-all ${as}`, options)
   expect(await codes('rtt --context kim')).toEqual([4])
