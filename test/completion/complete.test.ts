@@ -141,5 +141,7 @@ test('every argument and flag has a kind of names, or is listed above', () => {
         : `${id} --${name}`,
     ),
   ])
-  expect(unknown).toEqual([])
+  const advice =
+    'unknown placeholder: add it to src/completion/kinds.ts if Tab can offer values, or else to OWN_TEXT in this file'
+  expect(unknown, advice).toEqual([])
 })
