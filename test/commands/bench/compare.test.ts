@@ -222,7 +222,8 @@ describe('files', () => {
   })
 
   test('are not quoted in errors', async () => {
-    const {stderr} = await nats('bench compare a.json', {cwd: folderWith({'a.json': 'SECRET'})})
+    const cwd = folderWith({'a.json': 'SECRET'})
+    const {stderr} = await nats.fails('bench compare a.json', 1, 'is not JSON', {cwd})
     expect(stderr).not.toContain('SECRET')
   })
 })

@@ -91,8 +91,9 @@ test.each([
   await put('dig', 'hello object\n')
   const {meta} = await objects.raw('OB', 'dig')
   await objects.writeMeta('OB', {...meta, digest: change(meta.digest)})
-  const {cwd} = folder()
+  const {cwd, read} = folder()
   expect(await get(['OB', 'dig'], cwd)).toMatchObject({code: 0})
+  expect(read('dig').toString()).toBe('hello object\n')
 })
 
 test('get asks in a terminal before it replaces a file', async () => {

@@ -46,7 +46,15 @@ test('a schedule replaces a marker of the server', async () => {
   })
   await client.storeNumbers('m.a', 1)
   await until(async () => (await client.api('STREAM.INFO.M')).state.last_seq === 2)
+  // Otherwise the schedule would expire too.
+  expect((await nats('stream edit M --max-age 0 --force')).code).toBe(0)
+
   expect((await nats('pub m.a x --schedule-after 1h --schedule-dest m.due')).code).toBe(0)
+  expect(await nats.json('stream cat M')).toMatchObject({
+    sequence: 3,
+    data: 'x',
+    headers: {'Nats-Schedule-Target': ['m.due']},
+  })
 })
 
 test('a run that replaces its own schedules warns once, and the last one stays', async () => {

@@ -421,4 +421,8 @@ test('backup works if all data arrives before the response', async () => {
     'slow',
   ])
   expect({stderr, code}).toEqual({stderr: '', code: 0})
+  expect(await nats(['backup', 'validate', folder])).toMatchObject({
+    stdout: expect.stringContaining(' 100 messages'),
+    code: 0,
+  })
 })
