@@ -1,0 +1,39 @@
+import {expect, test} from 'vitest'
+import {startDroppingProxy} from '#support/proxies/drop.ts'
+import {startRewritingProxy} from '#support/proxies/rewrite.ts'
+import {bench} from '#support/run/bench.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startServer} from '#support/servers/server.ts'
+
+const server = await startServer({jetstream: true})
+const {nats} = server
+const client = await connectTo(server.url)
+const countStored = async (stream: string) =>
+  (await client.api(`STREAM.INFO.${stream}`)).state.messages
+
+async function publish(name: string, flags: string, config = {}) {
+  await client.createStream(name, {subjects: [name], allow_atomic: true, ...config})
+  const {run, code} = await bench(nats, `js pub atomic ${name} --stream ${name} ${flags}`)
+  return {...run, code, stored: await countStored(name)}
+}
+
+test.each([
+  ['a message', 'GAP', () => startDroppingProxy(server, /^HPUB GAP /, 3)],
+  ['its commit', 'COMMIT', () => startDroppingProxy(server, /^HPUB COMMIT /, 5)],
+  ['its acknowledgement', 'ACK', () => startRewritingProxy(server, '"count":5')],
+])('a batch is sent again, and counted once, if %s is lost', async (_, name, startLink) => {
+  const {url} = await startLink()
+  const result = await publish(name, `--msgs 10 --batch 5 --dedup --timeout 2s --server ${url}`)
+  expect(result).toMatchObject({code: 0, messages: 10, retries: 5, errors: 0, stored: 10})
+})
+
+test('the messages of a refused batch are errors', async () => {
+  const result = await publish('REFUSED', '--msgs 10 --batch 5 -H Nats-Expected-Stream:OTHER')
+  expect(result).toMatchObject({code: 9, messages: 0, errors: 10, retries: 0, stored: 0})
+})
+
+test('the last batch is committed early when the time is up', async () => {
+  const {messages, stored, code} = await publish('TIMED', '--batch 1000 --rate 20 --duration 1s')
+  expect(messages).not.toBe(1000)
+  expect({messages, code}).toEqual({messages: stored, code: 0})
+})
