@@ -35,3 +35,18 @@ test.each([
   expect((await nats(`object cat ${bucket} a`)).stdout).toBe('abcdef')
   expect(await countStored(`OBJ_${bucket}`)).toBe(4)
 })
+
+test('a chunk without an ID is removed if its acknowledgement is lost', async () => {
+  const {url} = await startRewritingProxy(server, '"seq":1}')
+  await nats('object add UNKNOWN')
+  const line = `object put UNKNOWN --name a --chunk-size 1MiB --timeout 2s -s ${url}`
+  await nats.fails(line, 6, 'may or may not be stored', {stdin: 'abc'})
+  expect(await countStored('OBJ_UNKNOWN')).toBe(0)
+})
+
+test('refused metadata is not reported as a conflict', async () => {
+  await nats('object add SMALL')
+  await nats('stream edit OBJ_SMALL --max-msg-size 150 --force')
+  await nats.fails('object put SMALL --name a', 1, 'exceeds maximum', {stdin: 'abc'})
+  expect(await countStored('OBJ_SMALL')).toBe(0)
+})
