@@ -18,22 +18,35 @@ async function publish(name: string, flags: string, config = {}) {
 }
 
 test.each([
-  ['a message', 'GAP', () => startDroppingProxy(server, /^HPUB GAP /, 3)],
-  ['its commit', 'COMMIT', () => startDroppingProxy(server, /^HPUB COMMIT /, 5)],
-  ['its acknowledgement', 'ACK', () => startRewritingProxy(server, '"count":5')],
-])('a batch is sent again, and counted once, if %s is lost', async (_, name, startLink) => {
-  const {url} = await startLink()
-  const result = await publish(name, `--msgs 10 --batch 5 --dedup --timeout 2s --server ${url}`)
-  expect(result).toMatchObject({code: 0, messages: 10, retries: 5, errors: 0, stored: 10})
-})
+  ['a message', 'GAP', '1h', () => startDroppingProxy(server, /^HPUB GAP /, 3)],
+  ['its commit', 'COMMIT', '2s', () => startDroppingProxy(server, /^HPUB COMMIT /, 5)],
+  ['its acknowledgement', 'ACK', '2s', () => startRewritingProxy(server, '"count":5')],
+])(
+  'a batch is sent again, and counted once, if %s is lost',
+  async (_, name, timeout, startLink) => {
+    const {url} = await startLink()
+    const result = await publish(
+      name,
+      `--msgs 10 --batch 5 --dedup --timeout ${timeout} --server ${url}`,
+    )
+    expect(result).toMatchObject({code: 0, messages: 10, retries: 5, errors: 0, stored: 10})
+  },
+)
 
 test('the messages of a refused batch are errors', async () => {
   const result = await publish('REFUSED', '--msgs 10 --batch 5 -H Nats-Expected-Stream:OTHER')
   expect(result).toMatchObject({code: 9, messages: 0, errors: 10, retries: 0, stored: 0})
 })
 
-test('the last batch is committed early when the time is up', async () => {
-  const {messages, stored, code} = await publish('TIMED', '--batch 1000 --rate 20 --duration 1s')
-  expect(messages).not.toBe(1000)
-  expect({messages, code}).toEqual({messages: stored, code: 0})
+test('an interrupt commits the open batch early', async () => {
+  await client.createStream('EARLY', {subjects: ['early'], allow_atomic: true})
+  const inbox = await client.listen('early')
+  const running = nats.start('bench js pub atomic early --stream EARLY --batch 1000 --rate 5')
+  await inbox.until(1)
+  running.kill('SIGINT')
+  expect((await running.done).code).toBe(130)
+
+  const stored = await countStored('EARLY')
+  expect(stored).toBeGreaterThan(1)
+  expect(stored).not.toBe(1000)
 })

@@ -112,6 +112,11 @@ test('js consume sends one request for a small batch that arrives at once', asyn
   expect(messages.map((message) => message.json<{batch: number}>().batch)).toEqual([10, 10])
 })
 
+test('js fetch measures the latency of each fetch', async () => {
+  const {run} = await bench(nats, 'js fetch --stream READ --msgs 20 --batch 1')
+  expect(run.latency!.count).toBe(20)
+})
+
 test('js pub atomic commits after each --batch', async () => {
   const words = `js pub atomic ${toStream('atomic')} --msgs 5 --batch 2`
   const {messages} = await observe('atomic', words)
