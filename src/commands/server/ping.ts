@@ -1,6 +1,7 @@
 import type {GoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
 import {count, countArg, examples, Flags} from '#core/flags/flags.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
@@ -54,7 +55,7 @@ export default class ServerPing extends NatsCommand {
     const result = pinged.map(({rtts: own, ...server}) => {
       const times = Object.entries(summarize(own)).map(([name, value]) => [
         name,
-        Math.round(value * 1e6),
+        Math.round(value * NS_PER_MS),
       ])
       return {
         ...server,

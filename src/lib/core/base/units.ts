@@ -1,5 +1,8 @@
 import {type Integer, toInteger} from './integers.ts'
 
+/** Servers and JSON have durations in nanoseconds, and timers in milliseconds. */
+export const NS_PER_MS = 1e6
+
 const SECOND = 1_000_000_000n
 const DAY = 86_400n * SECOND
 
@@ -64,7 +67,7 @@ export function formatNanoseconds(
 /** Like parseNanoseconds, but in milliseconds with fractions. */
 export function parseDuration(text: string): number | undefined {
   const nanoseconds = parseNanoseconds(text)
-  return nanoseconds === undefined ? undefined : Number(nanoseconds) / 1e6
+  return nanoseconds === undefined ? undefined : Number(nanoseconds) / NS_PER_MS
 }
 
 const COUNT_POWER: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 12}

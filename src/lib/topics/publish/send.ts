@@ -1,5 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {announceStdin} from '#core/message/body-notes.ts'
 import type {Composer} from '#core/message/composer.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
@@ -65,7 +66,7 @@ export async function publishCore(
     reporter.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
   }
 
-  return {messages, bytes, elapsed: Math.round(elapsed * 1e6)}
+  return {messages, bytes, elapsed: Math.round(elapsed * NS_PER_MS)}
 }
 
 /** After some messages were published, the exit code is 9 unless it is more specific. */

@@ -1,5 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
@@ -207,7 +208,7 @@ export class JsonWriter extends StdoutWriter {
   write(received: Received): void {
     const {message, time, place} = received
     const {headersOnly, subjectsOnly, deltaTime} = this.parts
-    const delta = deltaTime ? Math.round(this.delta(received) * 1e6) : undefined
+    const delta = deltaTime ? Math.round(this.delta(received) * NS_PER_MS) : undefined
 
     if (!headersOnly && !subjectsOnly) {
       const extra = delta === undefined ? '' : `,"delta":${delta}`

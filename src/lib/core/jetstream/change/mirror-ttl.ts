@@ -1,5 +1,6 @@
 // A mirror answers direct gets for its origin. Without a marker, it does not learn that a key has
 // expired there.
+import {NS_PER_MS} from '#core/base/units.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type StreamConfig, streamInfo} from '../api/streams.ts'
@@ -24,6 +25,6 @@ export async function checkMirrorTtl(
 
   const flag = toBucketName(KV, name) ? '--ttl' : '--max-age'
   return [
-    `${title}: readers of bucket ${bucket} can get expired keys from this mirror; to prevent that, add or edit the mirror with ${flag} ${goDuration(Number(origin.max_age) / 1e6)}`,
+    `${title}: readers of bucket ${bucket} can get expired keys from this mirror; to prevent that, add or edit the mirror with ${flag} ${goDuration(Number(origin.max_age) / NS_PER_MS)}`,
   ]
 }

@@ -27,6 +27,8 @@ import {findStreamName} from '../preflight/loss.ts'
 import {limitToReached, StepJudge} from './judge.ts'
 import {type Found, searchRate} from './search.ts'
 
+const MICROSECONDS_PER_SECOND = 1e6
+
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
 const OVERHEAD_BYTES = 256
 /** These errors end the search if no step has passed yet, because a lower rate would not help. */
@@ -83,7 +85,9 @@ function findFirstRate({kind, way, batch = 1, clients, assertions = []}: Benchma
     .map(parseAssertion)
     .filter(({name, value}) => figure(name).unit === 'latency' && value > 0)
   if (!kinds[kind].fillsBatches || limits.length === 0) return undefined
-  return (2 * batch * clients) / (smallest(limits.map(({value}) => value)) / 1e6)
+  return (
+    (2 * batch * clients) / (smallest(limits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
+  )
 }
 
 class Steps {
