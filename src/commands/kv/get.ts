@@ -5,13 +5,8 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, sequence} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {
-  type EntryRecord,
-  hasWildcards,
-  patternArg,
-  renderEntry,
-  toRecord,
-} from '#topics/kv/entry.ts'
+import {hasWildcard} from '#core/message/subject.ts'
+import {type EntryRecord, patternArg, renderEntry, toRecord} from '#topics/kv/entry.ts'
 import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
 import {readShownValue} from '#topics/kv/read.ts'
 
@@ -41,7 +36,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
     const {bucket, key} = args
     const {revision, raw} = flags
     const printing = await this.codecs.printing(flags, 'entry')
-    if (hasWildcards(key)) return this.getMany(bucket, key, flags, printing)
+    if (hasWildcard(key)) return this.getMany(bucket, key, flags, printing)
 
     const found = await readShownValue(await this.jetstream(), bucket, key, {
       revision,

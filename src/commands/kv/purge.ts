@@ -7,9 +7,10 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {describeKeptCopies} from '#core/jetstream/loss/copiers.ts'
 import {countMessages} from '#core/jetstream/read/subjects.ts'
+import {hasWildcard} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
 import {checkMarker, checkPurgeable} from '#topics/kv/check.ts'
-import {hasWildcards, patternArg, ttl} from '#topics/kv/entry.ts'
+import {patternArg, ttl} from '#topics/kv/entry.ts'
 import {inspectKey} from '#topics/kv/removal.ts'
 import {checkAllowsTtl, purgeKey, purgeMatching, refuseMirror} from '#topics/kv/write.ts'
 
@@ -26,7 +27,7 @@ export default class KvPurge extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvPurge)
     const {key} = args
-    const all = hasWildcards(key)
+    const all = hasWildcard(key)
     if (all && flags.ttl) {
       throw new UsageError('--ttl cannot be used with wildcards')
     }

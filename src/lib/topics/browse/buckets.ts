@@ -14,11 +14,12 @@ import {
 import {formatLimit} from '#core/jetstream/config/metadata.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
+import {hasWildcard} from '#core/message/subject.ts'
 import {age, bytes, dateTime, number, serverClock, span} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {join, type Text} from '#core/output/sanitize.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type Entry, frameEntry, hasWildcards, valueSize} from '#topics/kv/entry.ts'
+import {type Entry, frameEntry, valueSize} from '#topics/kv/entry.ts'
 import {type HistoryRow, historyRow, renderHistory} from '#topics/kv/render.ts'
 import {readHistory, scanKeys} from '#topics/kv/scan.ts'
 import {readContents} from '#topics/object/contents.ts'
@@ -152,7 +153,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
     else enough.abort()
   }
 
-  const patterns = hasWildcards(filter) ? [filter] : []
+  const patterns = hasWildcard(filter) ? [filter] : []
   const withdraw = (key: string) => keys.delete(key)
   await scanKeys(
     bucket,

@@ -1,11 +1,10 @@
 import {compareValues, type Integer} from '#core/base/integers.ts'
-import {covers} from '#core/message/subject.ts'
+import {covers, hasWildcard} from '#core/message/subject.ts'
 import {number} from '#core/output/human.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
 import {type ListLayout, renderList} from '#core/output/layout/list.ts'
 import type {Cell} from '#core/output/layout/table.ts'
 import type {Styles, Text} from '#core/output/sanitize.ts'
-import {hasWildcards} from '#topics/kv/entry.ts'
 import {
   type BrowsePage,
   getScrollDistance,
@@ -212,7 +211,7 @@ export const byProblem = (problem: Problem | undefined, size: Integer = 0): [Int
  * case.
  */
 export const matchesFilter = (name: string, filter: string): boolean =>
-  hasWildcards(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
+  hasWildcard(filter) ? covers(filter, name) : name.toLowerCase().includes(filter.toLowerCase())
 
 type Complete<T> = Pick<ListSource, 'head' | 'layout' | 'empty' | 'actions'> & {
   /** The first one is the default. */

@@ -46,8 +46,6 @@ const checkPossibleKey = (key: string): string =>
 export const checkPattern = (key: string) =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
 
-export const hasWildcards = (key: string): boolean => /(^|\.)[*>](\.|$)/.test(key)
-
 /** Empty keys are not checked here, because usage.ts refuses empty arguments of all commands. */
 const checked = (check: (key: string) => string, description: string) =>
   Args.string({
