@@ -7,6 +7,7 @@ import {Args, examples, Flags, force, repeatable} from '#core/flags/flags.ts'
 import type {LossFlags, LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
+import {isFolder} from '#core/os/file-types.ts'
 import {refuseStdout} from '#core/os/files.ts'
 import {isAbandoned} from '#core/os/partial-file.ts'
 import {bytes, counted, shortList} from '#core/output/human.ts'
@@ -15,7 +16,6 @@ import {forDeletion, readContents, refuseBroken} from '#topics/object/contents.t
 import {compileExcludes} from '#topics/object/exclude.ts'
 import {
   carryOut,
-  isFolder,
   listFiles,
   planDownload,
   planUpload,

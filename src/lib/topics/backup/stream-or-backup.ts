@@ -1,10 +1,10 @@
-import {statSync} from 'node:fs'
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName, isName} from '#core/jetstream/api/name.ts'
 import {pickStream} from '#core/jetstream/api/pick.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
+import {isVisibleFolder} from '#core/os/file-types.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type MessageSource, type Range, resolveSlice} from '#topics/stream/messages.ts'
 
@@ -32,7 +32,7 @@ export async function openSource(
 ): Promise<MessageSource> {
   if (argument === undefined) return openStream(argument, range, context)
   if (isName(argument)) return openName(argument, range, context)
-  if (isFolder(argument)) {
+  if (isVisibleFolder(argument)) {
     const {openBackup} = await import('./source.ts')
     return openBackup(argument, range, context.reporter)
   }
@@ -57,7 +57,7 @@ async function openName(
   range: Range,
   context: SourceContext,
 ): Promise<MessageSource> {
-  if (!isFolder(name)) return openStream(name, range, context)
+  if (!isVisibleFolder(name)) return openStream(name, range, context)
 
   const {findSavedStream, openBackup} = await import('./source.ts')
   const saved = findSavedStream(name)
@@ -92,13 +92,4 @@ async function openStream(
   const slice = await resolveSlice(api, stream, range, reporter)
   if (!slice) return {stream}
   return {stream, read: (receiver) => readSlice(api, slice, receiver, {reporter, interrupt})}
-}
-
-function isFolder(path: string): boolean {
-  try {
-    return statSync(path).isDirectory()
-  } catch {
-    // A stream can be read without access to the working directory.
-    return false
-  }
 }

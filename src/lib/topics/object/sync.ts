@@ -8,7 +8,7 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import {quote} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
-import {isMissing, makeFolder, statIfExists} from '#core/os/files.ts'
+import {isMissing, makeFolder} from '#core/os/files.ts'
 import {isPartial} from '#core/os/partial-file.ts'
 import {fileKey, nameFault} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
@@ -23,8 +23,6 @@ import {
   readDigest,
   type StoredMeta,
 } from './meta.ts'
-
-export const isFolder = (path: string): boolean => statIfExists(path)?.isDirectory() ?? false
 
 type LocalFile = {
   path: string

@@ -1,7 +1,8 @@
-import {accessSync, constants, readdirSync, readFileSync, statSync} from 'node:fs'
+import {readdirSync, readFileSync} from 'node:fs'
 import {basename, delimiter, isAbsolute, join, resolve} from 'node:path'
 import {type Json, parsePlainJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
+import {isExecutable} from '#core/os/file-types.ts'
 import {configFolder, isWindows} from '#core/os/platform.ts'
 import {mayHidePlugin} from './first-names.ts'
 
@@ -129,14 +130,5 @@ function filesIn(folder: string): string[] {
     return readdirSync(folder).sort()
   } catch {
     return []
-  }
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
   }
 }

@@ -1,9 +1,9 @@
 import {execFile} from 'node:child_process'
-import {accessSync, constants, statSync} from 'node:fs'
 import {readdir} from 'node:fs/promises'
 import {delimiter, join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
 import {compareVersions, parseVersion} from '#core/base/versions.ts'
+import {isExecutable} from '#core/os/file-types.ts'
 import {ownCache, programFile, unixPaths} from '#core/os/platform.ts'
 
 type Environment = Record<string, string | undefined>
@@ -32,7 +32,9 @@ export async function findServer(
     ...(env.PATH ?? '').split(delimiter).filter(Boolean),
     ...unixPaths(['/usr/sbin', '/usr/local/sbin']),
   ]
-  return folders.map((folder) => join(folder, BINARY)).find(isProgram) ?? findCached(undefined, env)
+  return (
+    folders.map((folder) => join(folder, BINARY)).find(isExecutable) ?? findCached(undefined, env)
+  )
 }
 
 /** The newest server in the cache, optionally of a version or series (`2.10`). */
@@ -43,7 +45,7 @@ export async function findCached(
   const folder = cacheFolder(env)
   const entries = await readdir(folder).catch(() => [])
   const installed = entries.filter(
-    (version) => /^\d/.test(version) && isProgram(join(folder, version, BINARY)),
+    (version) => /^\d/.test(version) && isExecutable(join(folder, version, BINARY)),
   )
   const version = newestVersion(installed, wanted)
   return version && join(folder, version, BINARY)
@@ -58,20 +60,11 @@ export const serverVersion = async (path: string): Promise<string | undefined> =
   })
 
 function named(path: string, source: string): string {
-  if (isProgram(path)) return path
+  if (isExecutable(path)) return path
   throw new UsageError(
     `${source}: ${path} is not an executable program`,
     'give the path of a nats-server',
   )
-}
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
 }
 
 /** `rc.1` of `2.14.3-RC.1`, or '' for a release. The revision in Debian's `2.10.27-1` is none. */

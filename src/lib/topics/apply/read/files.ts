@@ -2,10 +2,9 @@ import {readdirSync, realpathSync} from 'node:fs'
 import {basename, dirname, join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
 import {inputName} from '#core/message/stdin.ts'
-import {LOST_AND_FOUND, statIfExists} from '#core/os/files.ts'
+import {isFolder} from '#core/os/file-types.ts'
+import {LOST_AND_FOUND} from '#core/os/files.ts'
 import {compileWildcards} from '#core/os/platform.ts'
-
-const isFolder = (path: string) => statIfExists(path)?.isDirectory() === true
 
 /**
  * The files of a folder and its subfolders, those that match wildcards on Windows, or the path itself.

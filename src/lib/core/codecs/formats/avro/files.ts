@@ -1,8 +1,9 @@
-import {readdirSync, statSync} from 'node:fs'
+import {readdirSync} from 'node:fs'
 import {dirname, extname, join, resolve} from 'node:path'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {parseDocument} from '#core/documents/json-file.ts'
+import {isVisibleFolder} from '#core/os/file-types.ts'
 import {readNamedFile} from '#core/os/files.ts'
 import {shortList} from '#core/output/human.ts'
 import {Compiler, UndefinedTypeError} from './compiler.ts'
@@ -18,7 +19,9 @@ export function loadAvroSchema(
   const files = new SchemaFiles([path, ...otherFiles])
   const compiler = new Compiler((wanted, user) => files.find(wanted, user))
   try {
-    if (name === undefined && !isFolder(path)) return compiler.compileDocument(files.read(path))
+    if (name === undefined && !isVisibleFolder(path)) {
+      return compiler.compileDocument(files.read(path))
+    }
     return compiler.compileDefinition(files.select(path, name))
   } catch (error) {
     if (error instanceof CliError) throw error
@@ -68,7 +71,7 @@ class SchemaFiles {
    * @throws UsageError if there are none
    */
   list(path: string): Definition[] {
-    const documents = isFolder(path) ? this.readFolder(path, true) : [this.read(path)]
+    const documents = isVisibleFolder(path) ? this.readFolder(path, true) : [this.read(path)]
     const all = documents.flatMap((document) => [...document.definitions.values()])
     if (all.length === 0) {
       throw new UsageError(`--schema: ${quote(path)} has no named Avro type`, this.problem)
@@ -118,7 +121,9 @@ class SchemaFiles {
       choose(near) ??
       choose([
         ...named,
-        ...search(this.paths.filter(isFolder).flatMap((path) => this.readFolder(path, true))),
+        ...search(
+          this.paths.filter(isVisibleFolder).flatMap((path) => this.readFolder(path, true)),
+        ),
       ])
     )
   }
@@ -181,15 +186,7 @@ function readDocument(path: string): SchemaDocument {
   )
 }
 
-function isFolder(path: string): boolean {
-  try {
-    return statSync(path).isDirectory()
-  } catch {
-    return false
-  }
-}
-
-const isSchemaFile = (path: string) => /\.(avsc|avro|json)$/i.test(path) && !isFolder(path)
+const isSchemaFile = (path: string) => /\.(avsc|avro|json)$/i.test(path) && !isVisibleFolder(path)
 
 /** Leaves out hidden folders, packages of npm, and folders that cannot be read. */
 function listFiles(folder: string, isRecursive: boolean): string[] {

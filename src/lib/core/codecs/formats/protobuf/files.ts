@@ -1,7 +1,8 @@
-import {existsSync, readdirSync, statSync} from 'node:fs'
+import {existsSync, readdirSync} from 'node:fs'
 import {basename, dirname, isAbsolute, join, normalize, relative, resolve, sep} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
+import {isVisibleFolder} from '#core/os/file-types.ts'
 import {readNamedBytes, readNamedFile} from '#core/os/files.ts'
 import {isBuiltIn} from './built-in.ts'
 import {createFile, type ProtoFile} from './declarations.ts'
@@ -14,14 +15,14 @@ import {parseProtoFile} from './source.ts'
  * @throws CliError if the file that the user named cannot be read
  */
 export async function readFiles(given: string, importPaths: string[]): Promise<ProtoFile[]> {
-  const wrong = importPaths.find((folder) => !isFolder(folder))
+  const wrong = importPaths.find((folder) => !isVisibleFolder(folder))
   if (wrong !== undefined) throw new UsageError(`--import-path: ${quote(wrong)} is not a folder`)
 
   // As for protoc, the file may be named as an import would name it.
   const path =
     [given, ...importPaths.map((folder) => join(folder, given))].find(existsSync) ?? given
   try {
-    if (isFolder(path)) return readSources(listSources(path), importPaths)
+    if (isVisibleFolder(path)) return readSources(listSources(path), importPaths)
     if (isSource(path)) return readSource(path, importPaths)
     const {readDescriptorSet} = await import('./descriptor-set.ts')
     return readDescriptorSet(readNamedBytes(path))
@@ -124,5 +125,3 @@ function explainProblem(path: string, error: Error): CliError {
 }
 
 const isSource = (path: string): boolean => /\.proto$/i.test(path)
-
-const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory()
