@@ -1,3 +1,4 @@
+import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {decodeFlags} from '#core/codecs/flags.ts'
@@ -5,7 +6,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, force, sequenceArg} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {describesValue, type Entry, keyArg, shownValue, TTL_NOTE} from '#topics/kv/entry.ts'
+import {describesValue, type Entry, keyArg, TTL_NOTE} from '#topics/kv/entry.ts'
 import {decodeEntry} from '#topics/kv/print.ts'
 import {currentValue, newestEntry} from '#topics/kv/read.ts'
 import {type HistoryRow, historyRow, renderHistory} from '#topics/kv/render.ts'
@@ -48,7 +49,7 @@ ${TTL_NOTE}`
     const expected = (await newestEntry(bucket, key))?.revision ?? 0
 
     if (!flags.force) {
-      const shown = shownValue(decodeEntry(old, decoder).value)
+      const shown = toTextOrBase64(decodeEntry(old, decoder).value)
       this.changes.showOnStdout(`Revision: ${args.revision}\n\n${shown}\n`)
     }
 

@@ -94,3 +94,8 @@ async function* withWholeStart(input: AsyncIterable<Uint8Array>) {
   }
   if (start) yield {chunk: start, isFirst: true}
 }
+
+/** How bytes are printed: as text if they are valid UTF-8, otherwise in base64. */
+export const chooseEncoding = (bytes: Uint8Array) => (isUtf8(bytes) ? 'utf8' : 'base64')
+
+export const toTextOrBase64 = (bytes: Buffer): string => bytes.toString(chooseEncoding(bytes))

@@ -1,4 +1,5 @@
 import {isUtf8} from 'node:buffer'
+import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ANY, union, type ValueType} from '#core/expression/types.ts'
 import type {Message} from '#core/message/headers.ts'
@@ -331,8 +332,6 @@ export class Decoder {
     throw new CliError(message, {exitCode: ExitCode.Partial, result})
   }
 }
-
-const toTextOrBase64 = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
 
 /** Undefined if there is no value. */
 const toText = (value: unknown): Buffer | undefined =>

@@ -1,4 +1,4 @@
-import {isUtf8} from 'node:buffer'
+import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isoTime} from '#core/base/units.ts'
@@ -85,7 +85,7 @@ export class MessageScope {
 
   get data() {
     const data = this.use()?.data
-    this.text ??= data && Buffer.from(data).toString(isUtf8(data) ? 'utf8' : 'base64')
+    this.text ??= data && toTextOrBase64(Buffer.from(data))
     return this.text
   }
 

@@ -1,4 +1,4 @@
-import {isUtf8} from 'node:buffer'
+import {chooseEncoding} from '#core/base/decode-text.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '#core/codecs/filter.ts'
 import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '#core/expression/types.ts'
@@ -40,7 +40,7 @@ class LetterScope extends MessageScope {
   get encoding() {
     const data = this.use()?.data
     if (!data) return undefined
-    return isUtf8(data) ? 'utf8' : 'base64'
+    return chooseEncoding(data)
   }
 }
 

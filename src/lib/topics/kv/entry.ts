@@ -1,4 +1,4 @@
-import {isUtf8} from 'node:buffer'
+import {chooseEncoding, toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {parseJson, parsePlainJson, toJson} from '#core/base/json.ts'
@@ -210,7 +210,7 @@ export type EntryRecord = {
 /** Creates the JSON of an entry, without headers that only applied to its message. */
 export function toRecord(entry: Entry): EntryRecord {
   const {bucket, key, revision, operation, marker, created, value, headers, decoded} = entry
-  const encoding = isUtf8(value) ? 'utf8' : 'base64'
+  const encoding = chooseEncoding(value)
   const own = headers?.filter(isKept)
   return {
     bucket,
@@ -242,11 +242,7 @@ export const isKept = (header: HeaderList[number]) =>
 /** An entry as a line of JSON (docs/reference/output.md). */
 export const entryLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
 
-/** Renders valid UTF-8 as text, and other values as base64. */
-export const shownValue = (value: Buffer): string =>
-  value.toString(isUtf8(value) ? 'utf8' : 'base64')
-
 export function renderEntry({bucket, key, revision, created, value}: Entry): string {
   const head = `${bucket} > ${key} revision: ${revision} created @ ${dateTime(new Date(created))}\n`
-  return value.length > 0 ? `${head}\n${shownValue(value)}\n` : head
+  return value.length > 0 ? `${head}\n${toTextOrBase64(value)}\n` : head
 }

@@ -1,3 +1,4 @@
+import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -21,7 +22,6 @@ import {
   frameEntry,
   keyFilter,
   renderEntry,
-  shownValue,
   toRecord,
   valueSize,
 } from './entry.ts'
@@ -55,7 +55,7 @@ export function historyRow(
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
     number(value.length),
-    decoded ? truncate(shownValue(decoded.value), MAX_DECODED) : shorten(shownValue(value)),
+    decoded ? truncate(toTextOrBase64(decoded.value), MAX_DECODED) : shorten(toTextOrBase64(value)),
   ]
 }
 
@@ -131,7 +131,7 @@ export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListO
     const {key, revision, created, value} = frameEntry(bucket, frame, delivered)!
     // Only newest values are listed, so the delta to the newest one is always 0.
     const row = [key, localSecond(created), 0, String(revision)]
-    rows.set(key, values ? [...row, shownValue(value)] : row)
+    rows.set(key, values ? [...row, toTextOrBase64(value)] : row)
   }
 
   const withdraw = (key: string) => rows.delete(key)

@@ -1,4 +1,4 @@
-import {isUtf8} from 'node:buffer'
+import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {toInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {setKey} from '#core/base/objects.ts'
@@ -111,7 +111,7 @@ class RawDecoder {
     const isMessage = probe.isMessage(position, end, depth)
     const value = isMessage
       ? this.readMessage(0, depth + 1)
-      : toText(reader.bytes.subarray(position, end))
+      : toTextOrBase64(reader.bytes.subarray(position, end))
     reader.leave(outerEnd)
     return value
   }
@@ -123,7 +123,5 @@ function addField(fields: Json, number: number, value: unknown): void {
   if (Array.isArray(earlier)) earlier.push(value)
   else setKey(fields, number, earlier === undefined ? value : [earlier, value])
 }
-
-const toText = (bytes: Buffer): string => bytes.toString(isUtf8(bytes) ? 'utf8' : 'base64')
 
 const toHex = (bits: number): string => (bits >>> 0).toString(16).padStart(8, '0')
