@@ -56,18 +56,21 @@ type DecodedCheck = (message: Message, decoded: unknown) => void
 /** A body from stdin, the JSON of a record, or undefined for the argument. */
 type Body = Buffer | string | undefined
 
-/** Creates the messages of a command line, which is checked before anything is sent. */
+/**
+ * Creates the messages of a command line, which is checked before anything is sent. `bodies` reads
+ * the input in groups, and `messages` turns each group into messages without waiting.
+ */
 export class Composer {
   readonly fromStdin: boolean
-  /** Whether there is exactly one body. */
-  readonly single: boolean
-  readonly fixed: boolean
+  readonly hasOneBody: boolean
+  /** Whether all copies of --count are the same message. */
+  readonly isConstant: boolean
   private readonly subject?: Template
   private readonly body: Template
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
   private usesCount: boolean
-  private taken = 0
+  private bodiesRead = 0
   private checkDecoded?: DecodedCheck
 
   constructor(options: OutgoingOptions) {
@@ -76,7 +79,7 @@ export class Composer {
       templates ? compileTemplate(text, 'subject') : literal(text)
     this.options = options
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
-    this.single = !this.fromStdin || framing === 'eof'
+    this.hasOneBody = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compileSubject(subject)
     const text = this.fromStdin ? '' : (body ?? '')
     this.body = templates ? compileBodyTemplate(options.reporter, text) : literal(text)
@@ -84,7 +87,7 @@ export class Composer {
       templates,
     })
     this.usesCount = templates && COUNT.test([subject, header].join())
-    this.fixed =
+    this.isConstant =
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
 
@@ -104,9 +107,8 @@ export class Composer {
       yield [undefined]
     } else if (this.options.framing === 'newline') {
       yield* this.lines(openInput(), limit)
-    }
-    // JSON needs up to six characters for a byte.
-    else if (this.options.framing === 'ndjson') {
+    } else if (this.options.framing === 'ndjson') {
+      // JSON needs up to six characters for a byte.
       yield* this.records(openInput(), 6 * limit + 64 * 1024)
     } else {
       yield [await readBody(openInput(), limit)]
@@ -151,7 +153,7 @@ export class Composer {
 
   /** The unit of stdin; undefined for a single body. */
   get unit(): 'line' | 'record' | undefined {
-    if (this.single) return undefined
+    if (this.hasOneBody) return undefined
     return this.options.framing === 'ndjson' ? 'record' : 'line'
   }
 
@@ -167,14 +169,16 @@ export class Composer {
     skip?: (error: CliError, number: number) => void,
   ): Generator<NumberedOutgoing> {
     for (const body of bodies) {
-      this.taken++
-      if (this.taken === 2 && count === 1 && this.usesCount) this.options.reporter.warn(SAME_COUNT)
-      for (let n = 1; n <= count; n++) {
-        const number = this.single ? n : this.taken
+      this.bodiesRead++
+      if (this.bodiesRead === 2 && count === 1 && this.usesCount) {
+        this.options.reporter.warn(SAME_COUNT)
+      }
+      for (let copy = 1; copy <= count; copy++) {
+        const number = this.hasOneBody ? copy : this.bodiesRead
         try {
-          yield Object.assign(this.message(body, n), {number})
+          yield Object.assign(this.message(body, copy), {number})
         } catch (error) {
-          if (!skip || !(error instanceof CliError)) throw this.inPlace(error, number)
+          if (!skip || !(error instanceof CliError)) throw this.withPosition(error, number)
           skip(error, number)
           break
         }
@@ -183,7 +187,7 @@ export class Composer {
   }
 
   /** Adds the line or record to an error. */
-  inPlace(error: unknown, place: number): unknown {
+  withPosition(error: unknown, place: number): unknown {
     if (!this.unit || !(error instanceof CliError)) return error
     return new CliError(`${this.unit} ${number(place)}: ${error.message}`, {
       hint: error.hint,
@@ -193,22 +197,24 @@ export class Composer {
 
   /** @param count number of the copy, from 1 */
   message(body: Body, count: number): Outgoing {
-    if (typeof body === 'string') return this.replay(body, count)
+    if (typeof body === 'string') return this.fromRecord(body, count)
 
     const values = {count}
     const template = this.subject!
     const subject = template.render(values)
     if (template.dynamic) checkSubject(subject, 'subject')
-    const data = this.data(body, count)
+    const data = this.renderBody(body, count)
     const {encoder} = this.options
     const headers = this.headers.render(values)
     return {subject, headers, data: encoder?.encode(data, subject, headers) ?? data}
   }
 
-  private data(body: Buffer | undefined, count: number): Uint8Array {
+  private renderBody(body: Buffer | undefined, count: number): Uint8Array {
     if (!body) return Buffer.from(this.body.render({count}))
     if (!body.includes('{{')) return body
-    if (!(this.options.templates ?? (followsGoClient() && isUtf8(body)))) return body
+    const rendersStdin = this.options.templates ?? (followsGoClient() && isUtf8(body))
+    if (!rendersStdin) return body
+
     this.usesCount ||= COUNT.test(body.toString())
     return Buffer.from(compileBodyTemplate(this.options.reporter, body.toString()).render({count}))
   }
@@ -217,13 +223,13 @@ export class Composer {
    * Creates a message from a record. The subject of the command line replaces that of the record,
    * and its headers are added.
    */
-  private replay(json: string, count: number): Outgoing & {time?: number} {
+  private fromRecord(json: string, count: number): Outgoing & {time?: number} {
     const {encoder, timed} = this.options
     const record = decodeRecord(json, this.subject?.render({count}), encoder !== undefined)
     const subject = checkSubject(this.subject?.render({count}) ?? record.subject, 'subject')
-    const more = this.headers.render({count})
-    const own = encoder ? withoutBodyHeaders(record.headers) : record.headers
-    const headers = more ? [...(own ?? []), ...more] : own
+    const added = this.headers.render({count})
+    const recorded = encoder ? withoutBodyHeaders(record.headers) : record.headers
+    const headers = added ? [...(recorded ?? []), ...added] : recorded
     if (record.hasDecoded) this.checkDecoded?.(record, readDecoded(json))
     const data = encoder
       ? encodeRecordBody(encoder, {...record, subject, headers}, json)

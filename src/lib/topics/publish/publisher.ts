@@ -60,7 +60,7 @@ export class Publisher {
     const {count, sleep, jitter, progress} = options
     const {signal} = this.options
     try {
-      if (composer.fixed && !sleep && !jitter && !options.oneByOne) {
+      if (composer.isConstant && !sleep && !jitter && !options.oneByOne) {
         await this.flood(composer.message(undefined, 1), count, signal, progress)
       } else {
         await this.publishEach(composer, options)
@@ -111,7 +111,7 @@ export class Publisher {
     try {
       block = createHeaderBlock(message, this.limit)
     } catch (error) {
-      throw composer.inPlace(error, message.number)
+      throw composer.withPosition(error, message.number)
     }
 
     this.nc.publish(message.subject, message.data, {

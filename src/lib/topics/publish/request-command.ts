@@ -144,7 +144,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const {subject, wait = true, fault} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
-    const isOnly = composer.single && count === 1
+    const isOnly = composer.hasOneBody && count === 1
     const isExact = requests.isBodyOnly && isOnly && options.replies === 1 && !isOutputTerminal()
     let note: string | undefined
     let sent = 0
@@ -181,7 +181,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
           await showReplies(requester.request(request, options))
         } catch (error) {
           if (isOnly || !(error instanceof IncompleteAnswer)) {
-            throw composer.inPlace(error, request.number)
+            throw composer.withPosition(error, request.number)
           }
           incomplete.push(error)
           this.inform(error.message)

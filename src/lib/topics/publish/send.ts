@@ -34,7 +34,7 @@ export async function publishCore(
     }
   }
 
-  const many = composer.single && flags.count > MAX_LOGGED_MESSAGES
+  const many = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
   const publisher = new Publisher(nc, {
     reply: flags.reply,
     timeout,

@@ -123,7 +123,7 @@ class StoreRun {
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
     this.schedules = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
-    this.isMany = composer.single && flags.count > MAX_LOGGED_MESSAGES
+    this.isMany = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
     this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
 
@@ -168,7 +168,7 @@ class StoreRun {
   private async send(): Promise<void> {
     const {composer, flags, publisher, progress, schedules} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
-    const isOneByOne = hasPauses(flags) || (composer.single && !this.isMany)
+    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isMany)
     const getDelay = createPacer(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
