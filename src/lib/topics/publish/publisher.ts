@@ -27,7 +27,8 @@ const MAX_MESSAGES = 8192
 
 type PublishAllOptions = Pacing & {
   count: number
-  oneByOne: boolean
+  /** Whether it is one body with so many copies that only a summary is printed. */
+  isBulk: boolean
   progress?: {update(done: number): void}
 }
 
@@ -42,8 +43,8 @@ export class Publisher {
   lost = 0
   private readonly nc: NatsConnection
   private readonly options: PublisherOptions
-  private waiting: Outgoing[] = []
-  private waitingBytes = 0
+  private unconfirmed: Outgoing[] = []
+  private unconfirmedBytes = 0
 
   constructor(nc: NatsConnection, options: PublisherOptions) {
     this.nc = nc
@@ -51,23 +52,21 @@ export class Publisher {
   }
 
   /** Maximum size of a message with its headers. */
-  get limit(): number {
+  private get maxPayload(): number {
     return getServerInfo(this.nc).max_payload
   }
 
   /** Publishes all messages, and waits until they are confirmed. */
   async publishAll(composer: Composer, options: PublishAllOptions): Promise<void> {
-    const {count, sleep, jitter, progress} = options
+    const {count, sleep, jitter, isBulk} = options
     const {signal} = this.options
+    const canFlood = isBulk && composer.isConstant && !sleep && !jitter
     try {
-      if (composer.isConstant && !sleep && !jitter && !options.oneByOne) {
-        await this.flood(composer.message(undefined, 1), count, signal, progress)
-      } else {
-        await this.publishEach(composer, options)
-      }
+      if (canFlood) await this.flood(composer.message(undefined, 1), options)
+      else await this.publishEach(composer, options)
     } catch (error) {
       // Earlier messages are counted if they arrive.
-      await this.settle().catch(() => {})
+      await this.confirmSent().catch(() => {})
       if (!signal.aborted) throw error
     }
 
@@ -80,36 +79,40 @@ export class Publisher {
   }
 
   private async publishEach(composer: Composer, options: PublishAllOptions): Promise<void> {
-    const {count, progress} = options
+    const {count, isBulk, progress} = options
     const {signal} = this.options
-    const oneByOne = hasPauses(options) || (options.oneByOne && !composer.fromStdin)
+    // Otherwise nats.js sends many messages in one write.
+    const confirmsEach = hasPauses(options) || (!isBulk && !composer.fromStdin)
     const getDelay = createPacer(options)
-    for await (const bodies of composer.bodies(() => openStdin(signal), this.limit)) {
+
+    for await (const bodies of composer.bodies(() => openStdin(signal), this.maxPayload)) {
       for (const message of composer.messages(bodies, count)) {
         signal.throwIfAborted()
         const wait = getDelay(message)
-        if (wait > 0) {
-          await this.settle()
-          await delay(wait, signal)
-        }
-
+        if (wait > 0) await this.pause(wait)
         if (!isConnected(this.nc)) await this.waitForReconnect()
-        this.publish(message, composer)
-        // Without waiting, nats.js sends many messages in one write.
-        if (oneByOne || this.waitingBytes >= MAX_BYTES || this.waiting.length >= MAX_MESSAGES) {
-          await this.settle()
-        }
 
+        this.publish(message, composer)
+        if (confirmsEach || this.isWindowFull) await this.confirmSent()
         progress?.update(this.messages)
       }
-      await this.settle()
+      await this.confirmSent()
     }
+  }
+
+  private get isWindowFull(): boolean {
+    return this.unconfirmedBytes >= MAX_BYTES || this.unconfirmed.length >= MAX_MESSAGES
+  }
+
+  private async pause(ms: number): Promise<void> {
+    await this.confirmSent()
+    await delay(ms, this.options.signal)
   }
 
   private publish(message: NumberedOutgoing, composer: Composer): void {
     let block: Buffer | undefined
     try {
-      block = createHeaderBlock(message, this.limit)
+      block = createHeaderBlock(message, this.maxPayload)
     } catch (error) {
       throw composer.withPosition(error, message.number)
     }
@@ -118,25 +121,26 @@ export class Publisher {
       headers: encodedHeaders(block),
       reply: this.options.reply,
     })
-    this.waiting.push(message)
-    this.waitingBytes += message.data.length
+    this.unconfirmed.push(message)
+    this.unconfirmedBytes += message.data.length
   }
 
   /**
-   * Waits until the server has confirmed everything.
+   * Waits until the server has confirmed everything, and counts it. If the connection breaks, the
+   * messages count as lost.
    *
    * @throws PermissionViolationError; CliError without a response in time
    */
-  private async settle(): Promise<void> {
-    if (this.waiting.length === 0) return
+  private async confirmSent(): Promise<void> {
+    if (this.unconfirmed.length === 0) return
 
-    const sent = this.waiting
-    const sentBytes = this.waitingBytes
-    this.waiting = []
-    this.waitingBytes = 0
+    const sent = this.unconfirmed
+    const sentBytes = this.unconfirmedBytes
+    this.unconfirmed = []
+    this.unconfirmedBytes = 0
 
     try {
-      await this.confirm()
+      await flushWithin(this.nc, this.options.timeout)
     } catch (error) {
       if ((error as CliError).exitCode !== ExitCode.Unreachable) throw error
       // They are not sent again, because the server may have them.
@@ -162,27 +166,19 @@ export class Publisher {
   }
 
   /** Sends the same message `count` times, as fast as possible. */
-  private async flood(
-    message: Outgoing,
-    count: number,
-    signal: AbortSignal,
-    progress?: PublishAllOptions['progress'],
-  ) {
+  private async flood(message: Outgoing, {count, progress}: PublishAllOptions): Promise<void> {
+    const {signal, timeout} = this.options
     const {subject, data} = message
-    const headers = createHeaderBlock(message, this.limit)
+    const headers = createHeaderBlock(message, this.maxPayload)
     const operation = frame({subject, reply: this.options.reply, headers, data})
     await flood(this.nc, operation, count, {
       signal,
-      confirm: () => this.confirm(),
+      confirm: () => flushWithin(this.nc, timeout),
       progress: (confirmed) => {
         this.messages = confirmed
         this.bytes = confirmed * data.length
         progress?.update(confirmed)
       },
     })
-  }
-
-  private confirm(): Promise<void> {
-    return flushWithin(this.nc, this.options.timeout)
   }
 }

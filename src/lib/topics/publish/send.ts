@@ -34,22 +34,22 @@ export async function publishCore(
     }
   }
 
-  const many = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
+  const isBulk = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
   const publisher = new Publisher(nc, {
     reply: flags.reply,
     timeout,
     signal,
     onLost: (lost) =>
       reporter.inform(`The connection broke; ${counted(lost, 'message')} may not have arrived`),
-    onConfirmed: flags.quiet || many ? undefined : log,
+    onConfirmed: flags.quiet || isBulk ? undefined : log,
   })
   if (composer.fromStdin) announceStdin(reporter, flags.quiet)
   if (flags.count === Infinity && !flags.quiet) reporter.notice('Publishing until interrupted')
 
   const started = performance.now()
-  const progress = many && !flags.quiet ? new Progress(flags.count) : undefined
+  const progress = isBulk && !flags.quiet ? new Progress(flags.count) : undefined
   try {
-    await publisher.publishAll(composer, {...flags, oneByOne: !many, progress})
+    await publisher.publishAll(composer, {...flags, isBulk, progress})
   } catch (error) {
     progress?.finish()
     if (publisher.messages === 0 && !signal.aborted) throw error
@@ -61,7 +61,7 @@ export async function publishCore(
 
   const elapsed = performance.now() - started
   const {messages, bytes} = publisher
-  if ((many || messages > MAX_LOGGED_MESSAGES) && !flags.quiet) {
+  if ((isBulk || messages > MAX_LOGGED_MESSAGES) && !flags.quiet) {
     const rate = number(Math.round((messages / elapsed) * 1000))
     reporter.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
   }
