@@ -39,77 +39,108 @@ type BatchOptions = {
  *
  * @throws CliError if nothing was stored, or it is unknown whether the batch was
  */
-export async function publishBatch(api: JetStreamApi, options: BatchOptions) {
-  const {composer, unit, complete, signal, onSent} = options
-  const id = nuid.next()
-  const refusals = new Refusals(unit)
-  const stop = new AbortController()
-  const ended = AbortSignal.any([signal, stop.signal])
-  let ack: PubAck | undefined
-  let committed = false
-  let sent = 0
-  let waiting: NumberedOutgoing | undefined
+export const publishBatch = (api: JetStreamApi, options: BatchOptions) =>
+  new AtomicBatch(api, options).publish()
 
-  const publisher = new StreamPublisher<NumberedOutgoing>(api, {
-    retry: () => sent <= 1,
-    signal: ended,
-    onStored(_item, stored) {
-      ack = stored
-    },
-    onRefused({number}, error) {
-      refusals.add(number, error)
-      stop.abort()
-    },
-  })
+class AtomicBatch {
+  private readonly id = nuid.next()
+  private readonly api: JetStreamApi
+  private readonly options: BatchOptions
+  private readonly refusals: Refusals
+  private readonly publisher: StreamPublisher<NumberedOutgoing>
+  /** Aborted by an interrupt, or by the first refusal. */
+  private readonly ended: AbortSignal
+  private sent = 0
+  private isCommitSent = false
+  /** The answer to the commit. Those to other messages are empty. */
+  private ack: PubAck | undefined
 
-  const send = async (item: NumberedOutgoing, commit: HeaderList) => {
+  constructor(api: JetStreamApi, options: BatchOptions) {
+    const refused = new AbortController()
+    this.api = api
+    this.options = options
+    this.refusals = new Refusals(options.unit)
+    this.ended = AbortSignal.any([options.signal, refused.signal])
+    this.publisher = new StreamPublisher(api, {
+      retry: () => this.sent <= 1,
+      signal: this.ended,
+      onStored: (_item, ack) => {
+        this.ack = ack
+      },
+      onRefused: ({number}, error) => {
+        this.refusals.add(number, error)
+        refused.abort()
+      },
+    })
+  }
+
+  async publish() {
+    try {
+      const last = await this.sendAllButLast()
+      await this.commit(last)
+    } catch (error) {
+      if (!this.ended.aborted) throw toBatchError(error)
+    } finally {
+      this.publisher.close()
+    }
+
+    const {id, ack, refusals} = this
+    this.options.signal.throwIfAborted()
+    if (refusals.count > 0) throw toBatchError(refusals.stopped(0), this.isCommitSent)
+    if (!ack) {
+      throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
+    }
+    return {id, messages: this.sent, ack}
+  }
+
+  /** Returns the last message. */
+  private async sendAllButLast(): Promise<NumberedOutgoing> {
+    const {max_payload: maxPayload} = getServerInfo(this.api.connection)
+    const input = this.options.composer.bodies(() => openStdin(this.ended), maxPayload)
+    let last: NumberedOutgoing | undefined
+    for await (const message of readAhead(input, this.options)) {
+      if (last) await this.send(last)
+      last = message
+    }
+
+    if (!last) throw new CliError('no messages to publish in atomic batch')
+    return last
+  }
+
+  private async commit(last: NumberedOutgoing): Promise<void> {
+    const {publisher} = this
+    await publisher.answeredAll()
+    if (!this.ended.aborted) {
+      this.isCommitSent = true
+      await this.send(last, COMMIT)
+    }
+
+    await publisher.answeredAll()
+    if (this.options.signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
+  }
+
+  private async send(item: NumberedOutgoing, extraHeaders: HeaderList = []): Promise<void> {
+    const {publisher, options} = this
     if (publisher.full) await publisher.ready()
-    if (ended.aborted) return
+    if (this.ended.aborted) return
 
-    const own = (complete(item.headers) ?? []).filter(
-      ([name]) => !BATCH_HEADER.test(name) && (sent === 0 || !ONLY_FIRST.test(name)),
+    const isFirst = this.sent === 0
+    const ownHeaders = (options.complete(item.headers) ?? []).filter(
+      ([name]) => !BATCH_HEADER.test(name) && (isFirst || !ONLY_FIRST.test(name)),
     )
-    const place: HeaderList = [
-      ['Nats-Batch-Id', id],
-      ['Nats-Batch-Sequence', String(++sent)],
-      ...commit,
+    this.sent++
+    const headers: HeaderList = [
+      ...ownHeaders,
+      ['Nats-Batch-Id', this.id],
+      ['Nats-Batch-Sequence', String(this.sent)],
+      ...extraHeaders,
     ]
-    publisher.send({...item, headers: [...own, ...place]})
-    onSent(item)
+    publisher.send({...item, headers})
+    options.onSent(item)
 
     // A server with too many batches refuses the first message, which can then be sent again.
-    if (sent === 1) await publisher.answeredAll()
+    if (isFirst) await publisher.answeredAll()
   }
-
-  try {
-    const input = composer.bodies(() => openStdin(ended), getServerInfo(api.connection).max_payload)
-    for await (const message of readAhead(input, options)) {
-      if (waiting) await send(waiting, [])
-      waiting = message
-    }
-
-    if (!waiting) throw new CliError('no messages to publish in atomic batch')
-    await publisher.answeredAll()
-    if (!ended.aborted) {
-      committed = true
-      await send(waiting, COMMIT)
-    }
-
-    await publisher.answeredAll()
-    if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
-  } catch (error) {
-    if (!ended.aborted) throw nothingStored(error)
-  } finally {
-    publisher.close()
-  }
-
-  signal.throwIfAborted()
-  if (refusals.count > 0) throw nothingStored(refusals.stopped(0), committed)
-  if (!ack) {
-    throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
-  }
-
-  return {id, messages: sent, ack}
 }
 
 /**
@@ -136,12 +167,12 @@ async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, coun
 }
 
 /** The error of a batch. Nothing is stored, unless only the response to the commit is missing. */
-function nothingStored(error: unknown, committed = false): unknown {
+function toBatchError(error: unknown, isCommitSent = false): unknown {
   if (!(error instanceof CliError)) return error
 
   const {cause, exitCode} = error
   const unknown = cause instanceof UnknownOutcomeError
-  if (unknown && committed) {
+  if (unknown && isCommitSent) {
     return new CliError(`the outcome of the batch is unknown: ${cause.message}`, {exitCode, cause})
   }
 
