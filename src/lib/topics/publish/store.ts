@@ -76,7 +76,7 @@ export async function publishToStream(
       }
     },
   })
-  output.emit?.({...acknowledgement(ack), batch: id, count: messages})
+  output.emit?.({...toAckRecord(ack), batch: id, count: messages})
   if (!flags.quiet) {
     output.reporter.notice(`Wrote batch ID: ${id} Messages: ${messages} Sequence: ${ack.seq}`)
   }
@@ -92,7 +92,8 @@ class StoreRun {
   private readonly output: StoreOutput
   private readonly signal: AbortSignal
   private readonly unit: Unit
-  private readonly isMany: boolean
+  /** Whether it is one body with so many copies that only a summary is printed. */
+  private readonly isBulk: boolean
   private readonly progress: Progress | undefined
   private readonly maxPayload: number
   private readonly publisher: StreamPublisher<NumberedOutgoing>
@@ -123,8 +124,8 @@ class StoreRun {
     this.unit = chooseUnit(composer, flags)
     this.refusals = new Refusals(this.unit)
     this.schedules = isScheduled(flags) ? new ScheduleGuard(api, output.reporter) : undefined
-    this.isMany = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
-    this.progress = this.isMany && !flags.quiet ? new Progress(flags.count) : undefined
+    this.isBulk = composer.hasOneBody && flags.count > MAX_LOGGED_MESSAGES
+    this.progress = this.isBulk && !flags.quiet ? new Progress(flags.count) : undefined
     this.maxPayload = getServerInfo(api.connection).max_payload
 
     this.publisher = new StreamPublisher(api, {
@@ -160,7 +161,7 @@ class StoreRun {
     this.warnOfDuplicates()
     this.checkStored(failure)
 
-    if ((this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) && !this.flags.quiet) {
+    if ((this.isBulk || this.acknowledged > MAX_LOGGED_MESSAGES) && !this.flags.quiet) {
       this.output.reporter.notice(this.summary(performance.now() - started))
     }
   }
@@ -168,7 +169,7 @@ class StoreRun {
   private async send(): Promise<void> {
     const {composer, flags, publisher, progress, schedules} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
-    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isMany)
+    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
     const getDelay = createPacer(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
@@ -220,11 +221,11 @@ class StoreRun {
     else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
     if (ack) this.streams.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
-    this.output.emit?.({...(ack ? acknowledgement(ack) : {batch}), subject})
-    if (this.flags.quiet || this.isMany || this.acknowledged > MAX_LOGGED_MESSAGES) return
+    this.output.emit?.({...(ack ? toAckRecord(ack) : {batch}), subject})
+    if (this.flags.quiet || this.isBulk || this.acknowledged > MAX_LOGGED_MESSAGES) return
     this.lines.push(
       `Published ${data.length} bytes to "${subject}"`,
-      ack ? describe(ack) : `Waiting for the commit of batch ${batch}`,
+      ack ? describeAck(ack) : `Waiting for the commit of batch ${batch}`,
     )
   }
 
@@ -269,10 +270,11 @@ class StoreRun {
    * @throws CliError if there is any
    */
   private checkStored(failure: unknown): void {
-    const {refusals, stored, signal, flags, unit} = this
+    const {refusals, stored, signal, flags} = this
     const {reporter} = this.output
     const {pending, reordered} = this.publisher
-    const isFailed = refusals.count > 0
+    const keepsGoing = flags['keep-going']
+    const hasRefusals = refusals.count > 0
     // An interrupt is the normal end of --count=-1.
     const isComplete =
       !signal.aborted || (flags.count === Infinity && this.acknowledged > 0 && pending === 0)
@@ -283,34 +285,45 @@ class StoreRun {
       )
     }
 
-    if (!isFailed && !failure && isComplete) {
-      if (reordered === 0 || flags['keep-going']) return
+    const isAllStored = isComplete && !hasRefusals && !failure
+    if (isAllStored) {
+      if (reordered === 0 || keepsGoing) return
       throw new CliError('all messages are stored, but out of order', {
         exitCode: ExitCode.Partial,
         hint: 'use --keep-going to allow this',
       })
     }
-    if (refusals.count > 1 || (isFailed && (flags['keep-going'] || failure))) {
+
+    const isNamedInError = refusals.count === 1 && !keepsGoing && !failure
+    if (hasRefusals && !isNamedInError) {
       for (const text of refusals.list()) reporter.inform(text)
     }
+    this.reportCounts()
 
-    const after =
-      flags['keep-going'] || !refusals.first || this.storedAfter === 0
-        ? ''
-        : `, ${number(this.storedAfter)} of them after ${unit} ${number(refusals.first.number)}`
-    if (stored > 0 || signal.aborted) {
-      reporter.inform(`Stored ${counted(stored, 'message')}${after}`)
+    signal.throwIfAborted()
+    if (hasRefusals && !keepsGoing) throw refusals.stopped(stored)
+    throw failure ?? refusals.partly(stored)
+  }
+
+  /** Says how far a run has come that did not store everything. */
+  private reportCounts(): void {
+    const {reporter} = this.output
+    const {pending} = this.publisher
+    if (this.stored > 0 || this.signal.aborted) {
+      reporter.inform(`Stored ${counted(this.stored, 'message')}${this.describeStoredAfter()}`)
     }
-
     if (pending > 0) {
       reporter.inform(
         `Not acknowledged: ${counted(pending, 'message')} that may or may not be stored`,
       )
     }
+  }
 
-    signal.throwIfAborted()
-    if (isFailed && !flags['keep-going']) throw refusals.stopped(stored)
-    throw failure ?? refusals.partly(stored)
+  /** Messages in flight can be stored after the refusal that has stopped the run. */
+  private describeStoredAfter(): string {
+    const {first} = this.refusals
+    if (this.flags['keep-going'] || !first || this.storedAfter === 0) return ''
+    return `, ${number(this.storedAfter)} of them after ${this.unit} ${number(first.number)}`
   }
 
   /** `Stored 30 messages in 2ms; 15,000/s. Stream: ORDERS Sequence: 30` */
@@ -325,7 +338,7 @@ class StoreRun {
   }
 }
 
-const acknowledgement = ({stream, seq, domain, duplicate, val}: PubAck) => ({
+const toAckRecord = ({stream, seq, domain, duplicate, val}: PubAck) => ({
   stream,
   seq,
   ...(domain ? {domain} : {}),
@@ -333,7 +346,10 @@ const acknowledgement = ({stream, seq, domain, duplicate, val}: PubAck) => ({
   ...(val === undefined ? {} : {val}),
 })
 
-function describe({stream, seq, domain, duplicate, val}: PubAck): string {
-  const more = `${domain ? ` Domain: ${domain}` : ''}${duplicate ? ' Duplicate: true' : ''}${val === undefined ? '' : ` Counter Value: ${val}`}`
-  return `Stored in Stream: ${stream} Sequence: ${seq}${more}`
+function describeAck({stream, seq, domain, duplicate, val}: PubAck): string {
+  const parts = [`Stored in Stream: ${stream} Sequence: ${seq}`]
+  if (domain) parts.push(`Domain: ${domain}`)
+  if (duplicate) parts.push('Duplicate: true')
+  if (val !== undefined) parts.push(`Counter Value: ${val}`)
+  return parts.join(' ')
 }
