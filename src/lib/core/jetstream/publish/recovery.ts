@@ -46,6 +46,16 @@ type RecoveryOptions<T extends Outgoing> = {
 /**
  * Sends held messages again if that can neither store a message twice nor change the order, and
  * refuses the others. It runs when all messages in flight are held.
+ *
+ * A message is held if the stream could not take it, or if its acknowledgement is missing. In the
+ * second case it is `unknown`: it may be stored, so only its ID makes it safe to send again.
+ *
+ * Each round of `resendAll` has these steps, and their order matters:
+ *
+ * 1. Wait for the connection.
+ * 2. Look in the stream for messages that later ones have overtaken.
+ * 3. Refuse what is not safe to send again.
+ * 4. Send the oldest message alone. If it is answered, send the rest. Otherwise pause, and repeat.
  */
 export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) {
   const {
@@ -62,7 +72,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   } = options
 
   let isRunning = false
-  let end = 0
+  /** The `performance.now()` after which all held messages are refused. */
+  let deadline = 0
 
   async function run(): Promise<void> {
     isRunning = true
@@ -72,7 +83,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     try {
       const [oldest] = inFlight
       const reason = 'messages are sent again if the connection or the stream recovers'
-      await explainIfLate(api.connection, reason, resend(), oldest?.firstSent)
+      await explainIfLate(api.connection, reason, resendAll(), oldest?.firstSent)
     } finally {
       isRunning = false
     }
@@ -81,37 +92,39 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   /** Restarts the time limit: at the start, after progress, and after a reconnect. */
   function extendTime(): void {
     const hasStream = inFlight.lastStored > 0 || streams.isCertain
-    end = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
+    deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
 
-  async function resend(): Promise<void> {
+  async function resendAll(): Promise<void> {
     for (let pause = MIN_PAUSE_MS; inFlight.size > 0; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
-      await condition.until(isConnected, end - performance.now())
-      await findStored()
-      await refuseSome()
+      await condition.until(isConnected, deadline - performance.now())
+      await findOvertakenInStream()
+      await refuseUnsafe()
       const [oldest] = inFlight
       if (!oldest) return
 
-      if ((await resendOne(oldest)) && (await isAnswered(oldest))) {
+      if ((await resendOne(oldest)) && (await waitForAnswer(oldest))) {
         extendTime()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
-        if (next?.unknown && !outOfOrder && hasTimeForEach()) continue
+        if (next?.unknown && !outOfOrder && hasTimeForOneByOne()) continue
         for (const message of inFlight) if (!(await resendOne(message))) break
         return
       }
 
+      // The condition never holds, so this is a pause.
       await condition.until(() => false, pause)
     }
   }
 
   /** From far away, a round trip for each message would outlast the duplicate window. */
-  const hasTimeForEach = () => inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
+  const hasTimeForOneByOne = () =>
+    inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
 
-  const isInTime = () => isConnected() && performance.now() < end
+  const isInTime = () => isConnected() && performance.now() < deadline
 
   /**
    * Whether sending a message again would store it after a later one. If the stream has another
@@ -124,7 +137,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Looks in the streams for superseded messages: a new leader does not acknowledge what the old
    * one stored.
    */
-  async function findStored(): Promise<void> {
+  async function findOvertakenInStream(): Promise<void> {
+    // They can only lie between the last message before those in flight and the highest sequence.
     for (const [stream, {before: after, highest: before}] of inFlight.sequences) {
       const missing = [...inFlight].flatMap((message) =>
         message.unknown && message.id && wasOvertaken(message) ? [{id: message.id, message}] : [],
@@ -141,7 +155,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   }
 
   /** Refuses what must not be sent again, or everything when there is no time left. */
-  async function refuseSome(): Promise<void> {
+  async function refuseUnsafe(): Promise<void> {
     const inTime = isInTime()
     // One error for all, so that they are reported as one range. It includes the time of the recovery.
     let timedOut: AckTimeoutError | undefined
@@ -152,6 +166,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       }
       const {unknown, id, error} = message
       const isSuperseded = wasOvertaken(message)
+      // It is safe to send again if it is certainly not stored, or has an ID.
       if (inTime && retry() && !isSuperseded && (!unknown || id)) continue
 
       if (unknown) {
@@ -178,7 +193,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Waits until a message that was sent again, alone, is answered or held. Returns whether it was
    * answered.
    */
-  async function isAnswered(message: PendingMessage<T>): Promise<boolean> {
+  async function waitForAnswer(message: PendingMessage<T>): Promise<boolean> {
     await condition.until(() => message.held || !inFlight.has(message))
     return !message.held
   }
@@ -189,17 +204,18 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    */
   async function resendOne(message: PendingMessage<T>): Promise<boolean> {
     const stream = await streams.find(message.item.subject, inFlight.lastStored > 0)
-    // A message that is published without a connection is lost.
+    // A message that is published without a connection is lost. One that may be stored has to wait
+    // until the duplicate window of its stream is known.
     if (!isConnected() || (message.unknown && !stream && !message.isKnown)) return false
 
     const age = performance.now() - message.firstSent
-    const isForgotten =
+    const isPastDuplicateWindow =
       message.unknown &&
       stream &&
       'duplicateWindow' in stream &&
       age + api.timeout > stream.duplicateWindow
 
-    if (stream instanceof CliError || isForgotten) {
+    if (stream instanceof CliError || isPastDuplicateWindow) {
       refuse(message)
     } else {
       message.isBehind = message.number < inFlight.lastStored
@@ -214,20 +230,20 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 }
 
 /**
- * Finds messages by id between two sequences of a stream, while `goOn` returns true and this user
- * may read it.
+ * Finds messages by id between two sequences of a stream, while `shouldContinue` returns true and
+ * this user may read it.
  */
 async function findIds(
   api: JetStreamApi,
   stream: string,
   {after, before}: {after: Integer; before: Integer},
   ids: Set<string>,
-  goOn: () => boolean,
+  shouldContinue: () => boolean,
 ): Promise<Map<string, PubAck>> {
   const found = new Map<string, PubAck>()
   for (
     let next = plus(after, 1);
-    next < before && found.size < ids.size && goOn();
+    next < before && found.size < ids.size && shouldContinue();
     next = plus(next, FETCH_COUNT)
   ) {
     const first = next
