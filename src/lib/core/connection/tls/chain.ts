@@ -30,22 +30,33 @@ export function listCertificateChain(peer: DetailedPeerCertificate): Buffer[] {
 /**
  * The chains of signatures from the server's certificate to a trusted one. The runtime does not
  * tell which chain it has verified, and a server may send certificates that are no part of it.
+ *
+ * The first argument is a certificate and its issuers, in that order. A chain either goes directly
+ * to a trusted authority, or through the next of those issuers.
+ *
+ * @param trusted as DER. Parsing all authorities of a system is slow, so their bytes are searched.
  */
 export function findChains([first, ...rest]: Certificate[], trusted: Buffer[]): Certificate[][] {
   if (!first) return []
+  // The certificate itself is trusted. This is `includes` and not `equals`, because a TRUSTED
+  // CERTIFICATE of OpenSSL has its trust settings after the certificate.
   if (trusted.some((der) => der.includes(first.x509.raw))) return [[first]]
 
-  const hasSigned = ({x509}: Certificate) =>
+  const hasSignedFirst = ({x509}: Certificate) =>
     first.x509.checkIssued(x509) && first.x509.verify(x509.publicKey)
-  const authorities = trusted.filter((der) => der.includes(first.issuer)).flatMap(parseIfValid)
-  const direct = authorities.filter(hasSigned).map((authority) => [first, authority])
+  // An authority contains the encoded name of the issuer as its subject. This search only selects
+  // what to parse: the signature decides.
+  const candidates = trusted.filter((der) => der.includes(first.issuer)).flatMap(parseIfValid)
+  const direct = candidates.filter(hasSignedFirst).map((authority) => [first, authority])
 
   const [next] = rest
+  // If the next issuer is a trusted authority itself, its chain is among the direct ones.
   if (!next || direct.some(([, authority]) => authority!.x509.raw.equals(next.x509.raw))) {
     return direct
   }
-  const longer = hasSigned(next) ? findChains(rest, trusted) : []
-  const valid = longer.filter((chain) => chain.length === 1 || next.x509.ca)
+  const chainsOfNext = hasSignedFirst(next) ? findChains(rest, trusted) : []
+  // An issuer must be a CA, unless it is trusted itself.
+  const valid = chainsOfNext.filter((chain) => chain.length === 1 || next.x509.ca)
   return [...direct, ...valid.map((chain) => [first, ...chain])]
 }
 
