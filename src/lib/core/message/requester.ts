@@ -89,28 +89,12 @@ export class Requester {
    * @throws IncompleteAnswer; PermissionViolationError
    */
   async *request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
-    const {replies: wanted, untilEmpty, timeout, gap} = options
-    await this.requireConnection(request, timeout)
+    await this.requireConnection(request, options.timeout)
     const inbox = this.newInbox()
-    const replies: Reply[] = []
-
-    let failure: unknown
-    let wake = () => {}
-    const fail = (error: unknown) => {
-      failure ??= error
-      wake()
-    }
-
-    let isAnswered = false
-    let cancel = () => {}
-    const started = performance.now()
+    const pending = new PendingRequest(this.nc, request, options)
     this.unsubscribe()
     const subscription = this.nc.subscribe(inbox, {
-      callback: (error, msg) => {
-        if (error) return fail(error)
-        replies.push({message: fromMsg(msg), time: Date.now(), rtt: performance.now() - started})
-        wake()
-      },
+      callback: (error, msg) => (error ? pending.fail(error) : pending.add(fromMsg(msg))),
     })
 
     try {
@@ -118,68 +102,19 @@ export class Requester {
       // The server reports permission violations before it answers this PING. Ignore other errors,
       // because a reply may still arrive after the connection was lost.
       if (request.subject !== this.lastSubject) {
-        this.nc.flush().catch((error) => isDenied(error) && fail(error))
+        this.nc.flush().catch((error) => isDenied(error) && pending.fail(error))
       }
-
       this.lastSubject = request.subject
 
-      let lastRtt = 0
-      let totalRtt = 0
-      let expired: Expired | undefined
-      const end = (flag: string, time: string) => {
-        expired ??= {flag, time}
-        wake()
-      }
-      const cancelTimeout = new Wait(this.nc).after(timeout, () =>
-        end('--timeout', waitedTime(timeout, started)),
-      )
-      const onReply = options.followsReplies ? cancelTimeout : () => {}
-      let cancelGap = () => {}
-      cancel = () => {
-        cancelTimeout()
-        cancelGap()
-      }
-
-      for (let received = 0; ; ) {
-        const reply = replies.shift()
-        if (reply) {
-          if (isNoResponders(reply.message)) throw noResponders(request)
-
-          received++
-          lastRtt = reply.rtt
-          totalRtt += reply.rtt
-          onReply()
-          yield reply
-          isAnswered = received === wanted || (untilEmpty && reply.message.data.length === 0)
-          if (isAnswered) return
-
-          continue
-        }
-
-        if (failure) throw failure
-        if (expired) {
-          if (received > 0 && wanted === 0 && !untilEmpty) return
-          if (received === 0) checkLiveness(this.nc)
-          throw incomplete(request, options, received, expired)
-        }
-
-        if (gap !== undefined && received > 0) {
-          const silence = chooseSilence(options, lastRtt, totalRtt / received)
-          cancelGap = new Wait(this.nc).after(silence, () =>
-            end('--reply-timeout', `${goDuration(gap)} after the last`),
-          )
-        }
-        await new Promise<void>((resolve) => {
-          wake = resolve
-        })
-        cancelGap()
-      }
+      yield* pending.readReplies()
     } finally {
-      cancel()
       this.subscription = subscription
-      // Unsubscribe together with the next request, to save a packet.
-      if (isAnswered) setImmediate(() => this.subscription === subscription && this.unsubscribe())
-      else this.unsubscribe()
+      if (pending.isAnswered) {
+        // Unsubscribe together with the next request, to save a packet.
+        setImmediate(() => this.subscription === subscription && this.unsubscribe())
+      } else {
+        this.unsubscribe()
+      }
     }
   }
 
@@ -207,9 +142,116 @@ export class Requester {
   }
 }
 
-function chooseSilence(options: RequestOptions, lastRtt: number, meanRtt: number): number {
-  const {gap = 0, silenceFactor = 0, minWait = 0, followsReplies} = options
-  return followsReplies ? gap + meanRtt : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
+/** Queues the replies to one request, and decides when the wait for them is over. */
+class PendingRequest {
+  /** Whether the last wanted reply was read. */
+  isAnswered = false
+  private readonly nc: NatsConnection
+  private readonly request: Outgoing
+  private readonly options: RequestOptions
+  private readonly started = performance.now()
+  private readonly queue: Reply[] = []
+  private received = 0
+  private lastRtt = 0
+  private totalRtt = 0
+  private failure: unknown
+  private expired: Expired | undefined
+  private wake = () => {}
+
+  constructor(nc: NatsConnection, request: Outgoing, options: RequestOptions) {
+    this.nc = nc
+    this.request = request
+    this.options = options
+  }
+
+  add(message: Message): void {
+    this.queue.push({message, time: Date.now(), rtt: performance.now() - this.started})
+    this.wake()
+  }
+
+  fail(error: unknown): void {
+    this.failure ??= error
+    this.wake()
+  }
+
+  /** To be called after the request was sent. Queued replies come before a failure or a timeout. */
+  async *readReplies(): AsyncGenerator<Reply> {
+    const {timeout, followsReplies} = this.options
+    const cancelTimeout = new Wait(this.nc).after(timeout, () =>
+      this.expire('--timeout', waitedTime(timeout, this.started)),
+    )
+
+    try {
+      while (!this.isAnswered) {
+        const reply = this.takeReply()
+        if (reply) {
+          if (followsReplies) cancelTimeout()
+          yield reply
+          this.isAnswered = this.isLast(reply)
+          continue
+        }
+
+        if (this.failure) throw this.failure
+        if (this.expired) return this.checkEnough(this.expired)
+        await this.waitForChange()
+      }
+    } finally {
+      cancelTimeout()
+    }
+  }
+
+  private takeReply(): Reply | undefined {
+    const reply = this.queue.shift()
+    if (!reply) return undefined
+    if (isNoResponders(reply.message)) throw noResponders(this.request)
+
+    this.received++
+    this.lastRtt = reply.rtt
+    this.totalRtt += reply.rtt
+    return reply
+  }
+
+  private isLast({message}: Reply): boolean {
+    const {replies, untilEmpty} = this.options
+    return this.received === replies || (untilEmpty && message.data.length === 0)
+  }
+
+  /** @throws IncompleteAnswer unless the time limit is the normal end of the request */
+  private checkEnough(expired: Expired): void {
+    const {options, received} = this
+    const takesAnyNumber = options.replies === 0 && !options.untilEmpty
+    if (received > 0 && takesAnyNumber) return
+    if (received === 0) checkLiveness(this.nc)
+    throw incomplete(this.request, options, received, expired)
+  }
+
+  /** Waits for a reply, a failure or a time limit. */
+  private async waitForChange(): Promise<void> {
+    const cancelGap = this.startGapTimer()
+    await new Promise<void>((resolve) => {
+      this.wake = resolve
+    })
+    cancelGap?.()
+  }
+
+  /** Limits the time between two replies. Returns a function that cancels the limit. */
+  private startGapTimer(): (() => void) | undefined {
+    const {gap, silenceFactor = 0, minWait = 0, followsReplies} = this.options
+    const {received, lastRtt, totalRtt} = this
+    if (gap === undefined || received === 0) return undefined
+
+    const silence = followsReplies
+      ? gap + totalRtt / received
+      : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
+    return new Wait(this.nc).after(silence, () =>
+      this.expire('--reply-timeout', `${goDuration(gap)} after the last`),
+    )
+  }
+
+  private expire(flag: string, time: string): void {
+    this.expired ??= {flag, time}
+    this.wake()
+  }
 }
 
 /** A server reports missing responders with status 503 and an empty body (ADR-4). */
