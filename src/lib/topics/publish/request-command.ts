@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import {decodeFlags, PRINT_CONTRADICTIONS} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
@@ -80,6 +81,18 @@ type Requests = {
   isForStream: boolean
 }
 
+const isSingle = ({composer, count}: Requests): boolean => composer.hasOneBody && count === 1
+
+/** What has become of the requests so far. */
+type Outcome = {
+  sent: number
+  incomplete: IncompleteAnswer[]
+  /** The number of replies for which --translate has failed. */
+  untranslated: number
+  /** Says that a stream has answered, and not a service. */
+  streamNotice?: string
+}
+
 export type ExchangeOptions = RequestOptions & {
   /** Replaces the subject of the requests. */
   subject?: string
@@ -140,36 +153,18 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
    * @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed
    */
   protected async exchange(requests: Requests, options: ExchangeOptions): Promise<void> {
-    const {composer, translation, decoder, count, raw} = requests
-    const {subject, wait = true, fault} = options
+    const {composer, count, raw} = requests
+    const {subject, wait = true} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
-    const isOnly = composer.hasOneBody && count === 1
-    const isExact = requests.isBodyOnly && isOnly && options.replies === 1 && !isOutputTerminal()
-    let note: string | undefined
-    let sent = 0
-    let untranslated = 0
-    const incomplete: IncompleteAnswer[] = []
-
-    const showReplies = async (replies: AsyncIterable<Reply>) => {
-      let wrong: IncompleteAnswer | undefined
-      for await (const reply of replies) {
-        note ??= describeAcknowledgement(reply.message)
-        if (translation && !(await this.translated(reply, translation))) untranslated++
-        decoder?.apply(reply.message)
-        this.show(reply, requests, isExact)
-        if (fault) wrong ??= fault(reply.message)
-        else if (raw) this.warnOfServiceError(reply)
-      }
-      if (wrong) throw wrong
-    }
+    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: []}
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
         await outputBusy()
         const request = {...composed, subject: subject ?? composed.subject}
-        sent++
+        outcome.sent++
         if (!raw) this.notice(`Sending request on "${request.subject}"`)
 
         if (!wait) {
@@ -178,21 +173,49 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         }
 
         try {
-          await showReplies(requester.request(request, options))
+          await this.showReplies(requester.request(request, options), requests, options, outcome)
         } catch (error) {
-          if (isOnly || !(error instanceof IncompleteAnswer)) {
-            throw composer.withPosition(error, request.number)
-          }
-          incomplete.push(error)
+          const goesOn = error instanceof IncompleteAnswer && !isSingle(requests)
+          if (!goesOn) throw composer.withPosition(error, request.number)
+          outcome.incomplete.push(error)
           this.inform(error.message)
         }
       }
     }
 
+    this.checkOutcome(outcome, requests, options)
+  }
+
+  /** @throws IncompleteAnswer for the first wrong reply, after all replies were printed */
+  private async showReplies(
+    replies: AsyncIterable<Reply>,
+    requests: Requests,
+    options: ExchangeOptions,
+    outcome: Outcome,
+  ): Promise<void> {
+    const {translation, decoder, raw, isBodyOnly} = requests
+    const isExact = isBodyOnly && isSingle(requests) && options.replies === 1 && !isOutputTerminal()
+    let wrong: IncompleteAnswer | undefined
+
+    for await (const reply of replies) {
+      outcome.streamNotice ??= describeAcknowledgement(reply.message)
+      if (translation && !(await this.translated(reply, translation))) outcome.untranslated++
+      decoder?.apply(reply.message)
+      this.show(reply, requests, isExact)
+      if (options.fault) wrong ??= options.fault(reply.message)
+      else if (raw) this.warnOfServiceError(reply)
+    }
+    if (wrong) throw wrong
+  }
+
+  private checkOutcome(outcome: Outcome, requests: Requests, options: ExchangeOptions): void {
+    const {sent, incomplete, untranslated, streamNotice} = outcome
     // With several replies, that of a service is not missed.
-    if (note && !raw && !requests.isForStream && options.replies === 1) this.notice(note)
+    const mayHideService = !requests.isForStream && options.replies === 1
+    if (streamNotice && mayHideService && !requests.raw) this.notice(streamNotice)
+
     refuseIncomplete(incomplete, sent, options)
-    decoder?.finish()
+    requests.decoder?.finish()
     if (untranslated > 0) {
       throw new CliError(`--translate failed for ${untranslated} of the replies`)
     }
@@ -222,7 +245,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       for (const line of headerLines(message.headers ?? [])) this.notice(line)
     }
     if (this.jsonOutput) {
-      write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * 1e6)}`)}\n`)
+      write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * NS_PER_MS)}`)}\n`)
     } else if (format) {
       this.log(isExact ? message.data : format.render({message, time}))
     } else {
