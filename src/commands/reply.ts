@@ -19,8 +19,9 @@ import {encodeRecord, headerLines, type MessageRecord, renderBody} from '#core/m
 import {checkQueue, checkSubject, hasWildcard} from '#core/message/subject.ts'
 import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
 import {printHint, write} from '#core/output/stdout.ts'
+import {compileAnswer, MAX_COMMANDS} from '#topics/service/answers.ts'
 import {BACKLOG_LIMIT} from '#topics/service/backlog.ts'
-import {compileAnswer, MAX_COMMANDS, respond} from '#topics/service/responder.ts'
+import {respond} from '#topics/service/responder.ts'
 
 export default class Reply extends NatsCommand<MessageRecord> {
   readonly impact = 'writes'

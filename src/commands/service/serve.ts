@@ -15,7 +15,7 @@ import type {Message} from '#core/message/headers.ts'
 import {encodeRecord, type MessageRecord} from '#core/message/record.ts'
 import {formatTimeOfDay} from '#core/output/human.ts'
 import {write} from '#core/output/stdout.ts'
-import {compileAnswer, MAX_COMMANDS} from '#topics/service/responder.ts'
+import {compileAnswer, MAX_COMMANDS} from '#topics/service/answers.ts'
 import {checkServiceName, serve} from '#topics/service/serve.ts'
 
 export default class ServiceServe extends NatsCommand<MessageRecord> {

@@ -1,23 +1,14 @@
 import {setMaxListeners} from 'node:events'
-import type {NatsConnection} from '@nats-io/nats-core'
-import {UsageError} from '#core/base/errors.ts'
+import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
 import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
-import {
-  encodeHeaders,
-  fromMsg,
-  type HeaderList,
-  type Message,
-  parseHeaders,
-} from '#core/message/headers.ts'
+import {encodeHeaders, fromMsg, type Message} from '#core/message/headers.ts'
 import {createHeaderBlock} from '#core/message/outgoing.ts'
-import {runProgram, splitCommand, toVariables} from '#core/message/program.ts'
-import {compileBodyTemplate, compileHeaders, compileTemplate} from '#core/message/templates.ts'
 import {waitForOutput} from '#core/os/pipe-queue.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {encodedHeaders} from '#core/wire/internals.ts'
+import type {Answerer, ResponderAnswer} from './answers.ts'
 import {Backlog} from './backlog.ts'
 import {serviceError} from './service.ts'
 
@@ -54,114 +45,155 @@ const GRACE_MS = 500
  * @returns whether all requests that had arrived were finished in time
  * @throws PermissionViolationError if the server refuses the subscription or a reply
  */
-export async function respond(
+export const respond = (
   nc: NatsConnection,
   answer: Answerer,
   options: RespondOptions,
-): Promise<boolean> {
-  const {subject, queue, count, concurrent, sleep, signal, interrupt, onRequest, reporter} = options
-  const deadline = new AbortController()
-  // Each running request listens to them. Node warns about more than ten listeners.
-  setMaxListeners(0, signal, deadline.signal)
-  signal.addEventListener('abort', options.onEnd)
-  interrupt.addEventListener('abort', () => setTimeout(() => deadline.abort(), GRACE_MS).unref())
+): Promise<boolean> => new Responder(nc, answer, options).run()
 
-  // A server that does not respond must not delay the end.
-  const expired = new Promise<void>((resolve) =>
-    deadline.signal.addEventListener('abort', () => resolve()),
-  )
+/** Requests wait in the backlog, from which up to `concurrent` are answered at a time. */
+class Responder {
+  private readonly nc: NatsConnection
+  private readonly answer: Answerer
+  private readonly options: RespondOptions
+  private readonly backlog: Backlog
+  private readonly running = new Set<Promise<void>>()
+  /** Aborted when the time for pending replies is over. `expired` resolves then. */
+  private readonly deadline: AbortSignal
+  private readonly expired: Promise<void>
+  /** The number of requests whose reply was begun. */
+  private taken = 0
+  private hasKilledCommand = false
+  private onReplied = () => {}
 
-  let isFinished = true
+  constructor(nc: NatsConnection, answer: Answerer, options: RespondOptions) {
+    this.nc = nc
+    this.answer = answer
+    this.options = options
+    this.backlog = new Backlog(nc, options.reporter)
+    this.deadline = abortAfterGrace(options.interrupt)
+    this.expired = new Promise((resolve) =>
+      this.deadline.addEventListener('abort', () => resolve()),
+    )
+    // Each running request listens to them. Node warns about more than ten listeners.
+    setMaxListeners(0, options.signal, this.deadline)
+  }
+
+  async run(): Promise<boolean> {
+    const {backlog} = this
+    const {signal, onEnd, reporter} = this.options
+    signal.addEventListener('abort', onEnd)
+    // A message without a reply subject uses up the limit of a subscription, so another can follow.
+    for (let isFirst = true; this.wantsMore; isFirst = false) await this.receive(isFirst)
+
+    if (!signal.aborted) onEnd()
+    await Promise.all(this.running)
+    backlog.reportDropped()
+    if (backlog.length > 0) reporter.inform(`Dropped ${counted(backlog.length, 'waiting request')}`)
+    // A server that does not respond must not delay the end.
+    await Promise.race([this.nc.flush(), this.expired])
+    return !this.hasKilledCommand && backlog.length === 0
+  }
+
+  private get wantsMore(): boolean {
+    const {signal, count} = this.options
+    return !signal.aborted && (count === 0 || this.taken < count)
+  }
+
+  /** Subscribes, and answers requests until that subscription ends. */
+  private async receive(isFirst: boolean): Promise<void> {
+    const {signal, onReady} = this.options
+    const subscription = this.subscribe()
+    const drain = () => void subscription.drain().catch(() => {})
+    signal.addEventListener('abort', drain)
+    void this.expired.then(() => subscription.unsubscribe())
+
+    if (isFirst) {
+      await this.nc.flush()
+      // If the server has refused it, the loop below throws.
+      if (!subscription.isClosed()) onReady()
+    }
+
+    for await (const msg of this.backlog.read(subscription)) {
+      await waitForOutput(signal)
+      if (this.deadline.aborted) break
+      await this.take(msg)
+    }
+    signal.removeEventListener('abort', drain)
+  }
+
+  private subscribe(): Subscription {
+    const {subject, queue, count} = this.options
+    return this.nc.subscribe(subject, {
+      queue: queue || undefined,
+      // With a limit at the server, other members of the queue group get the remaining requests.
+      max: count ? count - this.taken : undefined,
+      callback: (error, msg) => void (error || this.backlog.add(msg)),
+    })
+  }
+
+  /** Begins the reply to a request. Resolves when another one may begin. */
+  private async take(msg: Msg): Promise<void> {
+    const {backlog, running} = this
+    const {onRequest, reporter, concurrent} = this.options
+    const request = fromMsg(msg)
+    if (!request.reply) {
+      backlog.remove(msg)
+      onRequest(request, this.taken)
+      reporter.inform('not answered: the message has no reply subject')
+      return
+    }
+
+    const replied = this.reply(request, this.taken, request.reply)
+    // Send the reply before showing the request.
+    await undefined
+    onRequest(request, this.taken++)
+
+    const done = replied.then((problem) => {
+      running.delete(done)
+      backlog.remove(msg)
+      if (problem) reporter.inform(problem)
+      this.onReplied()
+    })
+    running.add(done)
+    if (running.size < concurrent) return
+
+    // Each race of `running` would stay in memory until its slowest request ends.
+    await new Promise<void>((resolve) => {
+      this.onReplied = resolve
+    })
+  }
 
   /** Sends the reply, and returns the problem if there is one. */
-  const respondTo = async (
+  private async reply(
     request: Message,
     number: number,
-    reply: string,
-  ): Promise<string | undefined> => {
+    inbox: string,
+  ): Promise<string | undefined> {
+    const {nc, deadline} = this
+    const {sleep, signal, onAnswered} = this.options
     const begun = performance.now()
     try {
       if (sleep) await delay(Math.random() * sleep, signal).catch(() => {})
-      const result = answer(request, number, deadline.signal)
-      const {data, block, problem} = sendable(
-        result instanceof Promise ? await result : result,
-        reply,
-        getServerInfo(nc).max_payload,
-      )
-      nc.publish(reply, data, {headers: encodedHeaders(block)})
-      options.onAnswered?.(performance.now() - begun, problem)
-      if (!problem || !deadline.signal.aborted) return problem
+      const result = this.answer(request, number, deadline)
+      const answer = result instanceof Promise ? await result : result
+      const {data, block, problem} = sendable(answer, inbox, getServerInfo(nc).max_payload)
+      nc.publish(inbox, data, {headers: encodedHeaders(block)})
+      onAnswered?.(performance.now() - begun, problem)
+      if (!problem || !deadline.aborted) return problem
 
-      isFinished = false
+      this.hasKilledCommand = true
       return `Killed the command of request #${number} on "${request.subject}"`
     } catch (error) {
       return (error as Error).message
     }
   }
+}
 
-  const backlog = new Backlog(nc, reporter)
-  const running = new Set<Promise<void>>()
-  let onDone = () => {}
-  let number = 0
-  let ready = false
-
-  while (!signal.aborted && (count === 0 || number < count)) {
-    // The server ends the subscription after this many requests, so that other members of the queue
-    // group get the rest.
-    const subscription = nc.subscribe(subject, {
-      queue: queue || undefined,
-      max: count ? count - number : undefined,
-      callback: (error, msg) => void (error || backlog.add(msg)),
-    })
-    const stop = () => void subscription.drain().catch(() => {})
-    signal.addEventListener('abort', stop)
-    void expired.then(() => subscription.unsubscribe())
-    if (!ready) await nc.flush()
-
-    // If the server has refused it, the loop below throws.
-    if (!ready && !subscription.isClosed()) options.onReady()
-    ready = true
-    for await (const msg of backlog.read(subscription)) {
-      await waitForOutput(signal)
-      if (deadline.signal.aborted) break
-
-      const request = fromMsg(msg)
-      if (!request.reply) {
-        backlog.remove(msg)
-        onRequest(request, number)
-        reporter.inform('not answered: the message has no reply subject')
-        continue
-      }
-
-      const responded = respondTo(request, number, request.reply)
-      // Send the reply before showing the request.
-      await undefined
-      onRequest(request, number++)
-
-      const done = responded.then((problem) => {
-        running.delete(done)
-        backlog.remove(msg)
-        if (problem) reporter.inform(problem)
-        onDone()
-      })
-      running.add(done)
-      // Each race of `running` would stay in memory until its slowest request ends.
-      if (running.size >= concurrent) {
-        await new Promise<void>((resolve) => {
-          onDone = resolve
-        })
-      }
-    }
-
-    signal.removeEventListener('abort', stop)
-  }
-
-  if (!signal.aborted) options.onEnd()
-  await Promise.all(running)
-  backlog.reportDropped()
-  if (backlog.length > 0) reporter.inform(`Dropped ${counted(backlog.length, 'waiting request')}`)
-  await Promise.race([nc.flush(), expired])
-  return isFinished && backlog.length === 0
+function abortAfterGrace(interrupt: AbortSignal): AbortSignal {
+  const deadline = new AbortController()
+  interrupt.addEventListener('abort', () => setTimeout(() => deadline.abort(), GRACE_MS).unref())
+  return deadline.signal
 }
 
 /** Replaces a reply that is too large with an error, so that the requester does not wait for it. */
@@ -171,133 +203,5 @@ function sendable({data, headers, problem}: ResponderAnswer, reply: string, limi
   } catch (error) {
     const {message} = error as Error
     return {block: encodeHeaders(serviceError(500, message)), problem: message}
-  }
-}
-
-/** Without a body and a command, the request is returned. */
-type AnswerOptions = {
-  body?: string
-  command?: string
-  echo?: boolean
-  header?: string[]
-  encoder?: BodyEncoder
-}
-
-export type ResponderAnswer = {
-  data: Uint8Array
-  headers?: HeaderList
-  /** For the user of `nats reply`. */
-  problem?: string
-}
-
-/** @param signal stops a command */
-export type Answerer = (
-  request: Message,
-  count: number,
-  signal: AbortSignal,
-) => ResponderAnswer | Promise<ResponderAnswer>
-
-/** Maximum number of commands that run at the same time. */
-export const MAX_COMMANDS = 16
-
-/**
- * Compiles the templates for replies.
- *
- * @throws UsageError for invalid or contradicting options
- */
-export function compileAnswer(options: AnswerOptions, reporter: Reporter): Answerer {
-  return encodeAnswers(compileBody(options, reporter), options.encoder)
-}
-
-function compileBody(
-  {body, command, echo, header, encoder}: AnswerOptions,
-  reporter: Reporter,
-): Answerer {
-  if (body !== undefined && (command !== undefined || echo)) {
-    throw new UsageError(
-      `a body and --${echo ? 'echo' : 'command'} contradict each other`,
-      'give one of them',
-    )
-  }
-
-  const own = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
-  if (command !== undefined) return compileCommand(command, own)
-  if (body === undefined) {
-    return (request, count) => ({
-      data: request.data,
-      headers: [
-        ['NATS-Reply-Counter', String(count)],
-        ...(encoder ? withoutBodyHeaders(request.headers) : (request.headers ?? [])),
-        ...(own.render({count, request}) ?? []),
-      ],
-    })
-  }
-
-  const template = compileBodyTemplate(reporter, body, {inReply: true})
-  return (request, count) => ({
-    data: Buffer.from(template.render({count, request})),
-    headers: own.render({count, request}),
-  })
-}
-
-/**
- * Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that
- * nobody waits.
- */
-function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answerer {
-  if (!encoder) return answer
-
-  const encode = (reply: ResponderAnswer, {subject}: Message): ResponderAnswer => {
-    if (reply.problem) return reply
-
-    const headers = addMissingHeaders(reply.headers ?? [], encoder.headers)
-    try {
-      return {headers, data: encoder.encode(reply.data, subject, headers)}
-    } catch (error) {
-      const {message} = error as Error
-      return {
-        data: Buffer.alloc(0),
-        headers: serviceError(500, 'the reply could not be encoded'),
-        problem: message,
-      }
-    }
-  }
-
-  return (request, count, signal) => {
-    const reply = answer(request, count, signal)
-    return reply instanceof Promise
-      ? reply.then((found) => encode(found, request))
-      : encode(reply, request)
-  }
-}
-
-/**
- * The command line is split before templates are filled in, so that a message can neither add
- * arguments nor select the program.
- */
-function compileCommand(command: string, own: ReturnType<typeof compileHeaders>): Answerer {
-  const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
-  if (program.includes('{{')) {
-    throw new UsageError('--command: the program itself cannot be a template')
-  }
-
-  const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))
-  return async (request, count, signal) => {
-    const values = {count, request}
-    const argv = [program, ...args.map((arg) => arg.render(values))]
-    const {stdout, failure} = await runProgram(argv, request.data, {
-      env: toVariables(request),
-      signal,
-    })
-    const headers = own.render(values)
-    if (!failure) return {data: stdout, headers}
-
-    // Do not reveal the command line.
-    const error = serviceError(500, `the command failed: ${failure}`)
-    return {
-      data: Buffer.alloc(0),
-      headers: [...(headers ?? []), ...error],
-      problem: `${program}: ${failure}`,
-    }
   }
 }

@@ -4,7 +4,8 @@ import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import type {HeaderList, Message} from '#core/message/headers.ts'
 import {dateTime} from '#core/output/human.ts'
-import {type Answerer, type ResponderAnswer, type RespondOptions, respond} from './responder.ts'
+import type {Answerer, ResponderAnswer} from './answers.ts'
+import {type RespondOptions, respond} from './responder.ts'
 import {announce, Endpoint, SERVICE_GROUP} from './service.ts'
 
 type ServeOptions = Pick<

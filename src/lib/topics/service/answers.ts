@@ -1,0 +1,135 @@
+import {UsageError} from '#core/base/errors.ts'
+import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
+import {type HeaderList, type Message, parseHeaders} from '#core/message/headers.ts'
+import {runProgram, splitCommand, toVariables} from '#core/message/program.ts'
+import {compileBodyTemplate, compileHeaders, compileTemplate} from '#core/message/templates.ts'
+import type {Reporter} from '#core/output/reporter.ts'
+import {serviceError} from './service.ts'
+
+/** Without a body and a command, the request is returned. */
+type AnswerOptions = {
+  body?: string
+  command?: string
+  echo?: boolean
+  header?: string[]
+  encoder?: BodyEncoder
+}
+
+export type ResponderAnswer = {
+  data: Uint8Array
+  headers?: HeaderList
+  /** For the user of `nats reply`. */
+  problem?: string
+}
+
+/** @param signal stops a command */
+export type Answerer = (
+  request: Message,
+  count: number,
+  signal: AbortSignal,
+) => ResponderAnswer | Promise<ResponderAnswer>
+
+/** Maximum number of commands that run at the same time. */
+export const MAX_COMMANDS = 16
+
+/**
+ * Compiles the templates for replies.
+ *
+ * @throws UsageError for invalid or contradicting options
+ */
+export function compileAnswer(options: AnswerOptions, reporter: Reporter): Answerer {
+  return encodeAnswers(compileBody(options, reporter), options.encoder)
+}
+
+function compileBody(
+  {body, command, echo, header, encoder}: AnswerOptions,
+  reporter: Reporter,
+): Answerer {
+  if (body !== undefined && (command !== undefined || echo)) {
+    throw new UsageError(
+      `a body and --${echo ? 'echo' : 'command'} contradict each other`,
+      'give one of them',
+    )
+  }
+
+  const own = compileHeaders(parseHeaders(header), {templates: true, inReply: true})
+  if (command !== undefined) return compileCommand(command, own)
+  if (body === undefined) {
+    return (request, count) => ({
+      data: request.data,
+      headers: [
+        ['NATS-Reply-Counter', String(count)],
+        ...(encoder ? withoutBodyHeaders(request.headers) : (request.headers ?? [])),
+        ...(own.render({count, request}) ?? []),
+      ],
+    })
+  }
+
+  const template = compileBodyTemplate(reporter, body, {inReply: true})
+  return (request, count) => ({
+    data: Buffer.from(template.render({count, request})),
+    headers: own.render({count, request}),
+  })
+}
+
+/**
+ * Converts the bodies of replies for --encode. If that fails, the reply reports an error, so that
+ * nobody waits.
+ */
+function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answerer {
+  if (!encoder) return answer
+
+  const encode = (reply: ResponderAnswer, {subject}: Message): ResponderAnswer => {
+    if (reply.problem) return reply
+
+    const headers = addMissingHeaders(reply.headers ?? [], encoder.headers)
+    try {
+      return {headers, data: encoder.encode(reply.data, subject, headers)}
+    } catch (error) {
+      const {message} = error as Error
+      return {
+        data: Buffer.alloc(0),
+        headers: serviceError(500, 'the reply could not be encoded'),
+        problem: message,
+      }
+    }
+  }
+
+  return (request, count, signal) => {
+    const reply = answer(request, count, signal)
+    return reply instanceof Promise
+      ? reply.then((found) => encode(found, request))
+      : encode(reply, request)
+  }
+}
+
+/**
+ * The command line is split before templates are filled in, so that a message can neither add
+ * arguments nor select the program.
+ */
+function compileCommand(command: string, own: ReturnType<typeof compileHeaders>): Answerer {
+  const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
+  if (program.includes('{{')) {
+    throw new UsageError('--command: the program itself cannot be a template')
+  }
+
+  const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))
+  return async (request, count, signal) => {
+    const values = {count, request}
+    const argv = [program, ...args.map((arg) => arg.render(values))]
+    const {stdout, failure} = await runProgram(argv, request.data, {
+      env: toVariables(request),
+      signal,
+    })
+    const headers = own.render(values)
+    if (!failure) return {data: stdout, headers}
+
+    // Do not reveal the command line.
+    const error = serviceError(500, `the command failed: ${failure}`)
+    return {
+      data: Buffer.alloc(0),
+      headers: [...(headers ?? []), ...error],
+      problem: `${program}: ${failure}`,
+    }
+  }
+}
