@@ -77,7 +77,7 @@ export class Client implements TransportOwner, ConnectionOwner {
       // With a delay of 0, it would still wait after the system's clock was set back.
       reconnectDelayHandler: () => -Infinity,
       pingInterval: 20_000,
-      // watchPongs handles missing PONGs, because it distinguishes a slow server from a hung one.
+      // PongWatcher handles missing PONGs, because it distinguishes a slow server from a hung one.
       maxPingOut: Number.MAX_SAFE_INTEGER,
       resolve: false,
       noAsyncTraces: true,

@@ -21,7 +21,7 @@ import {
 } from '@nats-io/nats-core/internal'
 import type {Reporter} from '#core/output/reporter.ts'
 import {Link} from './link.ts'
-import {watchPongs} from './liveness.ts'
+import {PongWatcher} from './liveness.ts'
 import {Probe} from './probe.ts'
 import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
@@ -174,7 +174,7 @@ export class Handler extends BaseHandler {
   /** Whether `close` was called. nats.js counts as closed only some time later. */
   isEnding = false
   private readonly owner: ConnectionOwner
-  private readonly expectPong: () => void
+  private readonly pongWatcher: PongWatcher
 
   constructor(connection: Connection, owner: ConnectionOwner) {
     super(connection.options, connection)
@@ -188,7 +188,7 @@ export class Handler extends BaseHandler {
       delayed: (reason: string) => this.watcher?.delayed(reason),
     }
     this.link = new Link(peer, connection.options.timeout!)
-    this.expectPong = watchPongs(this.link, () => this.disconnect())
+    this.pongWatcher = new PongWatcher(this.link, () => this.disconnect())
 
     for (const list of [this.subscriptions, this.muxSubscriptions]) {
       const handle = list.handleError.bind(list) as (...args: unknown[]) => boolean
@@ -262,7 +262,7 @@ export class Handler extends BaseHandler {
   override flush(pong?: Deferred<void>): Promise<void> {
     this.link.notePing()
     const answered = super.flush(pong)
-    this.expectPong()
+    this.pongWatcher.expectPong()
     return this.confirmedBy(answered)
   }
 
