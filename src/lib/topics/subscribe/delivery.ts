@@ -1,7 +1,8 @@
+import type {Printing} from '#core/codecs/printing.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {OutputClosed} from '#core/output/stdout.ts'
-import type {CaptureResult} from './backup.ts'
+import type {BackupSink, CaptureResult} from './backup.ts'
 import {readCommand} from './command-flags.ts'
 import {checkEnd, checkExpected} from './expect.ts'
 import {hidesBodies, mayAcknowledge, printedKind, type SubscribeFlags} from './flags.ts'
@@ -10,6 +11,7 @@ import {planLimits} from './limits.ts'
 import type {LimitOptions} from './reception.ts'
 import type {ReportResult} from './report.ts'
 import {openSink} from './sinks.ts'
+import type {Worker} from './worker.ts'
 import {frameToMessage, type MessageSink} from './writers.ts'
 
 /** How long to wait for confirmed acknowledgements, normally and after an interruption. */
@@ -27,13 +29,24 @@ export type MessagePipeline = {
   finish(receiving: Promise<void>): Promise<CaptureResult | ReportResult | undefined>
 }
 
+type DeliveryParts = Pick<MessagePipeline, 'limits' | 'stop'> & {
+  host: SubscribeEnvironment
+  flags: SubscribeFlags
+  output: OutputStream
+  filter: Printing['filter']
+  acknowledger?: Acknowledger
+  backup?: BackupSink
+  worker?: Worker
+  result?(): CaptureResult | ReportResult | undefined
+}
+
 /** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
 export async function openDelivery(
   host: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
 ): Promise<MessagePipeline> {
-  const {interrupt, interruption, reporter} = host
+  const {interrupt, reporter} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
     printedKind(flags),
@@ -50,33 +63,62 @@ export async function openDelivery(
   const stop = trigger ? AbortSignal.any([interrupt, trigger.failed]) : interrupt
   const backup = await openBackup(host, subjects, flags, acknowledger)
   const worker = await openWorker(host, flags, stop)
-  const own = backup ?? worker
-  const {sink, result} = own
-    ? {sink: own, result: () => backup?.result}
+  const backupOrWorker = backup ?? worker
+  const {sink, result} = backupOrWorker
+    ? {sink: backupOrWorker, result: () => backup?.result}
     : await openSink(flags, printing, output, reporter, acknowledger)
 
-  async function finish(receiving: Promise<void>) {
-    const work = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
-    const settleTime = () => (interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
-    try {
-      await (acknowledger?.finish(work, {timeout: settleTime, reporter}) ?? work)
-      await trigger?.finish()
-    } catch (error) {
-      // These failures must not pass as success because the reader of stdout has exited.
-      if (error instanceof OutputClosed || stop.aborted) await trigger?.finish()
-      if (error instanceof OutputClosed) checkExpected(flags, limits, interruption.reason)
-      throw error
-    } finally {
-      backup?.stop()
-      await Promise.all([worker?.stop(), trigger?.stop()])
-    }
+  const parts = {host, flags, limits, stop, filter, output, acknowledger, backup, worker, result}
+  return {sink, limits, stop, finish: (receiving) => finish(receiving, parts)}
+}
 
-    checkExpected(flags, limits, interruption.reason, result?.())
-    checkEnd(flags, limits, interruption.reason, result?.())
-    return result?.()
+/**
+ * If several things go wrong, the first of these is reported:
+ *
+ * 1. A failure to receive, write or acknowledge messages.
+ * 2. A failure of --trigger.
+ * 3. Too few messages for --expect.
+ * 4. An interrupt before the end that --terminate-at-end asks for.
+ *
+ * `throwBetterReason` has the exceptions.
+ */
+async function finish(receiving: Promise<void>, parts: DeliveryParts) {
+  const {host, flags, limits, backup, worker, result} = parts
+  try {
+    await waitForMessages(receiving, parts)
+    await limits.trigger?.finish()
+  } catch (error) {
+    await throwBetterReason(error, parts)
+    throw error
+  } finally {
+    backup?.stop()
+    await Promise.all([worker?.stop(), limits.trigger?.stop()])
   }
 
-  return {sink, limits, stop, finish}
+  checkExpected(flags, limits, host.interruption.reason, result?.())
+  checkEnd(flags, limits, host.interruption.reason, result?.())
+  return result?.()
+}
+
+/** Resolves when the last message is written, and all acknowledgements are confirmed. */
+function waitForMessages(receiving: Promise<void>, parts: DeliveryParts): Promise<void> {
+  const {host, filter, output, acknowledger} = parts
+  const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
+  if (!acknowledger) return written
+
+  const timeout = () => (host.interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
+  return acknowledger.finish(written, {timeout, reporter: host.reporter})
+}
+
+/**
+ * A closed stdout counts as success, so it must not hide a failure of --trigger or --expect. And if
+ * a failed trigger has stopped the reception, it is the cause of the error.
+ */
+async function throwBetterReason(error: unknown, parts: DeliveryParts): Promise<void> {
+  const {host, flags, limits, stop} = parts
+  const isOutputClosed = error instanceof OutputClosed
+  if (isOutputClosed || stop.aborted) await limits.trigger?.finish()
+  if (isOutputClosed) checkExpected(flags, limits, host.interruption.reason)
 }
 
 async function openBackup(
