@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Interrupted} from '#core/os/signals.ts'
 import {counted, goDuration, number} from '#core/output/human.ts'
 import type {SubscribeFlags} from './flags.ts'
-import type {LimitOptions} from './reception.ts'
+import type {LimitOptions} from './reception-limits.ts'
 
 /**
  * Fails if fewer messages have arrived than --expect asks for.

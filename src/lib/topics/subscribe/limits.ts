@@ -1,7 +1,7 @@
 import type {Reporter} from '#core/output/reporter.ts'
 import {listIgnoredSubjects, type SubscribeFlags} from './flags.ts'
 import type {SubscribeEnvironment} from './host.ts'
-import type {LimitOptions} from './reception.ts'
+import type {LimitOptions} from './reception-limits.ts'
 
 /** Says that --timeout does not end the command, unless another flag does. */
 export function explainTimeout(

@@ -1,14 +1,13 @@
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {delay, setDeadline} from '#core/base/timer.ts'
+import {delay} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
-import {matcher} from '#core/message/subject.ts'
 import {duration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {Delivered, Listener, Receiver} from '#core/wire/receiver.ts'
+import type {Listener, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {pauseReading, resumeReading, tapSubscription} from '#core/wire/tap.ts'
-import type {Trigger} from './trigger.ts'
+import {type LimitOptions, ReceptionLimits} from './reception-limits.ts'
 
 /** How long to wait for messages in flight after an interruption. */
 const DRAIN_MS = 400
@@ -16,26 +15,6 @@ const DRAIN_MS = 400
 const OPEN_REQUESTS = 100_000
 /** If the connection is lost this soon after a pause, the pause is the reason. */
 const SLOW_MS = 1000
-
-export type LimitOptions = {
-  /** Messages on these subjects are dropped; wildcards are allowed. */
-  ignore: string[]
-  /** End after this number of messages; 0 for never. */
-  count: number
-  /** End after this many milliseconds without a message. */
-  wait?: number
-  /** Messages for which this returns false are dropped. */
-  isWanted?: (frame: Frame, delivered?: Delivered) => boolean
-  /** How far the reception got, for a caller that needs this after a failure too. */
-  tally?: {
-    /** The messages that were not dropped. */
-    received: number
-    /** Whether the last message of a stream, or of the count, was processed. */
-    isComplete?: boolean
-  }
-  /** Started when the server is ready to send messages. `wait` begins when it has ended. */
-  trigger?: Trigger
-}
 
 export type ReceptionOptions = LimitOptions & {
   subjects: string[]
@@ -76,8 +55,10 @@ export class Reception implements Listener {
   private readonly limits: ReceptionLimits
   /** Reused for all messages. */
   private readonly numbered: Numbered = {number: 0, isReply: false}
+  /** For --match-replies: the numbers of unanswered requests, by their reply subject. */
   private readonly openRequests = new Map<string, number>()
   private readonly over = deferred<void>()
+  private readonly outages = new Outages()
   private nc!: NatsConnection
   private repliesId = -1
   private paused = false
@@ -102,7 +83,10 @@ export class Reception implements Listener {
       ),
     )
 
-    const describeOutages = this.watchOutages(nc)
+    const stopWatching = watchConnection(nc, {
+      lost: (silence) => this.onDisconnected(silence),
+      renewed: () => this.onReconnected(),
+    })
     try {
       await Promise.race([nc.flush(), this.over])
       this.hooks.ready()
@@ -127,7 +111,8 @@ export class Reception implements Listener {
     }
 
     await this.recipient.end(interrupt.aborted)
-    const outages = describeOutages()
+    stopWatching()
+    const outages = this.outages.summarize()
     if (outages) this.hooks.reporter.inform(outages)
   }
 
@@ -200,119 +185,57 @@ export class Reception implements Listener {
     if (!this.hooks.refused?.(thrown)) this.over.reject(thrown)
   }
 
-  /**
-   * Watches for outages of the connection. The returned function stops watching, and describes the
-   * outages, if any.
-   */
-  private watchOutages(nc: NatsConnection): () => string | undefined {
-    let times = 0
-    let slow = 0
-    let total = 0
-    let since = 0
+  private onDisconnected(silence: number): void {
+    if (this.closed) return
 
-    const stopWatching = watchConnection(nc, {
-      lost: (silence) => {
-        if (this.closed) return
-
-        times++
-        since = performance.now() - silence
-
-        // A server buffers a limited amount for a connection that does not read, and then closes it
-        // without an error.
-        if (!this.paused && performance.now() - this.resumed > SLOW_MS) return
-        slow++
-        this.hooks.reporter.inform(
-          'The output is read too slowly (slow consumer): the server closed the connection, and messages were lost',
-        )
-      },
-      renewed: () => {
-        const outage = performance.now() - since
-        total += outage
-        since = 0
-        this.hooks.missed?.(outage)
-      },
-    })
-
-    return () => {
-      stopWatching()
-      if (times === 0) return undefined
-      if (since > 0) total += performance.now() - since
-      const reason = slow > 0 ? ` (${often(slow)} because the output was read too slowly)` : ''
-      return `The connection was lost ${often(times)}${reason}, for ${duration(total)} in total: messages published meanwhile are missing`
+    // A server buffers a limited amount for a connection that does not read, and then closes it
+    // without an error.
+    const isSlowConsumer = this.paused || performance.now() - this.resumed <= SLOW_MS
+    this.outages.begin(silence, isSlowConsumer)
+    if (isSlowConsumer) {
+      this.hooks.reporter.inform(
+        'The output is read too slowly (slow consumer): the server closed the connection, and messages were lost',
+      )
     }
+  }
+
+  private onReconnected(): void {
+    const milliseconds = this.outages.end()
+    this.hooks.missed?.(milliseconds)
+  }
+}
+
+/** Counts the outages of a connection, for a summary at the end. */
+class Outages {
+  private count = 0
+  private asSlowConsumer = 0
+  private totalMs = 0
+  /** The `performance.now()` at which the current outage began; 0 without one. */
+  private since = 0
+
+  /** @param silence for how long (ms) the server has hung before */
+  begin(silence: number, isSlowConsumer: boolean): void {
+    this.count++
+    if (isSlowConsumer) this.asSlowConsumer++
+    this.since = performance.now() - silence
+  }
+
+  /** Returns its duration in milliseconds. */
+  end(): number {
+    const milliseconds = performance.now() - this.since
+    this.totalMs += milliseconds
+    this.since = 0
+    return milliseconds
+  }
+
+  summarize(): string | undefined {
+    if (this.count === 0) return undefined
+    if (this.since > 0) this.end()
+
+    const slow = this.asSlowConsumer
+    const reason = slow > 0 ? ` (${often(slow)} because the output was read too slowly)` : ''
+    return `The connection was lost ${often(this.count)}${reason}, for ${duration(this.totalMs)} in total: messages published meanwhile are missing`
   }
 }
 
 const often = (times: number) => (times === 1 ? 'once' : `${times} times`)
-
-/** Counts received messages, and calls `finish` after too long without one. */
-export class ReceptionLimits {
-  received = 0
-  private readonly options: LimitOptions
-  private readonly finish: () => void
-  /** While messages are processed or reading is paused, the time does not count. */
-  private readonly isPaused: () => boolean
-  private readonly isIgnored: ((subject: string) => boolean) | undefined
-  private receivedBefore = 0
-  private lastMessage = 0
-  private cancelWait: (() => void) | undefined
-  private isClosed = false
-
-  constructor(options: LimitOptions, finish: () => void, isPaused: () => boolean) {
-    this.options = options
-    this.finish = finish
-    this.isPaused = isPaused
-    this.isIgnored = options.ignore.length > 0 ? matcher(options.ignore) : undefined
-  }
-
-  get isReached(): boolean {
-    return this.options.count > 0 && this.received >= this.options.count
-  }
-
-  /** Counts a message. Returns false if it is to be dropped. */
-  accept(frame: Frame, delivered?: Delivered): boolean {
-    if (this.isReached || this.isIgnored?.(frame.subject)) return false
-    if (this.options.isWanted?.(frame, delivered) === false) return false
-    this.received++
-    if (this.options.tally) this.options.tally.received++
-    return true
-  }
-
-  /** Starts the time limit, unless it has to wait for a trigger. */
-  begin(): void {
-    if (!this.options.trigger) this.startTimer()
-  }
-
-  /** To be called when the server has the subscription or the consumer. */
-  ready(): void {
-    void this.options.trigger?.start().then(() => this.startTimer())
-  }
-
-  private startTimer(): void {
-    if (this.isClosed || this.cancelWait) return
-    this.restart()
-    if (this.options.wait) this.endAfterSilence(this.options.wait)
-  }
-
-  /** To be called after all messages of a chunk of the socket. */
-  chunk(): void {
-    if (this.received !== this.receivedBefore) this.restart()
-    this.receivedBefore = this.received
-  }
-
-  /** Restarts the time limit. */
-  restart(): void {
-    this.lastMessage = performance.now()
-  }
-
-  close(): void {
-    this.isClosed = true
-    this.cancelWait?.()
-  }
-
-  private endAfterSilence(wait: number): void {
-    const left = this.isPaused() ? wait : this.lastMessage + wait - performance.now()
-    if (left <= 0) this.finish()
-    else this.cancelWait = setDeadline(left, () => this.endAfterSilence(wait))
-  }
-}

@@ -1,7 +1,7 @@
 import {matcher} from '#core/message/subject.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {type LimitOptions, ReceptionLimits} from '../reception.ts'
+import {type LimitOptions, ReceptionLimits} from '../reception-limits.ts'
 import type {Details, MessageOrigin, MessageSink} from '../writers.ts'
 
 /** Passes messages of a stream to a sink until a limit is reached or it is interrupted. */
