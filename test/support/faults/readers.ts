@@ -20,7 +20,8 @@ export const subscribe =
     const sink = {message: ({body}: {body: Buffer}) => show(body), async end() {}}
     const trigger = {start: async () => ready()} as never
     const all = {...flags, stream: stream.name} as SubscribeFlags
-    return readStream(api, [], all, sink, interrupt, reporter, {ignore: [], count: 0, trigger})
+    const limits = {ignore: [], count: 0, trigger}
+    return readStream(api, {subjects: [], flags: all, sink, limits, interrupt, reporter})
   }
 
 /** Reads like `nats stream cat`. With `batch`, it uses a pull consumer. */

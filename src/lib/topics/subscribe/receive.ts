@@ -34,7 +34,14 @@ export async function receiveFromStream(
 ): Promise<void> {
   const {readStream} = await import('./stream/read.ts')
   const log = writesFiles(flags) ? reporter.withoutOptional() : reporter
-  await readStream(await jetstream(), subjects, flags, sink, stop, log, limits)
+  await readStream(await jetstream(), {
+    subjects,
+    flags,
+    sink,
+    limits,
+    interrupt: stop,
+    reporter: log,
+  })
 }
 
 function describe(

@@ -8,62 +8,70 @@ import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
 import {describeStart, describeStartFlags, findSourceStream, planSlice} from './source.ts'
 
+type ReadOptions = {
+  subjects: string[]
+  flags: SubscribeFlags
+  sink: MessageSink
+  limits: LimitOptions
+  interrupt: AbortSignal
+  reporter: Reporter
+}
+
 /** Reads a stream into the sink until a limit is reached or it is interrupted. */
-export async function readStream(
-  api: JetStreamApi,
-  subjects: string[],
-  flags: SubscribeFlags,
-  sink: MessageSink,
-  interrupt: AbortSignal,
-  reporter: Reporter,
-  limits: LimitOptions,
-): Promise<void> {
-  const {durable, direct} = flags
-  const {ignore} = limits
+export async function readStream(api: JetStreamApi, options: ReadOptions): Promise<void> {
+  const {subjects, flags, sink} = options
   const stream = await findSourceStream(api, subjects, flags.stream)
   await sink.useStream?.(api, stream)
-  let intake: Intake
 
-  if (durable !== undefined) {
-    const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
-    checkName('consumer', durable)
-    const {info, acknowledged} = await openDurable(api, stream, durable, flags, reporter)
-    sink.useConsumer?.(api, info)
-    const origin = {stream, consumer: durable, acknowledged}
-    const count =
-      flags.backup === undefined ? limits.count : limitBackup(info, limits.count, reporter)
-    checkPushCount(info, {count, hasCommand: flags.command !== undefined}, reporter)
-    intake = new Intake(
-      {...limits, count, subjects: [`${stream} > ${durable}`]},
-      origin,
-      sink,
-      interrupt,
-    )
-    intake.begin()
-    intake.ready()
+  if (flags.durable === undefined) await readFromStartPosition(api, stream, options)
+  else await readFromConsumer(api, stream, flags.durable, options)
+}
 
-    const untilEmpty = flags['terminate-at-end']
-    const oneByOne = flags.translate !== undefined || flags.command !== undefined
-    await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, reporter})
-  } else {
-    const slice = await planSlice(api, stream, subjects, flags, reporter)
-    reporter.notice(await describe(api, stream, subjects, flags))
-    if (ignore.length > 0) reporter.notice(`Ignored subjects: ${ignore.join(', ')}`)
-    const names = subjects.length > 0 ? subjects : ['>']
-    intake = new Intake({...limits, subjects: names}, {stream, direct}, sink, interrupt)
+async function readFromConsumer(
+  api: JetStreamApi,
+  stream: string,
+  consumer: string,
+  {flags, sink, limits, interrupt, reporter}: ReadOptions,
+): Promise<void> {
+  const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
+  checkName('consumer', consumer)
+  const {info, acknowledged} = await openDurable(api, stream, consumer, flags, reporter)
+  sink.useConsumer?.(api, info)
 
-    const {readSlice} = await import('#core/jetstream/read/reader.ts')
-    const method = direct ? (await import('#core/jetstream/read/direct.ts')).readDirect : undefined
-    const needsOneStream = flags.backup !== undefined
-    intake.begin()
-    await readSlice(api, slice, intake, {
-      method,
-      needsOneStream,
-      reporter,
-      interrupt: intake.signal,
-    })
-  }
+  const hasCommand = flags.command !== undefined
+  const count =
+    flags.backup === undefined ? limits.count : limitBackup(info, limits.count, reporter)
+  checkPushCount(info, {count, hasCommand}, reporter)
 
+  const plan = {...limits, count, subjects: [`${stream} > ${consumer}`]}
+  const intake = new Intake(plan, {stream, consumer, acknowledged}, sink, interrupt)
+  intake.begin()
+  intake.ready()
+
+  const untilEmpty = flags['terminate-at-end']
+  const oneByOne = flags.translate !== undefined || hasCommand
+  await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, reporter})
+  await intake.end()
+}
+
+/** Reads with a temporary consumer, or with --direct without one. */
+async function readFromStartPosition(
+  api: JetStreamApi,
+  stream: string,
+  {subjects, flags, sink, limits, interrupt, reporter}: ReadOptions,
+): Promise<void> {
+  const {direct} = flags
+  const slice = await planSlice(api, stream, subjects, flags, reporter)
+  reporter.notice(await describe(api, stream, subjects, flags))
+  if (limits.ignore.length > 0) reporter.notice(`Ignored subjects: ${limits.ignore.join(', ')}`)
+  const plan = {...limits, subjects: subjects.length > 0 ? subjects : ['>']}
+  const intake = new Intake(plan, {stream, direct}, sink, interrupt)
+
+  const {readSlice} = await import('#core/jetstream/read/reader.ts')
+  const method = direct ? (await import('#core/jetstream/read/direct.ts')).readDirect : undefined
+  const needsOneStream = flags.backup !== undefined
+  intake.begin()
+  await readSlice(api, slice, intake, {method, needsOneStream, reporter, interrupt: intake.signal})
   await intake.end()
 }
 
