@@ -10,14 +10,14 @@ import {
   withGroups,
 } from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import type {StreamConfig} from '#core/jetstream/api/streams.ts'
+import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type ConfigFile,
   checkKnownFields,
   readConfigFile,
   withConfigFileChecks,
 } from '#core/jetstream/change/edit.ts'
-import {describeAdded} from '#core/jetstream/change/review.ts'
+import {type Added, describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
 import {findStreamWarnings} from '#core/jetstream/change/warnings.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
@@ -80,7 +80,7 @@ export default class StreamAdd extends NatsCommand {
       ? readConfigFile(flags.config, STREAM_FIELDS, this.reporter)
       : undefined
     const isDraft = flags.validate || flags.output !== undefined
-    const {wanted, command, note} = file
+    const {wanted, equivalentCommandLine, defaultsNotice} = file
       ? fromFile(file, args.stream, flags)
       : await fromFlags(args.stream, flags, async () => (isDraft ? undefined : this.jetstream()))
     checkConfig(wanted.config, STREAM_FIELDS)
@@ -88,22 +88,30 @@ export default class StreamAdd extends NatsCommand {
 
     const api = await this.jetstream()
     const added = await withConfigFileChecks(api, file, STREAM_FIELDS, () =>
-      addStream(this.changes, api, {...wanted, assumesDefaults: Boolean(note)}, flags),
+      addStream(this.changes, api, {...wanted, assumesDefaults: Boolean(defaultsNotice)}, flags),
     ).catch((error) => {
-      if (command) this.notice(command)
+      // The answers to the prompts should not be lost.
+      if (equivalentCommandLine) this.notice(equivalentCommandLine)
       throw error
     })
 
-    const {info, isNew} = added
-    const title = `Stream ${info.config.name}`
-    if (isNew && note) this.inform(note)
-    const isConcluded = this.changes.conclude(describeAdded(title, added))
-    if (!isConcluded) this.log(`${title} was created\n`)
-    this.log(renderStreamInfo(info))
-    for (const advice of streamAdvice(info)) this.reporter.warnUnlessJson(advice)
-    if (command) this.notice(command)
-    if (command && !isConcluded) this.notice(`${title} was created`)
-    return info
+    if (added.isNew && defaultsNotice) this.inform(defaultsNotice)
+    this.showAdded(added, equivalentCommandLine)
+    return added.info
+  }
+
+  /** A terminal gets the outcome in its last line. A script gets it first, as from the Go client. */
+  private showAdded(added: Added<StreamInfo>, equivalentCommandLine: string | undefined): void {
+    const title = `Stream ${added.info.config.name}`
+    const endsWithOutcome = this.changes.conclude(describeAdded(title, added))
+    if (!endsWithOutcome) this.log(`${title} was created\n`)
+    this.log(renderStreamInfo(added.info))
+    for (const advice of streamAdvice(added.info)) this.reporter.warnUnlessJson(advice)
+    if (!equivalentCommandLine) return
+
+    this.notice(equivalentCommandLine)
+    // Somebody has answered prompts, and may not see stdout.
+    if (!endsWithOutcome) this.notice(`${title} was created`)
   }
 
   private writeDraft(

@@ -10,9 +10,9 @@ import {askStream, type OpenApi} from './questions.ts'
 type NewStream = {
   wanted: WantedStream
   /** Names the equivalent command, if a setting was asked for. */
-  command?: string
+  equivalentCommandLine?: string
   /** Says that settings got their defaults only because nobody was asked. */
-  note?: string
+  defaultsNotice?: string
 }
 
 export function fromFile(
@@ -46,7 +46,11 @@ export async function fromFlags(
   ]
   return {
     wanted: {config: build(options), open},
-    command: asked ? equivalentCommand(['stream', 'add', name], options, settings) : undefined,
-    note: assumesDefaults ? describeDefaults(describeFixed(assumed, ', and ')) : undefined,
+    equivalentCommandLine: asked
+      ? equivalentCommand(['stream', 'add', name], options, settings)
+      : undefined,
+    defaultsNotice: assumesDefaults
+      ? describeDefaults(describeFixed(assumed, ', and '))
+      : undefined,
   }
 }
