@@ -13,7 +13,7 @@ import {
   readConfigFile,
   withConfigFileChecks,
 } from '#core/jetstream/change/edit.ts'
-import {describeAdded} from '#core/jetstream/change/review.ts'
+import {type Added, describeAdded} from '#core/jetstream/change/review.ts'
 import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
 import {findConsumerWarnings} from '#core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
@@ -96,11 +96,12 @@ export default class ConsumerAdd extends NatsCommand {
 
     const asksName = !file && !args.consumer && !flags.ephemeral && shouldAsk('required')
     const options = {all: flags.all, mustExist: asksName}
+    // A draft needs neither a server nor a stream.
     const place = isDraft ? undefined : await this.pickPlace(args.stream, options)
     const built = file
       ? fromFile(file, args.consumer, flags, this.reporter)
       : await fromFlags(args.consumer, flags, given, place, this.reporter)
-    const {config, command} = built
+    const {config, equivalentCommandLine} = built
     checkConfig(config, CONSUMER_FIELDS)
     if (!place) return this.writeDraft(config, file, flags)
     checkStreamOfFile(file, place.stream)
@@ -110,19 +111,31 @@ export default class ConsumerAdd extends NatsCommand {
       const wanted = await toWantedConsumer(place, built, flags, given, file?.config)
       return addConsumer(this.changes, place.api, wanted, flags)
     }).catch((error) => {
-      if (command) this.notice(command)
+      // The answers to the prompts should not be lost.
+      if (equivalentCommandLine) this.notice(equivalentCommandLine)
       throw error
     })
 
-    const {info, isNew, isChanged} = added
-    const note = isNew && built.assumesDefaults && describeAssumed(config, flags)
-    if (note) this.inform(note)
+    const defaultsNotice = added.isNew && built.assumesDefaults && describeAssumed(config, flags)
+    if (defaultsNotice) this.inform(defaultsNotice)
+    this.showAdded(place.stream, added, equivalentCommandLine)
+    return added.info
+  }
+
+  private showAdded(
+    stream: string,
+    added: Added<ConsumerInfo>,
+    equivalentCommandLine: string | undefined,
+  ): void {
+    const {info, isChanged} = added
     this.log(renderConsumerInfo(info))
     for (const advice of consumerAdvice(info)) this.reporter.warnUnlessJson(advice)
-    if (command) this.notice(command)
-    const outcome = describeAdded(`Consumer ${place.stream} > ${info.name}`, added)
-    this.changes.conclude(outcome, command || isChanged ? (text) => this.notice(text) : undefined)
-    return info
+    if (equivalentCommandLine) this.notice(equivalentCommandLine)
+
+    const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
+    const endsWithOutcome = this.changes.conclude(outcome)
+    // Outside of a terminal, the outcome is reported only after prompts or an update.
+    if (!endsWithOutcome && (equivalentCommandLine || isChanged)) this.notice(outcome)
   }
 
   private async pickPlace(name: string | undefined, options: PickOptions): Promise<Place> {

@@ -19,7 +19,7 @@ const DURATIONS = [...durationFlags(CONSUMER_FIELDS), 'backoff-min', 'backoff-ma
 export type NewConsumer = {
   config: ConsumerConfig
   /** Names the equivalent command, if a setting was asked for. */
-  command?: string
+  equivalentCommandLine?: string
   /** Whether settings got their defaults only because nobody was asked. */
   assumesDefaults?: boolean
 }
@@ -55,8 +55,8 @@ export async function fromFlags(
   if (options.ephemeral) words.push('--ephemeral')
   if (options.pull) words.push('--pull')
   // Without `fields`: the default of a field can be another one in this stream or account.
-  const command = equivalentCommand(words, options, {build, durations: DURATIONS})
-  return {config, command, assumesDefaults}
+  const equivalentCommandLine = equivalentCommand(words, options, {build, durations: DURATIONS})
+  return {config, equivalentCommandLine, assumesDefaults}
 }
 
 /** The name is that of the argument, or else in the configuration, or else beside it. */
