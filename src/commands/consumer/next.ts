@@ -3,6 +3,7 @@ import {shellLine} from '#core/base/text.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, count, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
+import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import type {Acknowledgement} from '#core/jetstream/consume/acknowledger.ts'
@@ -59,7 +60,6 @@ ${COMMAND_HELP}`
 
   async run() {
     const {args, flags} = await this.parse(ConsumerNext)
-    const kind = chooseAcknowledgement(flags)
     const command = readCommand(flags)
     if (command && flags.count === 0) {
       throw new UsageError(
@@ -97,20 +97,13 @@ ${COMMAND_HELP}`
       })
     }
 
-    const needsNoAck = info.config.ack_policy === 'none'
-    if (needsNoAck && (flags.nak || flags.term)) {
-      throw new UsageError(
-        `${stream} > ${consumer} needs no acknowledgements, so --nak and --term have no effect`,
-      )
-    }
-
-    const leavesOpen = flags.ack === false && !flags.nak && !flags.term
-    if (leavesOpen) await warnIfDeliveryDeletes(api, info, this.reporter)
+    const acknowledge = chooseAcknowledgement(flags, `${stream} > ${consumer}`, info.config)
+    if (leavesUnanswered(flags)) await warnIfDeliveryDeletes(api, info, this.reporter)
     const output = new OutputStream()
     try {
       await printMessages(api, info, output, {
         printing,
-        acknowledge: needsNoAck || leavesOpen ? undefined : kind,
+        acknowledge,
         count: flags.count,
         timeout: api.timeout,
         delay: flags.wait,
@@ -122,7 +115,26 @@ ${COMMAND_HELP}`
   }
 }
 
-function chooseAcknowledgement({nak, term}: {nak?: boolean; term?: boolean}): Acknowledgement {
-  if (nak) return '-NAK'
-  return term ? '+TERM' : '+ACK'
+type AckFlags = {ack?: boolean; nak?: boolean; term?: boolean}
+
+const leavesUnanswered = ({ack, nak, term}: AckFlags): boolean => ack === false && !nak && !term
+
+/**
+ * What to answer to each message; undefined for nothing.
+ *
+ * @throws UsageError if the consumer would ignore a rejection
+ */
+function chooseAcknowledgement(
+  flags: AckFlags,
+  title: string,
+  config: ConsumerConfig,
+): Acknowledgement | undefined {
+  const needsNone = config.ack_policy === 'none'
+  if (needsNone && (flags.nak || flags.term)) {
+    throw new UsageError(`${title} needs no acknowledgements, so --nak and --term have no effect`)
+  }
+
+  if (needsNone || leavesUnanswered(flags)) return undefined
+  if (flags.nak) return '-NAK'
+  return flags.term ? '+TERM' : '+ACK'
 }
