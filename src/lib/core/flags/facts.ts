@@ -25,8 +25,8 @@ export type FlagFacts = {
   isLifetime?: boolean
   /** Values by other words for them, in lower case. */
   spellings?: {[word: string]: string}
-  /** Returns the tokens for a value that the flag cannot parse, or throws a UsageError. */
-  translate?: (token: OptionToken & {value: string}, line: Token[]) => Token[] | undefined
+  /** Replaces, keeps or drops a flag before its value is parsed, or throws a UsageError. */
+  translate?: (token: OptionToken & {value: string}, line: Token[]) => Token[] | 'keep' | 'drop'
 }
 
 export type DeclaredFlag = FlagShape &

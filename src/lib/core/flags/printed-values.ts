@@ -85,8 +85,9 @@ function readSwitch(flag: DeclaredFlag, value: string): boolean | undefined {
 
 function readOption(token: OptionToken, flag: DeclaredFlag, line: Token[]): Token[] {
   const {written, value = ''} = token
-  const translated = flag.translate?.({...token, value}, line)
-  if (translated) return translated
+  const translated = flag.translate?.({...token, value}, line) ?? 'keep'
+  if (translated === 'drop') return []
+  if (translated !== 'keep') return translated
 
   const declared = flag.options
     ? flag.options.find((option) => simplify(option) === respell(flag, value))

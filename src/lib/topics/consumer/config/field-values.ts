@@ -1,4 +1,5 @@
-// Values of fields that differ from those of their flags.
+// People copy values from JSON and from `consumer info` into flags. These functions translate or
+// refuse such values before the flag parses them.
 import {UsageError} from '#core/base/errors.ts'
 import {times} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
@@ -10,7 +11,7 @@ import type {Token} from '#core/flags/tokens.ts'
 type Translate = FlagFacts['translate']
 
 export const refuseDelays: Translate = ({value}) => {
-  if (!/^\[?\d/.test(value)) return undefined
+  if (!/^\[?\d/.test(value)) return 'keep'
   throw new UsageError(
     '--backoff takes linear or none, not delays',
     'use --backoff linear with --backoff-min, --backoff-max and --backoff-steps, or list the delays as "backoff" in a --config file',
@@ -21,7 +22,7 @@ export const refuseDelays: Translate = ({value}) => {
 export const translateRate: Translate = (token) => {
   const [, size] = /^(.*) \/ second$/.exec(token.value) ?? []
   const bytes = size === undefined ? undefined : parseBytes(size)
-  return bytes === undefined ? undefined : [{...token, value: String(times(8, bytes))}]
+  return bytes === undefined ? 'keep' : [{...token, value: String(times(8, bytes))}]
 }
 
 const STARTS = [
@@ -39,18 +40,22 @@ const STARTS = [
   },
 ]
 
-/** --deliver stands for three fields, and derives the policy from a sequence or a time. */
+const isWrittenAs = (token: Token, flag: string): boolean =>
+  token.kind === 'option' && simplify(token.written) === simplify(flag)
+
+/**
+ * --deliver-policy, --opt-start-seq and --opt-start-time are all aliases of --deliver, which derives
+ * the policy from a sequence or a time. So beside one of those, the matching policy is dropped.
+ */
 export const translateStart: Translate = (token, line) => {
   const {written, value} = token
   for (const {policy, flag, wanted, isValid} of STARTS) {
-    const isStart = (one: Token) =>
-      one.kind === 'option' && simplify(one.written) === simplify(flag)
-    if (isStart(token)) {
+    if (isWrittenAs(token, flag)) {
       if (!isValid(value)) throw new UsageError(`${written}: ${quote(value)} is not ${wanted}`)
-    } else if (line.some(isStart)) {
-      if (simplify(value) === simplify(policy)) return []
+    } else if (line.some((other) => isWrittenAs(other, flag))) {
+      if (simplify(value) === simplify(policy)) return 'drop'
       throw new UsageError(`${written} and ${flag} contradict each other`, 'give one of them')
     }
   }
-  return undefined
+  return 'keep'
 }

@@ -48,7 +48,7 @@ const either = (summary: string) => Flags.boolean({allowNo: true, summary})
 
 /** `stream info` prints two settings as "New Per Subject". */
 const translateDiscard: FlagFacts['translate'] = (token) => {
-  if (simplify(token.value) !== 'newpersubject') return undefined
+  if (simplify(token.value) !== 'newpersubject') return 'keep'
   return [
     {...token, value: 'new'},
     {...token, kind: 'switch', flag: {name: 'discard-per-subject', type: 'boolean'}, isOn: true},
@@ -57,7 +57,7 @@ const translateDiscard: FlagFacts['translate'] = (token) => {
 
 /** In other brokers, retention is a time. */
 const refuseAge: FlagFacts['translate'] = ({value}) => {
-  if (!parseDuration(value)) return undefined
+  if (!parseDuration(value)) return 'keep'
   throw new UsageError(
     `--retention takes limits, interest or workqueue, not ${quote(value)}`,
     `to keep messages for that time, replace it with --max-age ${quoteForShell(value)}`,
