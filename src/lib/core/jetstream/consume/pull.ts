@@ -194,7 +194,7 @@ export class Pull implements Listener {
     const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {
       wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
-      left: Math.min(this.waitLimit.left, options.drain ? DRAIN_REQUEST_MS : Infinity),
+      timeLeft: Math.min(this.waitLimit.left, options.drain ? DRAIN_REQUEST_MS : Infinity),
       maxPayload,
       window,
       noWait: options.untilEmpty,

@@ -92,15 +92,15 @@ export class PullInbox {
   /** Requests messages. Returns their number, which the consumer can limit. */
   ask(wanted: number): number {
     const {plan, client} = this.options
-    const wish = {
+    const limits = {
       wanted,
-      left: Infinity,
+      timeLeft: Infinity,
       maxPayload: client.connection.info!.max_payload,
       window: Math.max(client.chooseWindow('download'), this.openRequests.minWindow),
       single: this.isSingle,
     }
 
-    const {body, times, maxSilence} = planRequest(this.consumer, wish, plan.batch)
+    const {body, times, maxSilence} = planRequest(this.consumer, limits, plan.batch)
     this.fullBatch = body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
     this.maxSilence = maxSilence
     this.heardAt = clock()

@@ -56,7 +56,7 @@ describe('readStatus', () => {
 })
 
 describe('planRequest', () => {
-  const wish = (wanted: number, left: number) => ({wanted, left, maxPayload: 1024})
+  const wish = (wanted: number, timeLeft: number) => ({wanted, timeLeft, maxPayload: 1024})
 
   test('requests the wanted messages for the time that is left', () => {
     expect(planRequest({}, wish(3, 4000.7))).toEqual({

@@ -1,5 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {getLink} from '#core/wire/link.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../../api/api.ts'
@@ -10,11 +11,11 @@ import {OTHER_PINNED, type PullStatus} from './status.ts'
  * Messages of a request: enough to hide round trips, and few enough to be processed before they are
  * redelivered.
  */
-const BATCH = 5000
+const MAX_BATCH = 5000
 /** Maximum number of concurrent requests for one message. */
-const SINGLES = 100
+const MAX_SINGLE_REQUESTS = 100
 /** Maximum bytes of a request, because its messages may wait in memory. */
-const BYTES = 16 * 1024 * 1024
+const MAX_BYTES = 16 * 1024 * 1024
 /** More than any request has. */
 const MAX_WINDOW = 2 ** 30
 /** The size of messages until the first one has arrived. */
@@ -22,6 +23,8 @@ const ASSUMED_BYTES = 16 * 1024
 /** The part that each message has in the average size. */
 const SIZE_WEIGHT = 1 / 16
 const HEARTBEAT_MS = 500
+/** A heartbeat or the end of a request counts as lost when it is this late. */
+const MAX_LATE_MS = 2 * HEARTBEAT_MS
 const MAX_REQUEST_MS = 30_000
 /**
  * Maximum duration of a request without heartbeats: only a missing response shows that it was lost.
@@ -44,11 +47,11 @@ export type PullBody = {
   id?: string
 }
 
-export type Wish = {
+type PullOptions = {
   /** Maximum number of messages. */
   wanted: number
   /** Maximum time in milliseconds, or Infinity. */
-  left: number
+  timeLeft: number
   /** The server's maximum message size, in bytes. */
   maxPayload: number
   /** Maximum bytes that suit the link, if a request may end at any message. */
@@ -63,41 +66,41 @@ export type Wish = {
  * Plans the next requests within the limits of the consumer: their `body`, how many `times` to send
  * it, and after how many milliseconds without a response they count as lost (`maxSilence`).
  *
- * @param most maximum messages of a request
+ * @param maxBatch maximum messages of a request
  */
-export function planRequest(config: ConsumerConfig, wish: Wish, most = BATCH) {
-  const {wanted, left, maxPayload, window, noWait, single} = wish
-  // Request more often than the pin expires, because requests show the consumer that its pinned
-  // client is alive.
-  const pinned =
-    config.priority_policy === 'pinned_client' ? Number(config.priority_timeout ?? 0) / 2e6 : 0
-  const longest = atMost(Math.min(left, single ? MAX_SILENT_REQUEST_MS : MAX_REQUEST_MS), pinned)
-  const milliseconds = Math.max(
-    1,
-    Math.floor(atMost(longest, Number(config.max_expires ?? 0) / 1e6)),
-  )
-  const heartbeat =
-    !single && !noWait && milliseconds >= HEARTBEAT_MS * MIN_HEARTBEATS ? HEARTBEAT_MS : undefined
+export function planRequest(config: ConsumerConfig, options: PullOptions, maxBatch = MAX_BATCH) {
+  const {wanted, maxPayload, window, noWait, single} = options
+  const expiresMs = chooseExpiry(config, options)
+  const hasHeartbeat = !single && !noWait && expiresMs >= HEARTBEAT_MS * MIN_HEARTBEATS
+  const batch = single ? 1 : atMost(Math.min(wanted, maxBatch), config.max_batch)
+  const bytes = atMost(MAX_BYTES + 2 * maxPayload, window)
   const [group] = config.priority_groups ?? []
-  const batch = single ? 1 : atMost(Math.min(wanted, most), config.max_batch)
-  const bytes = atMost(BYTES + 2 * maxPayload, window)
 
-  const body: PullBody = {
-    batch,
-    ...(batch > 1 && allowsByteLimit(config) ? {max_bytes: atMost(bytes, config.max_bytes)} : {}),
-    ...(noWait ? {no_wait: true} : {expires: milliseconds * 1e6}),
-    ...(heartbeat ? {idle_heartbeat: heartbeat * 1e6} : {}),
-    ...(group ? {group} : {}),
-  }
+  const body: PullBody = {batch}
+  if (batch > 1 && allowsByteLimit(config)) body.max_bytes = atMost(bytes, config.max_bytes)
+  if (noWait) body.no_wait = true
+  else body.expires = expiresMs * NS_PER_MS
+  if (hasHeartbeat) body.idle_heartbeat = HEARTBEAT_MS * NS_PER_MS
+  if (group) body.group = group
 
-  const maxSilence = heartbeat
-    ? 3 * heartbeat
-    : (noWait ? ANSWER_MS : milliseconds) + 2 * HEARTBEAT_MS
+  const endsAfterMs = noWait ? ANSWER_MS : expiresMs
   return {
     body,
-    times: single ? atMost(Math.min(wanted, SINGLES), config.max_waiting) : 1,
-    maxSilence,
+    times: single ? atMost(Math.min(wanted, MAX_SINGLE_REQUESTS), config.max_waiting) : 1,
+    maxSilence: (hasHeartbeat ? HEARTBEAT_MS : endsAfterMs) + MAX_LATE_MS,
   }
+}
+
+/** For how many milliseconds a request waits at the server. */
+function chooseExpiry(config: ConsumerConfig, {timeLeft, single}: PullOptions): number {
+  let ms = Math.min(timeLeft, single ? MAX_SILENT_REQUEST_MS : MAX_REQUEST_MS)
+  if (config.priority_policy === 'pinned_client') {
+    // Request twice before the pin expires: requests show that the pinned client is alive.
+    const pinMs = Number(config.priority_timeout ?? 0) / NS_PER_MS
+    ms = atMost(ms, pinMs / 2)
+  }
+  ms = atMost(ms, Number(config.max_expires ?? 0) / NS_PER_MS)
+  return Math.max(1, Math.floor(ms))
 }
 
 /**
@@ -157,7 +160,7 @@ export class PullRequests {
 
   /** The messages of a request that suit the link, for requests without a limit of bytes. */
   get fitting(): number {
-    return Math.ceil(Math.min(this.window, BYTES) / (this.size ?? ASSUMED_BYTES))
+    return Math.ceil(Math.min(this.window, MAX_BYTES) / (this.size ?? ASSUMED_BYTES))
   }
 
   send(body: PullBody, times = 1): void {
