@@ -12,22 +12,33 @@ const hasSameCounts = ({info: one}: Snapshot, {info: other}: Snapshot): boolean 
   one.delivered?.consumer_seq === other.delivered?.consumer_seq &&
   one.num_ack_pending === other.num_ack_pending
 
-/** Notices that the server has processed answers while none has arrived here. */
+/** Whether the server's time of the last acknowledgement or delivery has advanced. */
+const hasAdvanced = (field: 'ack_floor' | 'delivered', before: Snapshot, after: Snapshot) =>
+  readTime(after.info[field]?.last_active) > readTime(before.info[field]?.last_active)
+
+/**
+ * Notices that the server has processed answers while none has arrived here. A snapshot that shows
+ * an answer raises a suspicion, which becomes certain unless an answer arrives within ROUTE_MS.
+ *
+ * All times in this class are `performance.now()`. The server's are only compared with each other.
+ */
 export class UnseenAnswers {
-  private snapshots: Snapshot[] = []
-  private lastAnswer = Number.NEGATIVE_INFINITY
-  /** When the server first reported an answer that we had not seen. */
-  private since: number | undefined
+  private latest: Snapshot | undefined
+  private beforeLatest: Snapshot | undefined
+  private lastAnswerAt: number | undefined
+  private suspectedAt: number | undefined
 
   /** Whether some have certainly been missed. */
   get exist(): boolean {
-    const clock = this.snapshots.at(-1)?.requested ?? 0
-    return clock - (this.since ?? Infinity) > ROUTE_MS
+    const {latest, suspectedAt} = this
+    if (!latest || suspectedAt === undefined) return false
+    return latest.requested - suspectedAt > ROUTE_MS
   }
 
   addAnswer(now: number): void {
-    this.lastAnswer = now
-    if (this.since !== undefined && now - this.since < ROUTE_MS) this.since = undefined
+    this.lastAnswerAt = now
+    const isInTime = this.suspectedAt !== undefined && now - this.suspectedAt < ROUTE_MS
+    if (isInTime) this.suspectedAt = undefined
   }
 
   /**
@@ -35,20 +46,28 @@ export class UnseenAnswers {
    * @param hasOverdue whether a delivery has outlasted its wait by ROUTE_MS
    */
   addSnapshot(snapshot: Snapshot, isFirst: boolean, hasOverdue: boolean): void {
-    const [previous, beforeThat] = isFirst ? [] : this.snapshots.toReversed()
-    this.snapshots = previous ? [previous, snapshot] : [snapshot]
-    if (!previous || this.lastAnswer > previous.requested - ROUTE_MS) return
+    if (isFirst) this.latest = undefined
+    if (this.showsUnseenAnswer(snapshot, hasOverdue)) this.suspectedAt ??= snapshot.received
+    this.beforeLatest = this.latest
+    this.latest = snapshot
+  }
 
-    const isNewer = (field: 'ack_floor' | 'delivered') =>
-      readTime(snapshot.info[field]?.last_active) > readTime(previous.info[field]?.last_active)
+  private showsUnseenAnswer(snapshot: Snapshot, hasOverdue: boolean): boolean {
+    const {latest, beforeLatest, lastAnswerAt} = this
+    if (!latest) return false
+
+    // A recent answer explains any change.
+    const hasSeenAnswer = lastAnswerAt !== undefined
+    if (hasSeenAnswer && lastAnswerAt > latest.requested - ROUTE_MS) return false
+    if (hasAdvanced('ack_floor', latest, snapshot)) return true
 
     // Progress reports and delayed rejections renew the time of the last delivery. Replicas renew
-    // it, too, a moment after a delivery.
-    const isQuiet = beforeThat !== undefined && hasSameCounts(snapshot, beforeThat)
-    const isPostponed =
-      (isQuiet && isNewer('delivered')) ||
-      (hasOverdue && this.lastAnswer === -Infinity && couldRedeliver(snapshot))
-    if (isNewer('ack_floor') || isPostponed) this.since ??= snapshot.received
+    // it too, a moment after a delivery, so there must have been none for two snapshots.
+    const isQuiet = beforeLatest !== undefined && hasSameCounts(snapshot, beforeLatest)
+    if (isQuiet && hasAdvanced('delivered', latest, snapshot)) return true
+
+    // Only an answer can have postponed the redelivery.
+    return hasOverdue && !hasSeenAnswer && couldRedeliver(snapshot)
   }
 }
 
