@@ -74,6 +74,15 @@ export const saveFlags = {
   force,
 }
 
+type SaveFlags = Record<string, unknown> &
+  SchemaFlags & {
+    embed?: boolean
+    force?: boolean
+    select?: boolean
+    timeout?: string
+    trace?: boolean
+  }
+
 /** The base of commands that show or save a context. */
 export abstract class ContextCommand extends ContextBaseCommand {
   protected show(saved: SavedContext, connection?: ConnectionResult): MaskedContext {
@@ -91,24 +100,38 @@ export abstract class ContextCommand extends ContextBaseCommand {
   /** Saves the given flags and variables in a context, or in a new copy of `source`. */
   protected async save(
     name: string,
-    flags: Record<string, unknown> &
-      SchemaFlags & {
-        embed?: boolean
-        force?: boolean
-        select?: boolean
-        timeout?: string
-        trace?: boolean
-      },
+    flags: SaveFlags,
     {source, env = process.env}: {source?: string; env?: NodeJS.ProcessEnv} = {},
   ): Promise<MaskedContext> {
     this.warnOfIgnored(
       (flag) =>
         savedSettings[flag]?.key || flag === 'no-context' || (flag === 'timeout' && flags.select),
     )
-    const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, env)
-    given.settings = withAbsolutePaths(given.settings)
-    const {url} = given.settings
-    if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
+    const given = await readGiven(flags, env)
+    const {context, isNew} = await this.confirmAndWrite(name, source, given, flags)
+    this.warnOfSurprises(given, context)
+
+    const saved = {name, path: contextPath(name), context}
+    this.changes.conclude(`Context ${name} was ${isNew ? 'created' : 'updated'}`)
+    if (flags.select) {
+      await selectContext(name)
+      return this.show(saved, await tryConnection(saved, flags, this.reporter))
+    }
+
+    const record = this.show(saved)
+    if (isNew && isErrorTerminal() && !selectedContext() && !process.env.NATS_CONTEXT) {
+      this.notice(`To use this context by default: nats context select ${quoteForShell(name)}`)
+    }
+    return record
+  }
+
+  /** Merges twice: once to ask about replaced settings, and again under the lock of the file. */
+  private async confirmAndWrite(
+    name: string,
+    source: string | undefined,
+    given: Given,
+    flags: SaveFlags,
+  ) {
     const copied = source === undefined ? undefined : readContext(source)
 
     const merge = (existing: Context | undefined) => {
@@ -141,7 +164,10 @@ export abstract class ContextCommand extends ContextBaseCommand {
     const unseen = merged.replaced.filter((setting) => !shown.includes(describeSetting(setting)))
     await this.changes.showReplacement({title, settings: unseen})
     for (const text of merged.removed) this.warn(`removed ${text}`)
+    return {context, isNew: !before}
+  }
 
+  private warnOfSurprises(given: Given, context: Context): void {
     if (given.variables.length > 0) {
       this.warn(`saved from the environment: ${given.variables.join(', ')}`)
     }
@@ -155,20 +181,20 @@ export abstract class ContextCommand extends ContextBaseCommand {
       const fix = key === 'creds' || key === 'nkey' ? 'add --embed' : 'give a file'
       this.warn(`${key} is a pipe, which later commands cannot read; ${fix}`)
     }
-
-    const saved = {name, path: contextPath(name), context}
-    this.changes.conclude(`Context ${name} was ${before ? 'updated' : 'created'}`)
-    if (flags.select) {
-      await selectContext(name)
-      return this.show(saved, await tryConnection(saved, flags, this.reporter))
-    }
-
-    const record = this.show(saved)
-    if (!before && isErrorTerminal() && !selectedContext() && !process.env.NATS_CONTEXT) {
-      this.notice(`To use this context by default: nats context select ${quoteForShell(name)}`)
-    }
-    return record
   }
+}
+
+/**
+ * The settings to save, with absolute paths.
+ *
+ * @throws UsageError for an invalid URL or schema
+ */
+async function readGiven(flags: SaveFlags, env: NodeJS.ProcessEnv): Promise<Given> {
+  const given = givenSettings({...flags, ...(await resolveSchemas(flags))}, env)
+  given.settings = withAbsolutePaths(given.settings)
+  const {url} = given.settings
+  if (url) parseServers(url, given.variables.includes('NATS_URL') ? 'NATS_URL' : '--server')
+  return given
 }
 
 /**
