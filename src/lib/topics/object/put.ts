@@ -21,7 +21,7 @@ import {
   type StoredObject,
   suggestRemoval,
 } from './meta.ts'
-import {chunkSender, OutOfOrderError, type Sent} from './send.ts'
+import {ChunkSender, OutOfOrderError, type Sent} from './send.ts'
 import type {UploadSource} from './source.ts'
 
 /** The default of all clients. */
@@ -128,11 +128,11 @@ async function putOnce(
   const nuid = nuids.next()
 
   const subject = chunkSubject(bucket, nuid)
-  const sender = chunkSender(api, {subject, nuid, chunkSize, signal})
+  const sender = new ChunkSender(api, {subject, nuid, chunkSize, signal, progress})
   let stored: StoredMeta
   try {
     const started = performance.now()
-    const sent = await sender.send(source, progress)
+    const sent = await sender.send(source)
     if (performance.now() - started > LONG_MS) await checkChunks(api, bucket, subject, sent.chunks)
     stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
   } catch (error) {

@@ -23,54 +23,63 @@ export class OutOfOrderError extends CliError {
   }
 }
 
-/** Sends the chunks of an object with many in flight, and checks every acknowledgement. */
-export function chunkSender(
-  api: JetStreamApi,
-  {
-    subject,
-    nuid,
-    chunkSize,
-    signal,
-  }: {subject: string; nuid: string; chunkSize: number; signal: AbortSignal},
-) {
-  const blocks = new BlockPool(chunkSize)
-  // With IDs, the stream recognizes chunks that are sent again because their acknowledgement was
-  // lost.
-  const hasIds = chunkSize + ID_BYTES <= getServerInfo(api.connection).max_payload
-  let failure: CliError | undefined
-  let isOutcomeUnknown = false
-  let chunks = 0
-  let showProgress = () => {}
-
+/** Checks that the sequences of chunks ascend. Their acknowledgements can arrive in any order. */
+class ChunkOrder {
   /** The number of stored chunks before the first one without an acknowledgement. */
-  let stored = 0
-  let lastSequence: Integer = 0
+  stored = 0
+  isBroken = false
+  private lastSequence: Integer = 0
+  /** Sequences of chunks that were acknowledged before an earlier one, by their number. */
+  private readonly early = new Map<number, Integer>()
 
-  /** Sequences of chunks that were acknowledged before an earlier one. */
-  const early = new Map<number, Integer>()
+  get acknowledged(): number {
+    return this.stored + this.early.size
+  }
 
-  const publisher = new StreamPublisher<Chunk>(api, {
-    signal,
-    isInDomain: true,
-    onStored({number, block}, ack) {
-      if (--block.pieces === 0) blocks.giveBack(block)
-      early.set(number, ack!.seq)
-      for (let seq = early.get(stored); seq !== undefined; seq = early.get(stored)) {
-        if (seq <= lastSequence) failure ??= new OutOfOrderError()
-        lastSequence = seq
-        early.delete(stored++)
-      }
-    },
-    onBatchEnd: () => showProgress(),
-    onRefused(_, error) {
-      if (error instanceof UnknownOutcomeError) isOutcomeUnknown = true
-      failure ??= error
-    },
-  })
+  add(number: number, sequence: Integer): void {
+    const {early} = this
+    early.set(number, sequence)
+    for (let next = early.get(this.stored); next !== undefined; next = early.get(this.stored)) {
+      if (next <= this.lastSequence) this.isBroken = true
+      this.lastSequence = next
+      early.delete(this.stored++)
+    }
+  }
+}
 
-  const check = () => {
-    signal.throwIfAborted()
-    if (failure) throw failure
+type SenderOptions = {
+  subject: string
+  nuid: string
+  chunkSize: number
+  signal: AbortSignal
+  progress(storedBytes: number): void
+}
+
+/** Sends the chunks of an object with many in flight, and checks every acknowledgement. */
+export class ChunkSender {
+  private readonly options: SenderOptions
+  private readonly blocks: BlockPool
+  private readonly publisher: StreamPublisher<Chunk>
+  private readonly order = new ChunkOrder()
+  /** With IDs, the stream recognizes chunks that are sent again after a lost acknowledgement. */
+  private readonly hasIds: boolean
+  private bytesRead = 0
+  private chunksSent = 0
+  private failure: CliError | undefined
+  private isOutcomeUnknown = false
+
+  constructor(api: JetStreamApi, options: SenderOptions) {
+    const {chunkSize, signal, progress} = options
+    this.options = options
+    this.blocks = new BlockPool(chunkSize)
+    this.hasIds = chunkSize + ID_BYTES <= getServerInfo(api.connection).max_payload
+    this.publisher = new StreamPublisher(api, {
+      signal,
+      isInDomain: true,
+      onStored: (chunk, ack) => this.onStored(chunk, ack!.seq),
+      onRefused: (_, error) => this.onRefused(error),
+      onBatchEnd: () => progress(Math.min(this.bytesRead, this.order.stored * chunkSize)),
+    })
   }
 
   /**
@@ -79,39 +88,65 @@ export function chunkSender(
    * @throws CliError as soon as a chunk is refused or its outcome is unknown; as Source.read; the
    *   reason of the signal
    */
-  async function send(source: UploadSource, progress: (stored: number) => void): Promise<Sent> {
+  async send(source: UploadSource): Promise<Sent> {
+    const {publisher} = this
+    const {chunkSize, signal} = this.options
     const hash = createHash('sha256')
-    let size = 0
-    showProgress = () => progress(Math.min(size, stored * chunkSize))
-    for await (const block of source.read(blocks, signal)) {
+    for await (const block of source.read(this.blocks, signal)) {
       hash.update(block.buffer.subarray(0, block.size))
-      size += block.size
+      this.bytesRead += block.size
       block.pieces = Math.ceil(block.size / chunkSize)
 
-      for (let at = 0; at < block.size; at += chunkSize) {
-        while (publisher.full && !failure && !signal.aborted) await publisher.ready()
-        check()
-        const data = block.buffer.subarray(at, Math.min(block.size, at + chunkSize))
-        const number = chunks++
-        const headers: HeaderList | undefined = hasIds
-          ? [['Nats-Msg-Id', `${nuid}-${number}`]]
-          : undefined
-        publisher.send({subject, headers, data, number, block})
+      for (let offset = 0; offset < block.size; offset += chunkSize) {
+        while (publisher.full && !this.failure && !signal.aborted) await publisher.ready()
+        this.throwIfFailed()
+        this.sendChunk(block, offset)
       }
     }
 
     await publisher.answeredAll()
-    check()
-    if (stored !== chunks) throw new OutOfOrderError()
-    return {size, chunks, digest: writeDigest(hash.digest())}
+    this.throwIfFailed()
+    if (this.order.stored !== this.chunksSent) throw new OutOfOrderError()
+    return {size: this.bytesRead, chunks: this.chunksSent, digest: writeDigest(hash.digest())}
   }
 
-  return {
-    send,
-    /** Waits until all chunks in flight are stored or refused, and returns whether they are. */
-    settle: (limit: number) => publisher.answeredAll(limit).catch(() => false),
-    /** Whether any chunk is or may be stored. */
-    mayHaveStored: () => stored + early.size + publisher.pending > 0 || isOutcomeUnknown,
-    close: () => publisher.close(),
+  /** Waits up to `ms` until all chunks in flight are stored or refused. Returns whether they are. */
+  settle(ms: number): Promise<boolean> {
+    return this.publisher.answeredAll(ms).catch(() => false)
+  }
+
+  /** Whether any chunk is or may be stored. */
+  mayHaveStored(): boolean {
+    return this.order.acknowledged + this.publisher.pending > 0 || this.isOutcomeUnknown
+  }
+
+  close(): void {
+    this.publisher.close()
+  }
+
+  private sendChunk(block: UploadBlock, offset: number): void {
+    const {subject, nuid, chunkSize} = this.options
+    const data = block.buffer.subarray(offset, Math.min(block.size, offset + chunkSize))
+    const number = this.chunksSent++
+    const headers: HeaderList | undefined = this.hasIds
+      ? [['Nats-Msg-Id', `${nuid}-${number}`]]
+      : undefined
+    this.publisher.send({subject, headers, data, number, block})
+  }
+
+  private onStored({number, block}: Chunk, sequence: Integer): void {
+    if (--block.pieces === 0) this.blocks.giveBack(block)
+    this.order.add(number, sequence)
+    if (this.order.isBroken) this.failure ??= new OutOfOrderError()
+  }
+
+  private onRefused(error: CliError): void {
+    if (error instanceof UnknownOutcomeError) this.isOutcomeUnknown = true
+    this.failure ??= error
+  }
+
+  private throwIfFailed(): void {
+    this.options.signal.throwIfAborted()
+    if (this.failure) throw this.failure
   }
 }
