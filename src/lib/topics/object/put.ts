@@ -89,13 +89,13 @@ export async function putObject(
 ) {
   const chunkSize = resolveChunkSize(api, object.chunkSize)
   /** Subjects of failed attempts whose chunks could not be removed yet. */
-  const remaining = new Set<string>()
+  const leftovers = new Set<string>()
 
   for (let attempt = 1; ; attempt++) {
     try {
-      const stored = await putOnce(api, source, {...object, chunkSize}, hooks, remaining)
+      const stored = await putOnce(api, source, {...object, chunkSize}, hooks, leftovers)
       warnOfEmptyPipe(source, stored.meta, hooks.reporter)
-      for (const subject of remaining) {
+      for (const subject of leftovers) {
         await removeChunks(api, object.bucket, subject, hooks.announcement)
       }
       return stored
@@ -117,14 +117,16 @@ function warnOfEmptyPipe(source: UploadSource, meta: ObjectMeta, reporter: Repor
   )
 }
 
+/** @param leftovers gets the subject of this attempt if it fails, and its chunks cannot be removed */
 async function putOnce(
   api: JetStreamApi,
   source: UploadSource,
   object: NewObject & {chunkSize: number},
-  {announcement, signal, progress = () => {}, reporter}: PutHooks,
-  remaining: Set<string>,
+  hooks: PutHooks,
+  leftovers: Set<string>,
 ): Promise<StoredMeta> {
   const {bucket, before, chunkSize} = object
+  const {announcement, signal, progress = () => {}} = hooks
   const nuid = nuids.next()
 
   const subject = chunkSubject(bucket, nuid)
@@ -136,24 +138,11 @@ async function putOnce(
     if (performance.now() - started > LONG_MS) await checkChunks(api, bucket, subject, sent.chunks)
     stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
   } catch (error) {
+    // If the metadata may be stored, it needs its chunks.
     if (error instanceof UncommittedError || !sender.mayHaveStored()) throw error
 
-    const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
-    const isSettled = await sender.settle(limit)
-    try {
-      const removed = removeChunks(api, bucket, subject, announcement, limit).then(() => true)
-      // On a slow link, the request waits behind the chunks for longer than a signal allows.
-      const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
-      if (!isSettled || !isRemoved) {
-        const hint = suggestRemoval(bucket, subject)
-        reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
-      }
-    } catch (failure) {
-      const {message, hint} = failure as CliError
-      remaining.add(subject)
-      reporter.inform(`${message}; ${hint}`)
-    }
-
+    const outcome = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
+    if (outcome === 'retry later') leftovers.add(subject)
     throw error
   } finally {
     sender.close()
@@ -164,6 +153,31 @@ async function putOnce(
   }
 
   return stored
+}
+
+/** Removes the chunks of a failed attempt. Problems are only reported, so as not to hide its error. */
+async function removeFailedUpload(
+  api: JetStreamApi,
+  sender: ChunkSender,
+  {bucket, subject}: {bucket: string; subject: string},
+  {announcement, signal, reporter}: PutHooks,
+): Promise<'done' | 'retry later'> {
+  const limit = signal.aborted ? INTERRUPTED_MS : api.timeout
+  const isSettled = await sender.settle(limit)
+  try {
+    const removed = removeChunks(api, bucket, subject, announcement, limit).then(() => true)
+    // On a slow link, the request waits behind the chunks for longer than a signal allows.
+    const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
+    if (!isSettled || !isRemoved) {
+      const hint = suggestRemoval(bucket, subject)
+      reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)
+    }
+    return 'done'
+  } catch (failure) {
+    const {message, hint} = failure as CliError
+    reporter.inform(`${message}; ${hint}`)
+    return 'retry later'
+  }
 }
 
 /** @throws CliError (4 or 9) if the new object is stored, but the chunks of the old one remain */
