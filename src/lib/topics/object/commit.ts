@@ -42,7 +42,7 @@ export async function commit(
   meta: ObjectMeta,
   before: Pick<StoredObject, 'subject' | 'revision'> | undefined,
 ): Promise<StoredMeta> {
-  const {bucket, name, nuid} = meta
+  const {bucket, name} = meta
   const expected = before?.revision ?? 0
   const subject = before?.subject ?? metaSubject(bucket, name)
   const headers: HeaderList = [
@@ -59,35 +59,44 @@ export async function commit(
       const {seq} = await compareAndSet(expected, publish, current)
       return {subject, meta, revision: seq, time: new Date().toISOString()}
     } catch (error) {
+      unknown = toUnknownOutcome(error) ?? unknown
       // After an attempt with an unknown outcome, a plain failure proves nothing.
       const isConflict = (error as CliError).exitCode === ExitCode.Conflict
-      if (error instanceof UnknownOutcomeError) unknown = error
-      else if (error instanceof UnclearAnswerError) unknown = toUnknown(error)
-      else if (!isConflict && !unknown) throw error
-
-      const found = await getMetaBySubject(api, bucket, subject).catch(() => undefined)
-      // It was stored, but the acknowledgement was lost.
-      if (found?.meta?.nuid === nuid && !found.meta.deleted === !meta.deleted) {
-        return {...found, meta}
-      }
-
-      // A replica that is behind does not show whether an earlier attempt has caused the conflict.
-      if (unknown && (found?.revision ?? 0) <= expected) {
-        if (attempt < ATTEMPTS) continue
-        const chunks = chunkSubject(bucket, nuid)
-        throw new UncommittedError(`${bucket} > ${name} may or may not be stored: ${unknown.why}`, {
-          exitCode: unknown.exitCode,
-          hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
-        })
-      }
-
-      throw createConflictError(meta, expected, found)
+      if (!isConflict && !unknown) throw error
     }
+
+    const found = await getMetaBySubject(api, bucket, subject).catch(() => undefined)
+    // It was stored, but the acknowledgement was lost.
+    if (found?.meta && isSameVersion(found.meta, meta)) return {...found, meta}
+
+    // A replica that is behind does not show whether an earlier attempt has caused the conflict.
+    const hasChanged = (found?.revision ?? 0) > expected
+    if (!unknown || hasChanged) throw createConflictError(meta, expected, found)
+    if (attempt === ATTEMPTS) throw createUncommittedError(meta, unknown)
   }
 }
 
-const toUnknown = ({exitCode}: CliError) =>
-  new UnknownOutcomeError('the answer does not come from the stream', exitCode)
+/** The marker of a deleted object has the nuid of that object. */
+const isSameVersion = (one: ObjectMeta, other: ObjectMeta): boolean =>
+  one.nuid === other.nuid && Boolean(one.deleted) === Boolean(other.deleted)
+
+/** Returns undefined unless the message may be stored despite the error. */
+function toUnknownOutcome(error: unknown): UnknownOutcomeError | undefined {
+  if (error instanceof UnknownOutcomeError) return error
+  if (!(error instanceof UnclearAnswerError)) return undefined
+  return new UnknownOutcomeError('the answer does not come from the stream', error.exitCode)
+}
+
+function createUncommittedError(
+  {bucket, name, nuid}: ObjectMeta,
+  {why, exitCode}: UnknownOutcomeError,
+): CliError {
+  const chunks = chunkSubject(bucket, nuid)
+  return new UncommittedError(`${bucket} > ${name} may or may not be stored: ${why}`, {
+    exitCode,
+    hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
+  })
+}
 
 function createConflictError(
   {bucket, name, deleted}: ObjectMeta,
