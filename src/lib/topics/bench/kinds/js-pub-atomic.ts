@@ -16,5 +16,6 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   fillsBatches: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'atomic'),
-  workload: async (options) => (await import('../workload/js-publish.ts')).publishAtomic(options),
+  workload: async (options) =>
+    (await import('../workload/js-publish-atomic.ts')).publishAtomic(options),
 }
