@@ -32,5 +32,5 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpReading(context),
   searchedWith: 'js pubsub',
-  workload: async (options) => (await import('../workload/consume.ts')).readOrdered(options),
+  workload: async (options) => (await import('../workload/ordered.ts')).readOrdered(options),
 }

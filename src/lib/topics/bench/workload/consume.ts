@@ -1,12 +1,12 @@
 import {NotFoundError} from '#core/base/errors.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {Delivery} from '#core/jetstream/read/protocol/delivery.ts'
 import type {PullStatus} from '#core/jetstream/read/protocol/status.ts'
-import {readSlice} from '#core/jetstream/read/reader.ts'
-import type {Slice} from '#core/jetstream/read/slice.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {clock, sleep} from '../measure/clock.ts'
+import {clock} from '../measure/clock.ts'
 import type {ClientRun} from './client.ts'
+import {DelayedQueue} from './delayed-queue.ts'
 import {Acks, PullInbox} from './pull-requests.ts'
 import {
   guardWithConnection,
@@ -18,59 +18,76 @@ import {
 const RETRY_MS = 250
 /** With smaller batches, early requests cost more reads and writes than they save time. */
 const MIN_EARLY_BATCH = 200
-/** Later pauses make up for a late timer, up to this many milliseconds. */
-const MAX_CREDIT_MS = 10
-
-/** Handles items one after the other, with a pause before each. */
-class DelayedQueue<T> {
-  items: T[] = []
-  /** Pending until the queue is empty, or the signal of the first item is aborted. */
-  busy: Promise<void> | undefined
-  /** By how much the pauses so far were too long. A timer waits for at least a millisecond. */
-  private credit = 0
-  private readonly pause: number
-  private readonly handle: (item: T) => void
-
-  constructor(pause: number, handle: (item: T) => void) {
-    this.pause = pause
-    this.handle = handle
-  }
-
-  add(item: T, signal: AbortSignal): void {
-    this.items.push(item)
-    this.busy ??= this.empty(signal)
-  }
-
-  private async empty(signal: AbortSignal): Promise<void> {
-    let due = clock() - this.credit
-    while (this.items.length > 0) {
-      due = Math.max(due, clock() - MAX_CREDIT_MS) + this.pause
-      const left = due - clock()
-      await (left > 0 ? sleep(left, signal) : undefined)
-      if (signal.aborted) break
-      this.credit = clock() - due
-      const item = this.items.shift()
-      if (item !== undefined) this.handle(item)
-    }
-    this.busy = undefined
-  }
-}
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
-type Delayed = {reply: Buffer; sequence: number; bytes: number; stored: number; deliveries: number}
+type Delayed = {reply: Buffer; sequence: number; bytes: number; stored?: number; deliveries: number}
 
 /** With --sleep, a client holds no more messages than it finishes in half of the ack wait. */
 function limitBatch({plan, facts}: PullerOptions): number {
-  const wait = Number(facts.consumer?.ack_wait ?? 0) / 1e6
+  const wait = Number(facts.consumer?.ack_wait ?? 0) / NS_PER_MS
   if (!plan.sleep || wait === 0) return plan.batch
   return Math.max(1, Math.min(plan.batch, Math.floor(wait / 2 / plan.sleep)))
 }
 
+/** Everything in which `js consume` and `js fetch` differ. */
+type PullMode = {
+  batch: number
+  /** More messages are requested when at most this many are expected or waiting. */
+  refillAt: number
+  /** Whether to request in the middle of a chunk, and before the acknowledgements. */
+  requestsEarly: boolean
+  /** Measures the latency of whole fetches. */
+  fetchTimer?: FetchTimer
+  /** Measures the latency of each message: by how much (ms) the server's clock is ahead. */
+  serverOffset?: number
+}
+
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
-export const consumeMessages = (options: PullerOptions): Workload => new Puller(options, false)
+export function consumeMessages(options: PullerOptions): Workload {
+  const batch = limitBatch(options)
+  return new Puller(options, {
+    batch,
+    refillAt: batch / 2,
+    requestsEarly: batch >= MIN_EARLY_BATCH,
+    serverOffset: options.facts.serverOffset,
+  })
+}
 
 /** `bench js fetch`: requests more messages when all have arrived. */
-export const fetchMessages = (options: PullerOptions): Workload => new Puller(options, true)
+export function fetchMessages(options: PullerOptions): Workload {
+  return new Puller(options, {
+    batch: limitBatch(options),
+    refillAt: 0,
+    requestsEarly: false,
+    fetchTimer: new FetchTimer(),
+  })
+}
+
+/** Records the time from a request to its last message. */
+class FetchTimer {
+  private start: number | undefined
+  private messages = 0
+
+  begin(): void {
+    this.start = clock()
+    this.messages = 0
+  }
+
+  countMessage(): void {
+    this.messages++
+  }
+
+  end({tally}: ClientRun, time: number): void {
+    if (this.start === undefined || time < this.start) return
+    // The latency of a fetch without messages would only be its timeout.
+    if (this.messages > 0) tally.latencies.record(time - this.start)
+    this.start = undefined
+  }
+
+  cancel(): void {
+    this.start = undefined
+  }
+}
 
 /**
  * Takes messages from a durable consumer that all clients share.
@@ -81,33 +98,23 @@ export const fetchMessages = (options: PullerOptions): Workload => new Puller(op
  */
 class Puller implements Workload, Receiver<void> {
   private readonly options: PullerOptions
-  private readonly fetches: boolean
-  private readonly batch: number
-  /** Whether to request in the middle of a chunk, and before the acknowledgements. */
-  private readonly requestsEarly: boolean
-  /** By how much the server's clock is ahead; Infinity if the latency is not measured. */
-  private readonly serverOffset: number
+  private readonly mode: PullMode
   private readonly acknowledges: boolean
   private readonly confirmsEach: boolean
   private readonly delivery = new Delivery()
   private readonly inbox: PullInbox
   private readonly acks: Acks
+  /** With --sleep, messages wait here before they are counted and acknowledged. */
   private readonly delayed: DelayedQueue<Delayed> | undefined
-  /** The start of the current fetch, and its number of messages. */
-  private fetchStart = 0
-  private fetched = 0
   /** When the current chunk arrived; 0 before its first response. */
   private chunkTime = 0
 
-  constructor(options: PullerOptions, fetches: boolean) {
+  constructor(options: PullerOptions, mode: PullMode) {
     const {plan, client} = options
     const {acks, doubleAck = false} = plan.consumer
     this.options = options
     this.inbox = new PullInbox(options, this)
-    this.fetches = fetches
-    this.batch = limitBatch(options)
-    this.requestsEarly = !fetches && this.batch >= MIN_EARLY_BATCH
-    this.serverOffset = options.facts.serverOffset ?? Infinity
+    this.mode = mode
     this.acknowledges = acks !== 'none'
     this.confirmsEach = doubleAck && this.acknowledges
 
@@ -137,34 +144,33 @@ class Puller implements Workload, Receiver<void> {
       this.reject(reply.toString(), deliveries)
     }
     await run.settle(this.inbox.close())
-    this.endFetch(run, run.tally.ended)
+    this.mode.fetchTimer?.end(run, run.tally.ended)
     await run.settle(this.acks.confirmed())
   }
 
   private request(): void {
-    const {inbox, options, delayed} = this
+    const {inbox, options, delayed, mode} = this
     const {client, plan, pool} = options
     const {run} = client
     if (!run || run.isOver || !inbox.canAsk) return
 
     const held = inbox.expected + (delayed?.items.length ?? 0)
-    if (held > (this.fetches ? 0 : this.batch / 2)) return
+    if (held > mode.refillAt) return
     // The server serves requests in turn, so a slow worker with two would get twice its share.
-    if (this.batch < plan.batch && inbox.expected > 0) return
+    if (mode.batch < plan.batch && inbox.expected > 0) return
 
-    const wanted = pool.take(this.batch - held, plan.clients)
+    const wanted = pool.take(mode.batch - held, plan.clients)
     if (wanted === 0) {
       if (held === 0) run.completed.resolve()
       return
     }
 
-    this.fetchStart = clock()
-    this.fetched = 0
+    mode.fetchTimer?.begin()
     pool.giveBack(wanted - inbox.ask(wanted))
   }
 
   message(frame: Frame): void {
-    const {delivery, delayed, inbox} = this
+    const {delivery, delayed, inbox, mode} = this
     const {run} = this.options.client
 
     if (!delivery.read(frame)) {
@@ -178,24 +184,25 @@ class Puller implements Workload, Receiver<void> {
     }
 
     this.chunkTime ||= clock()
-    this.fetched++
+    mode.fetchTimer?.countMessage()
     inbox.tookMessage(frame)
     const {chunk, replyStart, replyEnd} = frame
     const sequence = Number(delivery.sequence)
     const bytes = frame.end - frame.headersStart
     if (delivery.deliveries > 1 && this.isDuplicate(run, sequence)) return
 
-    const stored = this.fetches ? -Infinity : delivery.time - this.serverOffset
-    if (!delayed) {
-      recordLatency(run, stored, this.chunkTime)
-      this.handle(chunk, replyStart, replyEnd, sequence, bytes)
-      // One chunk can hold the whole batch, and the server would be idle until its end.
-      const isHalfDone = inbox.expected === Math.floor(this.batch / 2)
-      if (isHalfDone && this.requestsEarly) this.acknowledgeAndRequest()
-    } else {
+    const stored = mode.serverOffset === undefined ? undefined : delivery.time - mode.serverOffset
+    if (delayed) {
       const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
       delayed.add({reply, sequence, bytes, stored, deliveries: delivery.deliveries}, run.signal)
+      return
     }
+
+    recordLatency(run, stored, this.chunkTime)
+    this.handle(chunk, replyStart, replyEnd, sequence, bytes)
+    // One chunk can hold the whole batch, and the server would be idle until its end.
+    const isRefillDue = inbox.expected === Math.floor(mode.refillAt)
+    if (mode.requestsEarly && isRefillDue) this.acknowledgeAndRequest()
   }
 
   /** Whether this client already has a redelivered message. Then another message is needed. */
@@ -250,7 +257,7 @@ class Puller implements Workload, Receiver<void> {
   }
 
   private acknowledgeAndRequest(): void {
-    if (this.requestsEarly) {
+    if (this.mode.requestsEarly) {
       // The server reads in order, so a request behind the acknowledgements would wait for them.
       this.request()
       this.acks.send()
@@ -258,15 +265,10 @@ class Puller implements Workload, Receiver<void> {
     }
 
     this.acks.send()
-    if (this.inbox.expected === 0) this.endFetch(this.options.client.currentRun, clock())
+    if (this.inbox.expected === 0) {
+      this.mode.fetchTimer?.end(this.options.client.currentRun, clock())
+    }
     this.request()
-  }
-
-  private endFetch({tally}: ClientRun, end: number): void {
-    if (!this.fetches || this.fetchStart === 0 || end < this.fetchStart) return
-    // The latency of a fetch without messages would only be its timeout.
-    if (this.fetched > 0) tally.latencies.record(end - this.fetchStart)
-    this.fetchStart = 0
   }
 
   private handleStatus(status: PullStatus | undefined): void {
@@ -287,7 +289,7 @@ class Puller implements Workload, Receiver<void> {
   private abandonRequests(pause = 0): void {
     const {pool, client} = this.options
     pool.giveBack(this.inbox.expected)
-    this.fetchStart = 0
+    this.mode.fetchTimer?.cancel()
     this.inbox.open(pause)
     client.currentRun.tally.retries++
   }
@@ -303,48 +305,10 @@ class Puller implements Workload, Receiver<void> {
 }
 
 /** Leaves out messages from before the run. The offset of the clock can make a latency negative. */
-function recordLatency({startsAt, tally}: ClientRun, stored: number, now: number): void {
-  if (stored >= startsAt) tally.latencies.record(Math.max(0, now - stored))
-}
-
-/**
- * `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17).
- */
-export function readOrdered({plan, client, facts, reporter}: WorkloadOptions<'stream'>): Workload {
-  const slice: Slice = {
-    stream: plan.stream.name,
-    subjects: plan.consumer?.filter ?? [],
-    start: {sequence: 1},
-    batch: plan.batch,
-    retention: facts.retention,
-  }
-  return {
-    async work(run) {
-      const {tally, share, signal} = run
-      const over = new AbortController()
-      void client.whenReceived(run).then(() => over.abort())
-      let received = 0
-      let now = 0
-
-      const count = (size: number) => tally.did(1, size)
-      const delayed = plan.sleep ? new DelayedQueue(plan.sleep, count) : undefined
-      const receiver = {
-        message({headersStart, end}: {headersStart: number; end: number}) {
-          now ||= clock()
-          if (delayed) delayed.add(end - headersStart, signal)
-          else tally.did(1, end - headersStart, now)
-          return ++received >= share.count
-        },
-        chunk() {
-          now = 0
-        },
-        get busy() {
-          return delayed?.busy
-        },
-      }
-      const interrupt = over.signal
-      if (share.count > 0) await readSlice(client.api, slice, receiver, {reporter, interrupt})
-      await delayed?.busy
-    },
-  }
+function recordLatency(
+  {startsAt, tally}: ClientRun,
+  stored: number | undefined,
+  now: number,
+): void {
+  if (stored !== undefined && stored >= startsAt) tally.latencies.record(Math.max(0, now - stored))
 }

@@ -1,0 +1,47 @@
+import {readSlice} from '#core/jetstream/read/reader.ts'
+import type {Slice} from '#core/jetstream/read/slice.ts'
+import {clock} from '../measure/clock.ts'
+import {DelayedQueue} from './delayed-queue.ts'
+import type {Workload, WorkloadOptions} from './workload.ts'
+
+/**
+ * `bench js ordered`: each client reads the whole stream with its own ordered consumer (ADR-17).
+ */
+export function readOrdered({plan, client, facts, reporter}: WorkloadOptions<'stream'>): Workload {
+  const slice: Slice = {
+    stream: plan.stream.name,
+    subjects: plan.consumer?.filter ?? [],
+    start: {sequence: 1},
+    batch: plan.batch,
+    retention: facts.retention,
+  }
+  return {
+    async work(run) {
+      const {tally, share, signal} = run
+      const over = new AbortController()
+      void client.whenReceived(run).then(() => over.abort())
+      let received = 0
+      let now = 0
+
+      const count = (size: number) => tally.did(1, size)
+      const delayed = plan.sleep ? new DelayedQueue(plan.sleep, count) : undefined
+      const receiver = {
+        message({headersStart, end}: {headersStart: number; end: number}) {
+          now ||= clock()
+          if (delayed) delayed.add(end - headersStart, signal)
+          else tally.did(1, end - headersStart, now)
+          return ++received >= share.count
+        },
+        chunk() {
+          now = 0
+        },
+        get busy() {
+          return delayed?.busy
+        },
+      }
+      const interrupt = over.signal
+      if (share.count > 0) await readSlice(client.api, slice, receiver, {reporter, interrupt})
+      await delayed?.busy
+    },
+  }
+}
