@@ -8,5 +8,5 @@ export const pub: BenchmarkKind<'subject'> = {
   args: subjectArg('Subject to publish to'),
   flags: createBenchFlags({...publishFlags, ...findRateFlags(true)}),
   searchedWith: 'pubsub',
-  workload: async (options) => (await import('../workload/pubsub.ts')).publish(options),
+  workload: async (options) => (await import('../workload/publish.ts')).publish(options),
 }

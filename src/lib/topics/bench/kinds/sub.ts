@@ -20,5 +20,5 @@ export const sub: BenchmarkKind<'subject'> = {
   receives: true,
   waitsForFirst: true,
   searchedWith: 'pubsub',
-  workload: async (options) => (await import('../workload/pubsub.ts')).subscribe(options),
+  workload: async (options) => (await import('../workload/subscribe.ts')).subscribe(options),
 }

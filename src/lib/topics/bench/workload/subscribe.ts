@@ -1,0 +1,30 @@
+import type {Frame} from '#core/wire/scanner.ts'
+import {clock} from '../measure/clock.ts'
+import {getSubjectFilter} from '../plan/plan.ts'
+import type {Workload, WorkloadOptions} from './workload.ts'
+
+/** `bench sub`: a run starts with the first message. */
+export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
+  // Updating the tally for each message would take a tenth more processor time.
+  let messages = 0
+  let bytes = 0
+  client.receive(getSubjectFilter(plan), {
+    message({headersStart, end}: Frame) {
+      const {run} = client
+      if (!run || run.tally.messages + messages >= run.share.count) return
+      messages++
+      bytes += end - headersStart
+    },
+    chunk() {
+      if (!client.run || messages === 0) return
+      const {tally, share, completed} = client.run
+      const now = clock()
+      if (tally.messages === 0) tally.started = now
+      tally.did(messages, bytes, now)
+      messages = bytes = 0
+      if (tally.messages >= share.count) completed.resolve()
+    },
+  })
+
+  return {work: (run) => client.whenReceived(run)}
+}
