@@ -1,7 +1,8 @@
 import {number} from '#core/output/human.ts'
 import {describeLostSequences} from '../measure/delivery/describe.ts'
 import {findLongestPause, type Pause} from '../measure/delivery/pauses.ts'
-import {formatLatency, NOT_MEASURED} from '../result/figures.ts'
+import {NOT_MEASURED} from '../result/figures.ts'
+import {formatLatency} from '../result/format.ts'
 import type {Run} from '../result/result.ts'
 
 /** `4.21s, from 12.3s` */

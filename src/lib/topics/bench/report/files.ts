@@ -8,8 +8,9 @@ import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
-import {isUnmeasured, type LabelledResult, NOT_MEASURED} from '../result/figures.ts'
+import {isUnmeasured, NOT_MEASURED} from '../result/figures.ts'
 import type {BenchmarkResult, ComparisonFindings, Run} from '../result/result.ts'
+import type {LabelledResult} from '../result/selection.ts'
 
 type Report = {
   title: string

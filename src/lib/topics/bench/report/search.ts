@@ -1,5 +1,5 @@
 import {bytes, duration} from '#core/output/human.ts'
-import {formatLatency, rate} from '../result/figures.ts'
+import {formatLatency, rate} from '../result/format.ts'
 import type {BenchmarkResult, RateLimit, RateRange, RateStep} from '../result/result.ts'
 
 const listLatencies = ({p50, p99}: {p50?: number; p99?: number} = {}): string[] =>

@@ -2,16 +2,9 @@
 
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
-import {
-  describeLatencies,
-  FAILURES,
-  type FigureName,
-  figure,
-  formatCell,
-  selectWorkerColumns,
-  summarizeFigure,
-} from '../result/figures.ts'
+import {FAILURES, type FigureName, figure, formatCell, summarizeFigure} from '../result/figures.ts'
 import type {BenchmarkResult} from '../result/result.ts'
+import {describeLatencies, selectWorkerColumns} from '../result/selection.ts'
 import {LIMITS} from './search.ts'
 
 /** A stage of a plan that was repeated with several values. */

@@ -13,16 +13,11 @@ import {
   figure,
   formatCell,
   isUnmeasured,
-  formatLatency as latencyText,
-  medianRun,
-  micros,
   NOT_MEASURED,
-  rate,
-  rates,
-  selectColumns,
-  tick,
 } from '../result/figures.ts'
+import {formatLatency as latencyText, micros, rate, rates, tick} from '../result/format.ts'
 import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result/result.ts'
+import {medianRun, selectColumns} from '../result/selection.ts'
 import {spread, sum} from '../result/totals.ts'
 import {listDeliveryRows} from './delivery.ts'
 
@@ -110,12 +105,12 @@ function renderRuns(result: BenchmarkResult): Text {
   ])
   const rows = runs.map((run, i): Cell[] => [
     i + 1,
-    ...columns.map((name) => formatCell(name, figure(name).of(run))),
+    ...columns.map((name) => formatCell(name, figure(name).read(run))),
   ])
 
   const totals = columns.map((name) => {
     const {min, median, max} = spread(
-      runs.map(figure(name).of).filter((value) => value !== undefined),
+      runs.map(figure(name).read).filter((value) => value !== undefined),
     )
     return [min, median, max].map((value) => formatCell(name, value)).join('\n')
   })

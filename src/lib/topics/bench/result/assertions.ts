@@ -91,7 +91,7 @@ export function parseAssertion(text: string): Assertion {
 }
 
 /** Whether a search checks it at each step. The others are about the answer. */
-export const isAboutEachStep = ({name}: Assertion): boolean => figure(name).more === 'worse'
+export const isAboutEachStep = ({name}: Assertion): boolean => figure(name).higherIs === 'worse'
 
 const isRateOrLatency = (name: FigureName): boolean =>
   ['rate', 'byte_rate', 'latency'].includes(figure(name).unit)
@@ -201,4 +201,4 @@ export function describeFailed(texts: string[]): string {
 
 /** Whether a benchmark has the figure of an assertion. */
 export const appliesTo = ({name}: Assertion, plan: BenchmarkPlan): boolean =>
-  figure(name).isOf?.(plan) ?? true
+  figure(name).appliesTo?.(plan) ?? true

@@ -3,58 +3,22 @@ import {getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, countsDuplicates, kinds, measuresLoss} from '../kinds/index.ts'
 import {findLongestPause} from '../measure/delivery/pauses.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../measure/tally.ts'
+import {formatLatency, rate} from './format.ts'
 import type {BenchmarkResult, Run} from './result.ts'
 import {isLossMeasured, spread, sumMeasured} from './totals.ts'
-
-/** Messages per second without the unit: `1,204,529`, `0.48`. */
-export const rate = (perSecond: number): string =>
-  perSecond < 9.995 ? String(Number(perSecond.toFixed(2))) : number(Math.round(perSecond))
-
-/** `1,204,529 msgs/sec ~ 147 MiB/sec`, like the Go client */
-export const rates = ({rate: messages, byte_rate}: {rate: number; byte_rate: number}): string =>
-  `${rate(messages)} msgs/sec ~ ${bytes(byte_rate)}/sec`
-
-/** Microseconds like in the Go client, with up to two decimals: `0.07us`, `1,851.11us`. */
-export function micros(microseconds: number): string {
-  const [whole, fraction] = String(Number(microseconds.toFixed(2))).split('.')
-  return `${number(Number(whole))}${fraction ? `.${fraction}` : ''}us`
-}
-
-type Unit = [microseconds: number, name: string]
-
-const NANOSECOND: Unit = [1e-3, 'ns']
-const UNITS: Unit[] = [[1e6, 's'], [1e3, 'ms'], [1, 'µs'], NANOSECOND]
-
-/**
- * Microseconds with three significant digits, the precision of latencies: `20.2µs`, `1.85ms`,
- * `12.3s`.
- */
-export function formatLatency(microseconds: number): string {
-  if (microseconds === 0) return '0s'
-  const rounded = Number(microseconds.toPrecision(3))
-  const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? NANOSECOND
-  const amount = rounded / size
-  if (amount >= 1000 || unit === 'ns') return `${number(Math.round(amount))}${unit}`
-  if (amount >= 100) return `${amount.toFixed(0)}${unit}`
-  return `${amount.toFixed(amount >= 10 ? 1 : 2)}${unit}`
-}
-
-/** A latency on a scale, without zeros at the end: `10µs`. */
-export const tick = (microseconds: number): string =>
-  formatLatency(microseconds).replace(/\.0+(?=\D)/, '')
 
 export type FigureUnit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
 
 type Definition = {
   head: string
   unit: FigureUnit
-  /** What a larger value means. */
-  more?: 'better' | 'worse'
-  of: (totals: Totals & Pick<Run, 'delivery' | 'publishers' | 'backlog'>) => number | undefined
+  higherIs?: 'better' | 'worse'
+  /** The value of one run; undefined if it was not measured. */
+  read: (totals: Totals & Pick<Run, 'delivery' | 'publishers' | 'backlog'>) => number | undefined
   /** Combines the runs of a result; the default is the median. */
-  over?: 'sum' | 'min' | 'max'
+  combine?: 'sum' | 'min' | 'max'
   /** Whether a benchmark has the figure at all. The default is that all have it. */
-  isOf?: (plan: BenchmarkPlan) => boolean
+  appliesTo?: (plan: BenchmarkPlan) => boolean
 }
 
 const hasLatency = ({kind}: BenchmarkPlan) => getMeasuredClients(kind).latencyOf !== undefined
@@ -63,42 +27,46 @@ const checksDelivery = (plan: BenchmarkPlan) => measuresLoss(plan) && plan.strea
 const hasWorkers = ({kind}: BenchmarkPlan) =>
   kinds[kind].clients.role === 'consumer' && kinds[kind].clients.share === 'pool'
 
-const time = (
+const latencyFigure = (
   head: string,
   name: Exclude<keyof LatencyStats, 'of' | 'histogram' | 'count'>,
-  over?: 'min' | 'max',
+  combine?: 'min' | 'max',
 ): Definition => ({
   head,
   unit: 'latency',
-  more: 'worse',
-  of: (run) => run.latency?.[name],
-  over,
-  isOf: hasLatency,
+  higherIs: 'worse',
+  read: (run) => run.latency?.[name],
+  combine,
+  appliesTo: hasLatency,
 })
 
-const fault = (head: string, of: Definition['of'], isOf?: Definition['isOf']): Definition => ({
+const faultCount = (
+  head: string,
+  read: Definition['read'],
+  appliesTo?: Definition['appliesTo'],
+): Definition => ({
   head,
   unit: 'count',
-  more: 'worse',
-  of,
-  over: 'sum',
-  isOf,
+  higherIs: 'worse',
+  read,
+  combine: 'sum',
+  appliesTo,
 })
 
 /** The totals of a run with subscribers leave out what happened to its publishers. */
-const faultOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition =>
-  fault(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
+const faultCountOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition =>
+  faultCount(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
 
 const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Definition => ({
   head,
   unit: 'latency',
-  more: 'worse',
-  of({delivery}) {
+  higherIs: 'worse',
+  read({delivery}) {
     const longest = findLongestPause(delivery?.[name] ?? [])
     return longest && longest.duration * 1000
   },
-  over: 'max',
-  isOf: checksDelivery,
+  combine: 'max',
+  appliesTo: checksDelivery,
 })
 
 /** The figures of a result that can be compared and asserted. */
@@ -107,51 +75,56 @@ export const FIGURES = {
   highest_rate: {
     head: 'Highest Rate',
     unit: 'rate',
-    more: 'better',
-    of: () => undefined,
-    isOf: ({findRate}) => findRate === true,
+    higherIs: 'better',
+    read: () => undefined,
+    appliesTo: ({findRate}) => findRate === true,
   },
-  rate: {head: 'Messages/s', unit: 'rate', more: 'better', of: (run) => run.rate},
-  byte_rate: {head: 'Bytes/s', unit: 'byte_rate', more: 'better', of: (run) => run.byte_rate},
-  messages: {head: 'Messages', unit: 'count', of: (run) => run.messages},
-  sent: {head: 'Sent', unit: 'count', of: (run) => (run.publishers ?? run).sent, isOf: sends},
-  seconds: {head: 'Seconds', unit: 'seconds', of: (run) => run.seconds},
-  errors: faultOfAll('Errors', 'errors'),
-  lost: fault('Lost', (run) => run.lost, measuresLoss),
-  not_sent: fault('Not Sent', (run) => (run.publishers ?? run).not_sent, sends),
-  unanswered: fault(
+  rate: {head: 'Messages/s', unit: 'rate', higherIs: 'better', read: (run) => run.rate},
+  byte_rate: {head: 'Bytes/s', unit: 'byte_rate', higherIs: 'better', read: (run) => run.byte_rate},
+  messages: {head: 'Messages', unit: 'count', read: (run) => run.messages},
+  sent: {
+    head: 'Sent',
+    unit: 'count',
+    read: (run) => (run.publishers ?? run).sent,
+    appliesTo: sends,
+  },
+  seconds: {head: 'Seconds', unit: 'seconds', read: (run) => run.seconds},
+  errors: faultCountOfAll('Errors', 'errors'),
+  lost: faultCount('Lost', (run) => run.lost, measuresLoss),
+  not_sent: faultCount('Not Sent', (run) => (run.publishers ?? run).not_sent, sends),
+  unanswered: faultCount(
     'Unanswered',
     (run) => sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
     sends,
   ),
-  duplicates: fault('Duplicates', (run) => run.duplicates, countsDuplicates),
-  redelivered: fault('Redelivered', (run) => run.redelivered),
+  duplicates: faultCount('Duplicates', (run) => run.duplicates, countsDuplicates),
+  redelivered: faultCount('Redelivered', (run) => run.redelivered),
   backlog: {
     head: 'Backlog',
     unit: 'count',
-    more: 'worse',
-    of: (run) => run.backlog,
-    over: 'max',
-    isOf: hasWorkers,
+    higherIs: 'worse',
+    read: (run) => run.backlog,
+    combine: 'max',
+    appliesTo: hasWorkers,
   },
-  retries: faultOfAll('Retries', 'retries'),
-  reconnects: faultOfAll('Reconnects', 'reconnects'),
-  out_of_order: fault('Out of Order', (run) => run.delivery?.out_of_order, checksDelivery),
-  unknown: fault('Unknown Outcome', (run) => run.delivery?.unknown, checksDelivery),
+  retries: faultCountOfAll('Retries', 'retries'),
+  reconnects: faultCountOfAll('Reconnects', 'reconnects'),
+  out_of_order: faultCount('Out of Order', (run) => run.delivery?.out_of_order, checksDelivery),
+  unknown: faultCount('Unknown Outcome', (run) => run.delivery?.unknown, checksDelivery),
   ack_pause: longestPause('Ack Pause', 'ack_pauses'),
   delivery_pause: longestPause('Delivery Pause', 'delivery_pauses'),
-  min: time('Min', 'min', 'min'),
-  mean: time('Mean', 'mean'),
-  p50: time('P50', 'p50'),
-  p90: time('P90', 'p90'),
+  min: latencyFigure('Min', 'min', 'min'),
+  mean: latencyFigure('Mean', 'mean'),
+  p50: latencyFigure('P50', 'p50'),
+  p90: latencyFigure('P90', 'p90'),
   p95: {
-    ...time('P95', 'p95'),
-    of: ({latency}) => latency && (latency.p95 ?? createPercentileReader(latency)(95)),
+    ...latencyFigure('P95', 'p95'),
+    read: ({latency}) => latency && (latency.p95 ?? createPercentileReader(latency)(95)),
   },
-  p99: time('P99', 'p99'),
-  p999: time('P99.9', 'p999'),
-  p9999: time('P99.99', 'p9999'),
-  max: time('Max', 'max', 'max'),
+  p99: latencyFigure('P99', 'p99'),
+  p999: latencyFigure('P99.9', 'p999'),
+  p9999: latencyFigure('P99.99', 'p9999'),
+  max: latencyFigure('Max', 'max', 'max'),
 } satisfies Record<string, Definition>
 
 export type FigureName = keyof typeof FIGURES
@@ -175,42 +148,11 @@ export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figu
   const {highest_rate: highest} = result
   if (name === 'highest_rate' && highest !== undefined) return {value: highest, runs: [highest]}
 
-  const {of, over} = figure(name)
-  const runs = result.runs.map(of).filter((value) => value !== undefined)
+  const {read, combine} = figure(name)
+  const runs = result.runs.map(read).filter((value) => value !== undefined)
   if (runs.length === 0) return undefined
-  if (over === 'sum') return {value: runs.reduce((sum, value) => sum + value, 0), runs}
-  return {value: spread(runs)[over ?? 'median'], runs}
-}
-
-/** Selects the figures to show as columns: those that were measured, and faults that occurred. */
-export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName[] =>
-  names.filter((name) => {
-    const {of, over} = figure(name)
-    return totals.map(of).some((value) => value !== undefined && (value > 0 || over !== 'sum'))
-  })
-
-/** The figures of workers that a table of these results shows. */
-export const selectWorkerColumns = (results: BenchmarkResult[]): FigureName[] =>
-  selectColumns(
-    results.flatMap(({runs}) => runs),
-    ['backlog', 'redelivered'],
-  )
-
-/** What the latencies of a table measure: `js fetch: latency of fetch`. */
-export function describeLatencies(results: BenchmarkResult[]): string[] {
-  const lines = results.flatMap(({plan, runs}) =>
-    runs.flatMap(({latency}) => (latency ? `${plan.kind}: latency of ${latency.of}` : [])),
-  )
-  return [...new Set(lines)]
-}
-
-/**
- * The run with the median rate and its index; the slower of the two middle runs if their number is
- * even.
- */
-export function medianRun({runs}: BenchmarkResult): {run: Run; index: number} | undefined {
-  const sorted = runs.map((run, index) => ({run, index})).sort((a, b) => a.run.rate - b.run.rate)
-  return sorted[Math.floor((sorted.length - 1) / 2)]
+  if (combine === 'sum') return {value: runs.reduce((sum, value) => sum + value, 0), runs}
+  return {value: spread(runs)[combine ?? 'median'], runs}
 }
 
 const WRITERS: Record<FigureUnit, (value: number) => string> = {
@@ -246,20 +188,4 @@ export function createPercentileReader({
   const values = decodeHistogram(histogram)
   return (percentile) =>
     Math.min(max, Math.max(min, values.getValueAtPercentile(percentile) / 1000))
-}
-
-/** A result in a report, and the result that it is compared with (`base`). */
-export type LabelledResult = {
-  result: BenchmarkResult
-  label: string
-  base: BenchmarkResult
-  /** If several files are compared. */
-  file?: string
-}
-
-/** Labels results with their names or numbers. All are compared with the first one. */
-export function labelled(results: BenchmarkResult[]): LabelledResult[] {
-  const [base] = results
-  if (!base) return []
-  return results.map((result, i) => ({result, label: result.name ?? `result ${i + 1}`, base}))
 }

@@ -8,8 +8,8 @@ import {createResult} from '#support/fixtures/bench-results.ts'
 import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {findChromium, NO_CHROMIUM, startBrowser} from '#support/tools/chromium.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
-import {labelled} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {labelled} from '#topics/bench/result/selection.ts'
 
 const program = findChromium()
 describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM})`, async () => {

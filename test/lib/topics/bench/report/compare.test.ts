@@ -14,8 +14,9 @@ import {
 } from '#topics/bench/report/compare/compare.ts'
 import {findProblem} from '#topics/bench/report/compare/read.ts'
 import {check, describeAssertion, parseAssertion} from '#topics/bench/result/assertions.ts'
-import {medianRun, summarizeFigure} from '#topics/bench/result/figures.ts'
+import {summarizeFigure} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {medianRun} from '#topics/bench/result/selection.ts'
 
 /** A result whose runs have these rates. */
 const rated = (...rates: number[]) =>

@@ -11,7 +11,7 @@ import {
 } from '#support/fixtures/bench-results.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {openReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
-import {labelled} from '#topics/bench/result/figures.ts'
+import {labelled} from '#topics/bench/result/selection.ts'
 
 const cellsOf = (csv: string) =>
   csv

@@ -11,8 +11,8 @@ import {
 import {listRates, splitAtGaps} from '#topics/bench/report/html/charts.ts'
 import {html} from '#topics/bench/report/html/markup.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
-import {labelled} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {labelled} from '#topics/bench/result/selection.ts'
 
 describe('markup', () => {
   test('shows the command line, sizes with units, and the warnings of a comparison instead of those of results', () => {

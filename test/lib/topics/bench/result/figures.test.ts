@@ -8,8 +8,9 @@ import {toCsv, toHgrm} from '#topics/bench/report/files.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import {renderResult} from '#topics/bench/report/text.ts'
 import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
-import {FIGURES, type FigureName, labelled, summarizeFigure} from '#topics/bench/result/figures.ts'
+import {FIGURES, type FigureName, summarizeFigure} from '#topics/bench/result/figures.ts'
 import type {Run} from '#topics/bench/result/result.ts'
+import {labelled} from '#topics/bench/result/selection.ts'
 import {spread, sumReports} from '#topics/bench/result/totals.ts'
 
 /** The number of samples of 1 ms, 2 ms and so on. Only 3 have the value of a percentile. */

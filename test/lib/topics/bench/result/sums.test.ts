@@ -6,8 +6,8 @@ import {toCsv} from '#topics/bench/report/files.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import {renderResult} from '#topics/bench/report/text.ts'
 import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
-import {labelled} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
+import {labelled} from '#topics/bench/result/selection.ts'
 import {findFailure} from '#topics/bench/result/totals.ts'
 
 function createPub(notSent: number, unanswered: number): BenchmarkResult {

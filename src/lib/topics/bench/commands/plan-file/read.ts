@@ -11,15 +11,14 @@ import {describeLimit} from '../../report/search.ts'
 import {isSwept, listSweeps, renderSweep} from '../../report/sweep.ts'
 import {appliesTo, parseAssertion} from '../../result/assertions.ts'
 import {
-  describeLatencies,
   figure,
   formatCell,
   isUnmeasured,
   NOT_MEASURED,
-  selectWorkerColumns,
   summarizeFigure,
 } from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
+import {describeLatencies, selectWorkerColumns} from '../../result/selection.ts'
 import {sum} from '../../result/totals.ts'
 import {
   combinations,

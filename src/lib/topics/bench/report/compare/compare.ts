@@ -10,11 +10,11 @@ import {
   figure,
   formatAmount,
   isUnmeasured,
-  type LabelledResult,
   NOT_MEASURED,
   summarizeFigure,
 } from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
+import type {LabelledResult} from '../../result/selection.ts'
 import {getRateFigure, isSwept, listSweeps, renderSweep} from '../sweep.ts'
 import {listLeaderWarnings} from './leader.ts'
 import {listOutdated} from './outdated.ts'
@@ -260,21 +260,21 @@ const isLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
  * must not overlap.
  */
 function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict {
-  const {over, more} = figure(name)
+  const {combine, higherIs} = figure(name)
   const a = before.runs
   const b = after.runs
 
   if (name === 'highest_rate') {
     const values = [before.value, after.value]
     if (largest(values) <= SEARCH_NOISE * smallest(values)) return 'same'
-  } else if (over !== 'sum') {
+  } else if (combine !== 'sum') {
     if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
     if (largest(a) >= smallest(b) && largest(b) >= smallest(a)) return 'same'
   }
 
   if (before.value === after.value) return 'same'
-  if (!more) return 'different'
-  return after.value > before.value === (more === 'better') ? 'better' : 'worse'
+  if (!higherIs) return 'different'
+  return after.value > before.value === (higherIs === 'better') ? 'better' : 'worse'
 }
 
 /**

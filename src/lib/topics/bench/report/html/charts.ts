@@ -1,14 +1,9 @@
 import {largest, smallest} from '#core/base/integers.ts'
 import type {LatencyStats} from '../../measure/tally.ts'
-import {
-  createPercentileReader,
-  formatLatency,
-  type LabelledResult,
-  medianRun,
-  rate,
-  tick,
-} from '../../result/figures.ts'
+import {createPercentileReader} from '../../result/figures.ts'
+import {formatLatency, rate, tick} from '../../result/format.ts'
 import type {RateStep, Run} from '../../result/result.ts'
+import {type LabelledResult, medianRun} from '../../result/selection.ts'
 import {
   type Chart,
   type ChartAxis,

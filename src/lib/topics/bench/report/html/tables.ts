@@ -7,15 +7,13 @@ import {
   type FigureName,
   figure,
   formatCell,
-  formatLatency,
   isUnmeasured,
-  medianRun,
   NOT_MEASURED,
-  rate,
-  selectColumns,
   summarizeFigure,
 } from '../../result/figures.ts'
+import {formatLatency, rate} from '../../result/format.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result/result.ts'
+import {medianRun, selectColumns} from '../../result/selection.ts'
 import {listGroups} from '../text.ts'
 import {describeOutcome, type Shown} from './charts.ts'
 import {html, type Markup} from './markup.ts'
@@ -113,7 +111,7 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
     client,
     role,
     ...(hasAgents ? [agent] : []),
-    ...columns.map((name) => formatCell(name, figure(name).of(totals))),
+    ...columns.map((name) => formatCell(name, figure(name).read(totals))),
   ]
 
   const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...listHeads(columns)]

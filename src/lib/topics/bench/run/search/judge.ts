@@ -8,7 +8,7 @@ import {
   parseAssertion,
 } from '../../result/assertions.ts'
 import {countOnce, findClientLimit, isBehind} from '../../result/client-limit.ts'
-import {rate as formatRate} from '../../result/figures.ts'
+import {rate as formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, RateLimit, RateStep, Run, Timeline} from '../../result/result.ts'
 import {PRECISION, round} from './search.ts'
 
