@@ -143,7 +143,7 @@ test('a server that lacks one kind of response is still known', async () => {
   }
 
   await expect(ask({kind: 'VARZ', select: {name: 'S1'}})).rejects.toThrow(
-    'has no variables of S1: no (500)',
+    'does not contain variables for S1: no (500)',
   )
   await nats.fails(`server list --host N --archive ${archive}`, 3, 'the servers are N1, N2, S1')
 })
