@@ -26,16 +26,12 @@ test('keeps the connection while this program does not read', async () => {
 test('disconnects from a server that does not answer a PING', async () => {
   const server = await startServer()
   const warnings: string[] = []
-  const nc = await openConnection(resolveSettings({server: server.url}, {}), {
+  const nc = await openConnection(resolveSettings({server: server.url, timeout: '2s'}, {}), {
     reporter: recordIn(warnings),
   })
   onTestFinished(() => nc.close())
   await server.freeze()
-  vi.useFakeTimers({toFake: ['performance', 'setInterval', 'clearInterval']})
   nc.flush().catch(() => {})
-  vi.advanceTimersByTime(3_600_000)
-  vi.useRealTimers()
-  server.thaw()
 
   await expect.poll(() => warnings.join()).toContain('the server does not answer pings')
 })
