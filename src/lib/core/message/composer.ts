@@ -5,7 +5,7 @@ import {parseJson, toJson} from '#core/base/json.ts'
 import {number} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {warnOfFileBody} from './body-notes.ts'
-import {decodeRecord, type Recorded} from './decode-record.ts'
+import type {decodeRecord, Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
 import {type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
@@ -71,6 +71,8 @@ export class Composer {
   private readonly options: OutgoingOptions
   private usesCount: boolean
   private bodiesRead = 0
+  /** Loaded before the first record is read, because most commands have none. */
+  private decodeRecord?: typeof decodeRecord
   private checkDecoded?: DecodedCheck
 
   constructor(options: OutgoingOptions) {
@@ -142,6 +144,7 @@ export class Composer {
   ): AsyncGenerator<string[]> {
     const {encoder, openDecodedCheck} = this.options
     const {readObjects} = await import('./read-objects.ts')
+    this.decodeRecord = (await import('./decode-record.ts')).decodeRecord
     for await (const texts of readObjects(input, limit)) {
       // Few inputs need the code of all formats.
       if (!encoder && texts.some((text) => text.includes('"decoded"'))) {
@@ -225,7 +228,7 @@ export class Composer {
    */
   private fromRecord(json: string, count: number): Outgoing & {time?: number} {
     const {encoder, timed} = this.options
-    const record = decodeRecord(json, this.subject?.render({count}), encoder !== undefined)
+    const record = this.decodeRecord!(json, this.subject?.render({count}), encoder !== undefined)
     const subject = checkSubject(this.subject?.render({count}) ?? record.subject, 'subject')
     const added = this.headers.render({count})
     const recorded = encoder ? withoutBodyHeaders(record.headers) : record.headers

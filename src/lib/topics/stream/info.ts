@@ -1,4 +1,4 @@
-import {compareValues, type Integer, largest} from '#core/base/integers.ts'
+import {type Integer, largest} from '#core/base/integers.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import {
   isNamed,
@@ -7,7 +7,6 @@ import {
   type StreamInfo,
   type StreamSource,
   type StreamState,
-  type Transform,
 } from '#core/jetstream/api/streams.ts'
 import {clusterRows} from '#core/jetstream/cluster/cluster-info.ts'
 import {moveSection} from '#core/jetstream/cluster/move-section.ts'
@@ -20,25 +19,13 @@ import {
 } from '#core/jetstream/config/metadata.ts'
 import {bytes, isTime, localTime, number, serverClock, span, utcTime} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {byName, lastSeen, renderTransform} from './sources.ts'
 
 const RETENTION: Record<string, string> = {
   limits: 'Limits',
   interest: 'Interest',
   workqueue: 'WorkQueue',
 }
-
-export const byName = (a: {name: string}, b: {name: string}): number =>
-  compareValues(a.name, b.name)
-
-/** `src1.a to x.a`, `src1.b untransformed` */
-export const renderTransform = ({src, dest}: Transform) =>
-  `${src || '>'} ${dest ? `to ${dest}` : 'untransformed'}`
-
-/**
- * Renders the time since the last contact with a mirror or source, in nanoseconds; -1 for never.
- */
-export const lastSeen = (active: Integer | undefined, show = span): string =>
-  ifPositive(active, show) ?? 'never'
 
 export function renderStreamInfo(info: StreamInfo): string {
   const {config, cluster, mirror, sources} = info

@@ -8,7 +8,7 @@ import {renderCsv} from '#core/output/layout/csv.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {textWidth} from '#core/output/layout/width.ts'
 import type {Span} from '#core/output/sanitize.ts'
-import {byName, lastSeen, renderTransform} from './info.ts'
+import {byName, lastSeen, renderTransform} from './sources.ts'
 
 /** Orders of `stream report`, all ascending. */
 export const ORDERS = {
