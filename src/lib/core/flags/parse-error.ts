@@ -131,7 +131,7 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
 
   if (before?.kind === 'option' && before.flag.name in flags) {
     const canRepeat = flags[before.flag.name]?.multiple
-    return `--${before.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each subject' : 'put it in quotes if it has spaces'}`
+    return `--${before.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : 'put it in quotes if it has spaces'}`
   }
 
   const text = findTextArg(command)
