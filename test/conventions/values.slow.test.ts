@@ -74,7 +74,11 @@ describe('an empty value', () => {
       "stream purge S --subject '' --force",
       "stream edit S --subjects '' --force",
     ]) {
-      await nats.fails(line, 2, ' is empty\nnats: hint: give it a value;')
+      await nats.fails(
+        line,
+        2,
+        ' is empty\nnats: hint: give it a value, and check for an unset shell variable',
+      )
     }
 
     const cwd = temporaryFolder()

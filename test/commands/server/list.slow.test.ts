@@ -232,7 +232,7 @@ describe('--archive', () => {
     })
     expect(await nats('server request raft')).toMatchObject({
       code: 3,
-      stderr: expect.stringContaining('has no raftz'),
+      stderr: expect.stringContaining('does not contain raftz for any server'),
     })
   })
 })
