@@ -56,5 +56,8 @@ function only(answers: Answer[], flag: string): Answer {
   const [answer, other] = answers
   if (answer && !other) return answer
   const names = answers.map(({server}) => server.name).toSorted()
-  throw new UsageError(`${flag} has several servers`, `name one of ${names.join(', ')}`)
+  throw new UsageError(
+    `${flag} lists several servers, but this command shows only one`,
+    `name one of ${names.join(', ')}`,
+  )
 }

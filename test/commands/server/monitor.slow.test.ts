@@ -139,7 +139,11 @@ describe('two clusters', () => {
       3,
       'none of the --monitor addresses belongs to a server',
     )
-    await nats.fails(`server info --monitor ${all.join()}`, 2, '--monitor has several servers')
+    await nats.fails(
+      `server info --monitor ${all.join()}`,
+      2,
+      '--monitor lists several servers, but this command shows only one',
+    )
     expect(await nats(`server list 2 --monitor ${address('N1')}`)).toMatchObject({code: 9})
   })
 

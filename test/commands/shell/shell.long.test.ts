@@ -96,7 +96,7 @@ describe('a line of a script', () => {
       env: {KV: 'other'},
     })
     expect({stderr, code}).toEqual({
-      stderr: expect.stringContaining("write '$KV' for the name"),
+      stderr: expect.stringContaining("write '$KV' for the literal text"),
       code: 2,
     })
   })

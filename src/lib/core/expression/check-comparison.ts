@@ -44,7 +44,8 @@ export function checkEquality(context: CheckContext, left: Checked, right: Check
   const list = [a, b].find(({type}) => isOnly(type, 'list'))
   const other = list === a ? b : a
   const hint =
-    list && `to look for an item, write ${formatTree(other.tree)} in ${formatTree(list.tree)}`
+    list &&
+    `to check whether the list contains an item, write: ${formatTree(other.tree)} in ${formatTree(list.tree)}`
   throw incomparable(context, a, b, hint)
 }
 

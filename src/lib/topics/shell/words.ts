@@ -109,7 +109,7 @@ function natsName(name: string): string {
   if (process.env[name] === undefined) return `$${name}`
   throw new UsageError(
     `$${name} is ambiguous: it is both a variable and a NATS name`,
-    `write '$${name}' for the name, \${${name}} for the variable`,
+    `write '$${name}' for the literal text, or \${${name}} for the variable`,
   )
 }
 

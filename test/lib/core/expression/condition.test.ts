@@ -183,7 +183,10 @@ describe('Condition', () => {
     ],
     ['config.storage not in ["file", "mem"]', 'did you mean memory?'],
     ['config.storage == "file" or "memory"', '"memory" is a text, which is neither true nor false'],
-    ['config.subjects != "a"', 'to look for an item, write "a" in config.subjects'],
+    [
+      'config.subjects != "a"',
+      'to check whether the list contains an item, write: "a" in config.subjects',
+    ],
     ['"ORD" not in config.name', 'write config.name contains "ORD"'],
     [
       'state.messages != "many"',

@@ -154,8 +154,11 @@ describe('archives that are written byte by byte', () => {
   })
 
   test.each([
-    ['a name of 4294967295 bytes', [START, hex('ffffffff0f 00 01 00 00')]],
-    ['a size of 18446744073709551615 bytes', [START, hex('01 00 01 00 ffffffffffffffffff01')]],
+    ['an invalid name length of 4294967295 bytes', [START, hex('ffffffff0f 00 01 00 00')]],
+    [
+      'an invalid size of 18446744073709551615 bytes',
+      [START, hex('01 00 01 00 ffffffffffffffffff01')],
+    ],
     ['more than 64 bits', [START, Buffer.alloc(100, 0xff)]],
     [
       'truncated; the last good entry is number 1, state.json',
@@ -165,7 +168,7 @@ describe('archives that are written byte by byte', () => {
     ['message 2 is out of order', [START, entry('a', 2), entry('a', 2), END]],
     ['before the first sequence', [state({first_seq: 5, last_seq: 9}), entry('a', 4), END]],
     ['has no subject', [START, entry('', 1), END]],
-    ['there is data after the end mark', [START, END, END]],
+    ['there is data after the end of the archive', [START, END, END]],
     ['does not begin with state.json', [entry('a', 1), END]],
     ['"state.json" is not a JSON object', [entry('state.json', 0, '{'), END]],
     ['first_seq in state.json is not a valid count', [state({first_seq: -1}), END]],

@@ -21,7 +21,7 @@ export function parseServers(text: string, where: string): Server[] {
   if (new Set(servers.map(isWebSocket)).size > 1) {
     throw new UsageError(
       `${where} mixes websocket and other URLs`,
-      'use only ws:// and wss:// URLs, or none of them',
+      'do not mix ws:// or wss:// URLs with other server URLs',
     )
   }
   return servers

@@ -120,7 +120,7 @@ function explainDelay(info: Late['info']): string {
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
   if (problem) return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}`
   if ((info.num_pending ?? 0) === 0) {
-    return 'the consumer has no more messages; raise --timeout to wait longer'
+    return 'the consumer has no new messages; raise --timeout to wait longer'
   }
 
   const [group] = info.config.priority_groups ?? []

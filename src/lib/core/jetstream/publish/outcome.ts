@@ -107,7 +107,7 @@ const ID_HINT =
   'give the messages an ID (-H "Nats-Msg-Id:{{ID}}"), so that they can be sent again without duplicates'
 
 export const SUPERSEDED_HINT =
-  'the stream changed its leader; `nats publish --keep-going` sends such messages again, out of order'
+  'the stream leader changed; `nats publish --keep-going` retries the failed messages, but out of order'
 
 /** The message was not stored, but later ones were: sending it again would change the order. */
 export class SupersededError extends CliError {
@@ -136,7 +136,7 @@ function createNoStreamError(api: JetStreamApi, subject: string): CliError {
 
 /** There were no responders, although a stream may store the subject. */
 export function createSilentStreamError(api: JetStreamApi, subject: string): CliError {
-  const error = new CliError(`the stream of "${subject}" does not answer`, {
+  const error = new CliError(`the stream that stores "${subject}" does not answer`, {
     exitCode: ExitCode.NoResponders,
     hint: 'it may be electing a leader; raise --timeout to wait longer, and check `nats stream info`',
   })

@@ -150,7 +150,7 @@ function enableJetStream(limits: JetStreamLimits): JetStreamLimits {
 function setTier(limits: AccountLimits, tier: string, storage: JetStreamLimits): void {
   if (limits.mem_storage || limits.disk_storage) {
     throw new UsageError(
-      '--js-tier: the account has JetStream limits for all streams',
+      '--js-tier: the account already has JetStream limits without tiers',
       'remove them first with --no-jetstream, and push only after the tiers are set',
     )
   }

@@ -70,7 +70,7 @@ export async function* readArchive(
       yield entry
     }
 
-    if (!(await input.isOver())) throw new Damage('there is data after the end mark')
+    if (!(await input.isOver())) throw new Damage('there is data after the end of the archive')
   } catch (error) {
     throw explainDamage(error, path, parser)
   } finally {
@@ -114,12 +114,14 @@ async function readHead(input: ArchiveInput): Promise<EntryHead> {
 
 function measureEntry({nameBytes, headerBytes, bodyBytes}: EntryHead): number {
   if (nameBytes > MAX_NAME_BYTES) {
-    throw new Damage(`an entry claims a name of ${nameBytes} bytes`)
+    throw new Damage(`an entry has an invalid name length of ${nameBytes} bytes`)
   }
 
   const contentBytes = Number(headerBytes) + Number(bodyBytes)
   if (contentBytes > MAX_CONTENT_BYTES) {
-    throw new Damage(`an entry claims a size of ${BigInt(headerBytes) + BigInt(bodyBytes)} bytes`)
+    throw new Damage(
+      `an entry has an invalid size of ${BigInt(headerBytes) + BigInt(bodyBytes)} bytes`,
+    )
   }
   return Number(nameBytes) + contentBytes
 }

@@ -28,7 +28,7 @@ export function readKeyFile(path: string): ObfuscationKeys {
     new CliError(`${quote(path)} is not a key file: ${problem}`, {hint})
 
   const json = parseDocument(quote(path), text, hint)
-  if (!isObject(json) || json.version !== 1) throw refuse('its version is not 1')
+  if (!isObject(json) || json.version !== 1) throw refuse('its format version must be 1')
 
   const secret = Buffer.from(typeof json.secret === 'string' ? json.secret : '', 'base64')
   if (secret.length !== SECRET_BYTES) throw refuse(`it has no secret of ${SECRET_BYTES} bytes`)

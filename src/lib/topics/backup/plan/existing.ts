@@ -29,7 +29,7 @@ export async function findExisting(
   const conflict = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
   if (!(await mayBePartial(api, info, backup))) {
-    const hint = `nothing was restored; see what it holds with \`${shellLine`nats stream info ${name}`}\`. Replacing it deletes its newer messages; to restore a copy, see \`nats help backups\``
+    const hint = `nothing was restored; inspect the existing stream with \`${shellLine`nats stream info ${name}`}\`. Replacing it deletes its newer messages; to restore a copy, see \`nats help backups\``
     return {
       isPartial: false,
       isUnrelated: isUnrelated(info, backup),

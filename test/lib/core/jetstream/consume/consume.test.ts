@@ -133,7 +133,7 @@ describe('lateError', () => {
   test.each([
     ['silent', 'the consumer does not answer either: it may have no leader'],
     ['denied', 'raise --timeout to wait longer'],
-    [{num_pending: 0}, 'the consumer has no more messages; raise --timeout to wait longer'],
+    [{num_pending: 0}, 'the consumer has no new messages; raise --timeout to wait longer'],
     [{num_pending: 9}, 'raise --timeout to wait longer'],
     [
       {stream_name: 'S', name: 'C', config: {max_ack_pending: 2}, num_ack_pending: 2},
