@@ -117,7 +117,7 @@ export default class Export extends NatsCommand {
       .filter((name) => name.endsWith('.yaml') && !written.includes(name))
     if (others.length > 0) {
       this.warn(
-        `${folder} also contains ${others.join(', ')}: remove what was deleted on the server`,
+        `${folder} also contains ${others.join(', ')}: remove the files of resources that were deleted on the server`,
       )
     }
   }

@@ -6,7 +6,7 @@ import {startServer} from '#support/servers/server.ts'
 
 /** Parts of the message of an internal error. */
 const INTERNAL_ERROR =
-  /fault of nats|Cannot read properties|is not a function|undefined|NaN|\bnull\b|\[object/
+  /bug in nats|Cannot read properties|is not a function|undefined|NaN|\bnull\b|\[object/
 
 /** Runs commands against peers with the same script. Each must explain the problem. */
 async function expectFailure(

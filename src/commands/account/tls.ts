@@ -45,7 +45,7 @@ export default class AccountTls extends NatsCommand {
 
     const shown = getCertificate(await this.connect())
     if (!shown) {
-      throw new CliError('the connection has no TLS', {
+      throw new CliError('the connection does not use TLS', {
         hint: 'connect with a URL that begins with tls://, or with --tlsca',
       })
     }

@@ -96,7 +96,7 @@ function checkStore(store: StreamInfo): void {
   const defect = findStoreDefect(store)
   if (defect) {
     throw new CliError(
-      `stream ${name} has the subjects of dead letters, but does not keep them: ${defect}`,
+      `stream ${name} subscribes to the dead letter subjects, but does not keep the messages: ${defect}`,
       {
         exitCode,
         hint: `change that setting, or remove the subjects below ${CONSUMER_ADVISORIES} from the stream and run setup again: only one stream can store them`,

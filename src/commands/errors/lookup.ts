@@ -32,7 +32,7 @@ export default class ErrorsLookup extends NatsCommand {
         args.code,
         errors.map(({constant}) => constant),
       )
-      const hint = near ? `did you mean ${near}?` : '`nats errors ls` lists them all'
+      const hint = near ? `did you mean ${near}?` : 'to list all errors, run `nats errors ls`'
       throw new NotFoundError(`no error matches ${quote(args.code)}`, hint)
     }
 

@@ -38,7 +38,7 @@ export default class ObjectInfo extends NatsCommand {
     const {contents, orphans} = await found.catch((error) => {
       // Show the configuration even if the user is not permitted to read the objects.
       if (!api.isDeniedOrNotImported(error)) throw error
-      this.inform(`The objects are not counted: ${error.message}`)
+      this.inform(`Cannot count the objects: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })
 

@@ -25,7 +25,7 @@ export default class PluginsRm extends NatsCommand {
       )
       const hint = plugin
         ? `it comes from PATH: ${plugin.command}`
-        : (near ?? '`nats plugins ls` lists them')
+        : (near ?? 'to list the plugins, run `nats plugins ls`')
       throw new NotFoundError(`no plugin ${quote(args.name)} is registered`, hint)
     }
     if (flags['dry-run']) {

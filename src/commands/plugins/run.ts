@@ -27,7 +27,7 @@ export default class PluginsRun extends RunsPlugin {
       )
       throw new NotFoundError(
         `no plugin ${quote(args.name)}`,
-        near ?? '`nats plugins ls` lists them',
+        near ?? 'to list the plugins, run `nats plugins ls`',
       )
     }
     await this.runPlugin([plugin.command, ...(args.arguments ?? [])])

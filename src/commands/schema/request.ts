@@ -57,7 +57,9 @@ export default class SchemaRequest extends NatsCommand {
 
     const type = flags.schema ?? (isObject(response) ? response.type : undefined)
     if (typeof type !== 'string') {
-      throw new CliError('the response does not name its type', {hint: 'name it with --schema'})
+      throw new CliError('the response has no "type" field', {
+        hint: 'choose the schema with --schema',
+      })
     }
 
     const faults = listFaults(response, type)

@@ -74,7 +74,7 @@ test('account tls fails if a certificate expires soon', async () => {
 
 test('account tls needs TLS', async () => {
   const {nats: plain} = await startServer()
-  await plain.fails('account tls', 1, 'the connection has no TLS')
+  await plain.fails('account tls', 1, 'the connection does not use TLS')
 })
 
 test('only a certificate status that the CA has signed is accepted', async () => {

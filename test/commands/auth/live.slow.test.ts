@@ -243,7 +243,7 @@ describe('account push', () => {
       1,
       'the account was not updated on',
     )
-    expect(stderr).toContain('no server stores accounts: after a restart')
+    expect(stderr).toContain('no server has a resolver that stores accounts: after a restart')
     await fails(`auth account query SHOP ${sys}`, 7, 'no server stores accounts')
 
     await fails(

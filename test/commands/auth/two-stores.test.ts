@@ -27,7 +27,7 @@ test('an operator in two stores is read with a warning, and neither changed nor 
   }
   expect((await nats('auth check', options)).stdout).toContain('Operators in two stores')
   for (const line of [REVOKE, 'auth user rm app APP --force', 'auth account push APP']) {
-    await nats.fails(line, 8, 'cannot tell which copy of operator O is meant', options)
+    await nats.fails(line, 8, 'found several copies of operator O', options)
   }
   expect([read(usual), read(repo)]).toEqual([before, before])
 

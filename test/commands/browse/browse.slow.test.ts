@@ -171,7 +171,7 @@ describe('browse', () => {
     viewer.press(':')
     await viewer.sees(/:\d+> $/m)
     viewer.press('use prod\r')
-    await viewer.sees(/use does not work here[\s\S]*Press any key/)
+    await viewer.sees(/use is not supported in nats browse[\s\S]*Press any key/)
     viewer.press(' ')
     await viewer.sees(/Streams {2}51/)
     viewer.press(':')

@@ -54,7 +54,7 @@ test('Ctrl+C in the list selects nothing', async () => {
 
   const {code, stdout} = await terminal.done
   expect(code).toBe(130)
-  expect(stdout).not.toContain('fault of nats')
+  expect(stdout).not.toContain('bug in nats')
   expect(existsSync(join(store.folder, 'context.txt'))).toBe(false)
 })
 

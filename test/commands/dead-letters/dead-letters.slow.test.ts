@@ -139,7 +139,7 @@ test('no message is published to a stream that would drop it', async () => {
   await servers.nats.fails(
     line,
     1,
-    'the stream of "idle.x" would drop the messages: nothing was published',
+    'the stream that stores "idle.x" would drop the messages: nothing was published',
   )
   expect(await bodies('SOURCE')).toEqual(['0'])
 })

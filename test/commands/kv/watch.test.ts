@@ -153,7 +153,7 @@ test('kv watch warns about a revision that is not stored any more', async () => 
   for (const value of ['1', '2', '3']) await kv.put('a', value)
   const watching = nats.start('kv watch PAST --revision 2')
   await watching.waitFor('stdout', /a: 3\n/)
-  expect(watching.stderr()).toContain('Revision 2 is not stored any more: the first one is 3')
+  expect(watching.stderr()).toContain('Revision 2 is no longer stored: the oldest revision is 3')
 })
 
 test('kv watch has colours in a terminal', async () => {

@@ -276,7 +276,10 @@ test('get --continue takes over from a download that is still running', async ()
 
   expect((await get(['OB', name, '--continue'], cwd)).code).toBe(0)
   first.kill('SIGCONT')
-  expect(await first.done).toMatchObject({code: 8, stderr: expect.stringContaining('taken over')})
+  expect(await first.done).toMatchObject({
+    code: 8,
+    stderr: expect.stringContaining('another download is now writing to'),
+  })
   expect([ls(), read(name).equals(data)]).toEqual([[name], true])
 })
 

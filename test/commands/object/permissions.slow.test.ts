@@ -101,7 +101,7 @@ test('commands work without permissions that they do not need', async () => {
   const shown = await as('noread', 'object info LESS')
   expect(shown).toMatchObject({stdout: expect.stringContaining('Bucket Name: LESS'), code: 0})
   expect(shown.stderr).toContain(
-    'objects are not counted: not permitted to publish to "$JS.API.CONSUMER.CREATE',
+    'Cannot count the objects: not permitted to publish to "$JS.API.CONSUMER.CREATE',
   )
   expect((await as('noinfo', 'object del LESS --whole -f')).stderr).toMatch(
     /not checked which streams copy from it.*\n\S+ \[\S+] Deleted bucket LESS\n$/,

@@ -179,7 +179,10 @@ testRefusals('reply', [
   [['rp.x', '', '--command', 'cat'], 'a body and --command contradict each other'],
   [['rp.x', '--echo', '--command', 'cat'], '--command and --echo contradict each other'],
   [['rp.x', '--command', 'sh "a'], '--command: a quote is not closed'],
-  [['rp.x', '--command', '{{Request}} a'], 'the program itself cannot be a template'],
+  [
+    ['rp.x', '--command', '{{Request}} a'],
+    'templates are allowed in arguments, but not in the program name',
+  ],
   [['rp.x', '--command', 'echo {{Nope}}'], '--command template: there is no function "Nope"'],
   [['a b', 'x'], 'subject "a b" contains whitespace'],
   [['a.>.b', 'x'], '> before its end'],

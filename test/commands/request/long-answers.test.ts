@@ -27,5 +27,5 @@ test.each(['--wait-for-empty', '--replies 2'])(
 test('silence after a reply names --reply-timeout', async () => {
   const line = 'request part.own x --wait-for-empty --reply-timeout 10ms'
   await nats.fails(line, 9, 'raise --reply-timeout')
-  await nats.fails(line, 0, '10ms after the last', {env: {NATS_COMPAT: 'go'}})
+  await nats.fails(line, 0, '10ms of the last reply', {env: {NATS_COMPAT: 'go'}})
 })

@@ -79,7 +79,7 @@ test('--reply-timeout ends the wait for further replies', async () => {
 test('fewer replies than requested are a partial success, 300 ms after the last one', async () => {
   const {stdout, stderr, code} = await nats('req echo one --replies 2 --raw --timeout 1h')
   expect([stdout, code]).toEqual(['one\n', 9])
-  expect(stderr).toContain('only 1 of 2 replies arrived on "echo" within 300ms after the last\n')
+  expect(stderr).toContain('only 1 of 2 replies arrived on "echo" within 300ms of the last reply\n')
   expect((await nats('req apart x --replies 2 -r --reply-timeout 30s')).stdout).toBe('one\ntwo\n')
 })
 

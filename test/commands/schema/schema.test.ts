@@ -18,7 +18,7 @@ test('schema request reports invalid responses', async () => {
   }
 
   await nats.fails('schema request text', 1, 'the response is not JSON')
-  await nats.fails('schema request untyped', 1, 'name it with --schema')
+  await nats.fails('schema request untyped', 1, 'choose the schema with --schema')
   const {stdout} = await nats.fails(
     'schema request unknown',
     1,

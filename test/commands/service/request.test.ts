@@ -32,7 +32,7 @@ test('request refuses ambiguous endpoints', async () => {
   await nats.fails(
     'service request wide any x',
     2,
-    'endpoint "any" listens on many subjects, "wide.*"',
+    'endpoint "any" listens on the wildcard subject "wide.*"',
   )
 })
 

@@ -75,7 +75,7 @@ describe('a line of a script', () => {
     ['nats kv put CONFIG theme lost; nats nosuch', 'unknown command "nosuch"'],
     ['kv put CONFIG theme lost; kv put CONFIG theme $NOT_SET', 'the variable NOT_SET is not set'],
     ['kv put CONFIG theme $(date)', '$( works only in your system shell'],
-    ['kv put CONFIG theme lost &', '& starts a background job'],
+    ['kv put CONFIG theme lost &', 'background jobs (&) are not supported'],
     ['kv put CONFIG theme lost | cat; exit', 'exit works only without pipes'],
     ['kv put CONFIG theme "lost', 'a quote is not closed'],
   ])('is refused before anything starts: %s', async (line, problem) => {

@@ -61,7 +61,7 @@ test.each([
   ['pub a `date`', '` works only in your system shell'],
   ['pub price $5', '$5 works only in your system shell'],
   ['pub a ${MISSING:-x}', '${ works only in your system shell'],
-  ['pub a x&y', '& starts a background job'],
+  ['pub a x&y', 'background jobs (&) are not supported'],
   ['kv get C a>b', '> is part of a word'],
   ['sub > --count 1', 'a flag follows >'],
   ['rtt;; rtt', 'a command is missing before ;'],

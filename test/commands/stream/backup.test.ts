@@ -275,7 +275,7 @@ describe('stream backup and restore', () => {
     rewrite(none, (description) => void delete description.archive)
     expect(await restore(none)).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('does not begin like a stream archive'),
+      stderr: expect.stringContaining('does not have the header of a stream archive'),
     })
 
     const {api} = await connectTo(other.url)

@@ -180,7 +180,7 @@ describe('a message that is above max_payload in base64', () => {
 
     expect((await nats('stream rmm CLOSED 2 --dry-run')).code).toBe(10)
     const {stderr, code} = await nats('stream cat CLOSED --timeout 3s')
-    expect(stderr).toContain('allow direct gets')
+    expect(stderr).toContain('give the user permission for direct gets')
     expect(code).toBe(6)
     expect(countDisconnects()).toBe(2)
   })

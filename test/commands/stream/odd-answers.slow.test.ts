@@ -84,7 +84,7 @@ describe.each([
   test.each(COMMANDS)('causes no internal error in %s', async (line) => {
     answer = text
     const {code, stderr, signal} = await nats(`${line} --js-api-prefix odd --timeout 500ms`)
-    expect(stderr).not.toMatch(/fault of nats|TypeError|undefined/)
+    expect(stderr).not.toMatch(/bug in nats|TypeError|undefined/)
     expect({code, signal}).toEqual({
       code: expect.toSatisfy((value) => [0, 1, 2, 6, 9].includes(value)),
       signal: null,

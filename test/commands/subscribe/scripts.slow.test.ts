@@ -178,7 +178,7 @@ describe.each([
 
   test('refuses templates, and consumers that would lose failed messages', async () => {
     const {words, info} = await prepareCommand(1, {ack_policy: 'all'})
-    await nats.fails(words('echo {{Request}}'), 2, 'never becomes part of a command line')
+    await nats.fails(words('echo {{Request}}'), 2, 'is never inserted into a command line')
     await nats.fails(words('true'), 2, 'would lose failed messages')
     expect(await info()).toMatchObject({num_pending: 1})
   })

@@ -51,7 +51,7 @@ const EXCEPTIONS: [RegExp, RegExp][] = [
   // The signal may arrive while the program runs.
   [/subscribe .*--command/, /nats: error: interrupted/],
   // No fourth server can take over a replica, and there is no n4.
-  [/cluster evacuate/, /peer remap failed|has no server|is on all servers/],
+  [/cluster evacuate/, /peer remap failed|has no server|already has a replica on every server/],
   [/dead-letters replay .*--dry-run/, /^(\S+ \d+ messages? reached the delivery limit.*\n)?$/],
   [/--dry-run/, /would change|^$/],
   [/browse|graph|view|consumer rm/, /terminal/],

@@ -190,7 +190,7 @@ export default class AuthAccountPush extends ResolverCommand {
 
     if (!kept) {
       this.inform(
-        'no server stores accounts: after a restart they only have those in resolver_preload of their configuration',
+        'no server has a resolver that stores accounts: after a restart, only the accounts in resolver_preload remain',
       )
     }
 

@@ -39,7 +39,7 @@ export default class AuthUserCredential extends NatsCommand {
     const {name, account, claims} = chosen
     if (isRevoked(chosen)) {
       throw new CliError(`the credentials of user ${name} are revoked`, {
-        hint: `to allow the user again: ${shellLine`nats auth user edit ${name} ${account.name} --credential FILE`}`,
+        hint: `to restore the user's access: ${shellLine`nats auth user edit ${name} ${account.name} --credential FILE`}`,
       })
     }
     if (expire === undefined && Number(claims.exp ?? Infinity) * 1000 <= Date.now()) {

@@ -37,12 +37,14 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     const begun = {stream, consumer, peer, evacuated: false}
     const hasBegun = isLeaving(info.cluster, peer)
 
-    const hint = `a consumer can only move to another running server of its stream; move both: ${shellLine`nats stream cluster evacuate ${stream} ${peer}`}`
+    const hint = `a consumer can only move to a running server that hosts its stream; to move the stream too: ${shellLine`nats stream cluster evacuate ${stream} ${peer}`}`
     const own = listServers(info.cluster)
     const parent = await api.safetyCheck((api) => streamInfo(api, stream))
     const available = listServers(parent?.cluster)
     if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
-      throw new CliError(`${group.title} is on all servers of its stream`, {hint})
+      throw new CliError(`${group.title} already has a replica on every server of its stream`, {
+        hint,
+      })
     }
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`

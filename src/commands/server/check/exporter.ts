@@ -60,7 +60,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     } = flags
     if ((key === undefined) !== (cert === undefined)) {
       throw new UsageError(
-        '--https-key and --https-certificate only work together',
+        '--https-key and --https-certificate must be used together',
         'give both, or neither',
       )
     }

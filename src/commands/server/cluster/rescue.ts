@@ -54,7 +54,7 @@ export default class ServerClusterRescue extends NatsCommand {
     const views = await readSettledViews(servers)
     for (const {server, version} of views.filter((view) => !canBeRescued(view))) {
       this.warn(
-        `${server} (${version}) is left out: it needs nats-server ${firstVersion('moveControl')}`,
+        `${server} (${version}) is skipped: it needs nats-server ${firstVersion('moveControl')}`,
       )
     }
 

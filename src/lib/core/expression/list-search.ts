@@ -15,7 +15,7 @@ export function watchListSearch(context: CheckContext, tree: Binary): Binary {
   const wanted = formatTree(tree.right)
   const search = `${operator} ${wanted}`
   const path = formatPath(context, tree.left)
-  const hint = `write ${wanted} in ${list} for a whole item, or any(${list}, # ${search}) for a part of one`
+  const hint = `use ${wanted} in ${list} to match a whole item, or any(${list}, # ${search}) to match part of an item`
   const partial = {text: `${search} matched only a part of an item of ${path}`, hint, at}
   const missed = {
     text: `${search} missed an item of ${path}, because it reads the list as one string`,

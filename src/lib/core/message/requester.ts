@@ -244,7 +244,7 @@ class PendingRequest {
       ? gap + totalRtt / received
       : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
     return new Wait(this.nc).after(silence, () =>
-      this.expire('--reply-timeout', `${goDuration(gap)} after the last`),
+      this.expire('--reply-timeout', `${goDuration(gap)} of the last reply`),
     )
   }
 

@@ -37,7 +37,7 @@ function problem(destination: string[], hasFullWildcard: boolean): string | unde
   if (destination.includes('*')) {
     return 'has a wildcard: refer to the wildcards of SOURCE as $1 or {{wildcard(1)}}'
   }
-  if (destination.includes('')) return 'has an empty token: remove the extra dot'
+  if (destination.includes('')) return 'has an empty token: add the token, or remove the dot'
   if (destination.some((token) => /\s/.test(token) && !isCall(token))) return 'contains whitespace'
 
   const end = hasFullWildcard ? destination.length - 1 : -1

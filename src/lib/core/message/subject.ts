@@ -38,7 +38,7 @@ function problem(subject: string, wildcards: boolean): string | undefined {
     return `is longer than ${MAX_SUBJECT_LENGTH} bytes`
   }
   if (/[\s\0]/.test(subject)) return 'contains whitespace'
-  if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: remove the extra dot'
+  if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: add the token, or remove the dot'
   if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) {
     return 'has a wildcard: messages cannot be published to wildcards'
   }

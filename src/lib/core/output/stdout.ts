@@ -213,7 +213,7 @@ export async function printError(
   await printLabelled(label, 'red', message)
   if (hint) await printHint(hint)
   if (stack && trace) writeError(`${stack}\n`)
-  else if (stack) await printHint('this is a fault of nats; --trace shows where')
+  else if (stack) await printHint('this is a bug in nats; use --trace to see the stack trace')
 }
 
 export const printHint = (hint: string) => printLabelled('hint:', 'cyan', hint)

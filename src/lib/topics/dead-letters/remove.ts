@@ -90,7 +90,7 @@ export async function removeMessage(
       const stored = await getMessage(api, stream, {seq})
       if (!stored) return
       if (Date.parse(stored.time) >= storedBefore!) {
-        throw new CliError(`${stream} may have another message with this sequence now`)
+        throw new CliError(`${stream} may now have a different message with this sequence`)
       }
     }
     await removeOnce(target, announcement)

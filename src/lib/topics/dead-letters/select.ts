@@ -146,7 +146,7 @@ function withIds(letters: Letter[], ids: Integer[]): Letter[] {
   if (wanted.size === 0) return found
   throw new NotFoundError(
     `no dead letter has the ID ${[...wanted].join(', ')}`,
-    '`nats dead-letters ls` lists them',
+    'to list the IDs, run `nats dead-letters ls`',
   )
 }
 

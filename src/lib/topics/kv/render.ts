@@ -181,7 +181,7 @@ export async function watchKeys(
   const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
   if (state && typeof from !== 'string' && from < state.firstSequence) {
     reporter.inform(
-      `Revision ${from} is not stored any more: the first one is ${state.firstSequence}`,
+      `Revision ${from} is no longer stored: the oldest revision is ${state.firstSequence}`,
     )
   }
 

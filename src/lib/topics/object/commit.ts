@@ -84,7 +84,7 @@ const isSameVersion = (one: ObjectMeta, other: ObjectMeta): boolean =>
 function toUnknownOutcome(error: unknown): UnknownOutcomeError | undefined {
   if (error instanceof UnknownOutcomeError) return error
   if (!(error instanceof UnclearAnswerError)) return undefined
-  return new UnknownOutcomeError('the answer does not come from the stream', error.exitCode)
+  return new UnknownOutcomeError('the response did not come from the stream', error.exitCode)
 }
 
 function createUncommittedError(

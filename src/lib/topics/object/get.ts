@@ -167,7 +167,9 @@ async function download(
     }
 
     if (part && !statIfExists(written)) {
-      throw new CliError(`another download has taken over ${path}`, {exitCode: ExitCode.Conflict})
+      throw new CliError(`another download is now writing to ${path}`, {
+        exitCode: ExitCode.Conflict,
+      })
     }
     await restoreTime(written, meta)
     replaceWithDraft(written, path)

@@ -64,7 +64,7 @@ export function resolveChunkSize(api: JetStreamApi, chunkSize: number | undefine
   if (chunkSize <= limit) return chunkSize
   throw new UsageError(
     `--chunk-size: ${number(chunkSize)} bytes exceeds the maximum payload of the server`,
-    `use at most ${number(limit)} (${bytes(limit)})`,
+    `use at most ${number(limit)} bytes (${bytes(limit)})`,
   )
 }
 

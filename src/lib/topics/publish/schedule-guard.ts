@@ -142,6 +142,6 @@ function expectSequence(message: Outgoing, sequence: Integer): void {
 const refuse = (reason: string, cause: ApiError) =>
   new CliError(`the schedule was not stored: ${reason}`, {
     exitCode: ExitCode.Conflict,
-    hint: 'publish it to a subject of its own; to delete those messages, add -H Nats-Rollup:sub',
+    hint: 'publish the schedule to a separate subject; to delete those messages, add -H Nats-Rollup:sub',
     cause,
   })

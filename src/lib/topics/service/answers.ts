@@ -110,7 +110,9 @@ function encodeAnswers(answer: Answerer, encoder: BodyEncoder | undefined): Answ
 function compileCommand(command: string, own: ReturnType<typeof compileHeaders>): Answerer {
   const [program, ...words] = splitCommand(command, '--command') as [string, ...string[]]
   if (program.includes('{{')) {
-    throw new UsageError('--command: the program itself cannot be a template')
+    throw new UsageError(
+      '--command: templates are allowed in arguments, but not in the program name',
+    )
   }
 
   const args = words.map((word) => compileTemplate(word, '--command', {inReply: true}))

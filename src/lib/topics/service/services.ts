@@ -159,7 +159,7 @@ function notFound({name, id}: Whose, services: Services): CliError {
 const silent = (subject: string, waited: string): CliError =>
   new CliError(`no service answered on "${subject}" within ${waited}`, {
     exitCode: ExitCode.Timeout,
-    hint: 'an instance hangs, or another client subscribes to all subjects; raise --timeout to wait longer',
+    hint: 'an instance may be unresponsive, or another client subscribes to all subjects; raise --timeout to wait longer',
   })
 
 /** Returns a command's result, or fails with exit code 9 if there are faults. */
@@ -211,15 +211,15 @@ export async function findEndpoint(services: Services, name: string, wanted: str
   if (others.length > 0) {
     const subjects = [subject, ...others].join(', ')
     throw new UsageError(
-      `service "${name}" has several endpoints "${wanted}"`,
+      `service "${name}" has several endpoints named "${wanted}"`,
       `name one by its subject: ${subjects}`,
     )
   }
 
   if (/(^|\.)[*>](\.|$)/.test(subject)) {
     throw new UsageError(
-      `endpoint "${wanted}" listens on many subjects, "${subject}"`,
-      'send to one of them with `nats request`',
+      `endpoint "${wanted}" listens on the wildcard subject "${subject}"`,
+      'send to a specific subject with `nats request`',
     )
   }
 

@@ -243,7 +243,7 @@ export class Shell implements ShellSession {
     const [name = '', ...args] = words
     if (isFixed && ['use', 'set', 'unset'].includes(name)) {
       throw new UsageError(
-        `${name} does not work here`,
+        `${name} is not supported in nats browse`,
         'press c in nats browse to switch to another context',
       )
     }

@@ -160,7 +160,7 @@ class Splitter {
 
     this.at++
     this.part.problem ??= new UsageError(
-      '& starts a background job, which does not work here',
+      'background jobs (&) are not supported',
       'put the text in quotes; to run the line in your shell, begin it with !',
     )
     return true

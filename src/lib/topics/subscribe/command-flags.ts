@@ -57,7 +57,7 @@ export function readCommand(flags: FlagValues<typeof commandFlags>): MessageComm
   const [template] = TEMPLATE.exec(command) ?? []
   if (template) {
     throw new UsageError(
-      `--command: ${template} is not replaced, because a message never becomes part of a command line`,
+      `--command: ${template} is not expanded, because message data is never inserted into a command line`,
       'read the body from stdin, and the subject from NATS_REQUEST_SUBJECT',
     )
   }

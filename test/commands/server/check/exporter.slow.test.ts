@@ -209,7 +209,7 @@ test('rejects invalid files, ports and requests', async () => {
   await nats.fails(
     `server check exporter --config ${file} --https-key k`,
     3,
-    '--https-key and --https-certificate only work together',
+    '--https-key and --https-certificate must be used together',
   )
 
   await nats.fails(

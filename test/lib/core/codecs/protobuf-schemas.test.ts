@@ -67,7 +67,7 @@ describe('imports', () => {
     })
     expect(decode(await openProtobuf(services, 'A'))).toEqual({id: {first: 1}})
     expect(decode(await openProtobuf(services, 'B'))).toEqual({id: {second: 1}})
-    await expect(openProtobuf(services, 'Id')).rejects.toThrow('has different messages Id')
+    await expect(openProtobuf(services, 'Id')).rejects.toThrow('has conflicting definitions of Id')
   })
 })
 

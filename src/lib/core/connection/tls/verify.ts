@@ -106,7 +106,7 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
     if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
       throw refuse(
         `has an authority that is not allowed to sign for ${host}`,
-        'use another authority',
+        'use another certificate authority',
       )
     }
     return

@@ -225,6 +225,6 @@ export function toReplacement(
     settings,
     hint:
       describeFixed(api, 'consumer', found, config) ??
-      `To change single settings: ${formatEdit(stream, name)}`,
+      `To change individual settings: ${formatEdit(stream, name)}`,
   }
 }

@@ -203,7 +203,11 @@ export class LeafGetter {
     try {
       return await requestMessage(api, stream, query, {canRepeat: false})
     } catch (error) {
-      throw await this.explainLoss(query, error, 'allow direct gets for this stream and user')
+      throw await this.explainLoss(
+        query,
+        error,
+        'enable --allow-direct on the stream, and give the user permission for direct gets',
+      )
     }
   }
 

@@ -72,7 +72,7 @@ export async function chooseGetter(
 
   if (isRecent) {
     reporter.warn(
-      `${denial}: reading deletes messages of ${stream} if no consumer has an interest in them`,
+      `${denial}: ${stream} has interest retention, so reading deletes messages that no consumer needs`,
     )
     return undefined
   }

@@ -167,7 +167,7 @@ function changeRules(before: Rules = {}, given: Rules, prefix: string, isRole: b
 function checkPermission(subject: string, flag: string, isRole: boolean): boolean {
   if (!isRole && hasTemplate(subject)) {
     throw new UsageError(
-      `${flag}: functions work only in roles: ${quote(subject)}`,
+      `${flag}: template functions can only be used in roles: ${quote(subject)}`,
       'create a role with this flag: nats auth account keys add',
     )
   }

@@ -47,7 +47,7 @@ export async function answer(message: Msg, service: Service): Promise<LoginRecor
 
 async function admit(opened: OpenedRequest, user: string, service: Service) {
   const {account = service.account, name, ...grant} = await service.decide(opened.request)
-  if (!account) throw new CliError('neither --account nor the command names an account')
+  if (!account) throw new CliError('no account was given by --account or by the command')
 
   const named = {...grant, account, name: name ?? user, isNamedByProgram: name !== undefined}
   return {verdict: {jwt: service.issuer.signUser(opened, named)}, account}

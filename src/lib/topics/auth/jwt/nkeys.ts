@@ -50,7 +50,7 @@ export function extractKey(text: string, where: string): KeyPair {
   const key = seed ?? PUBLIC.exec(text)?.[0]
   if (!key) {
     throw new CliError(`${where} does not contain an nkey`, {
-      hint: 'a seed begins with S, a public key with the letter of its type',
+      hint: 'a seed begins with S, and a public key with the letter of its type',
     })
   }
 
@@ -226,7 +226,7 @@ export function fromBase64(text: Uint8Array): Uint8Array {
     return Buffer.from(decodeText(text).replace(/\s/g, ''), 'base64')
   } catch {
     throw new CliError('cannot decrypt: it is not base64', {
-      hint: 'a file encrypted with --no-b64 needs --no-b64',
+      hint: 'if the file was encrypted with --no-b64, pass that flag again',
     })
   }
 }

@@ -55,7 +55,10 @@ export function decodeJwt(text: string, where: string): {claims: AnyClaims; rend
     } catch (cause) {
       // Anybody can sign any content with a key of their own.
       if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause
-      throw new CliError(`${where}: the JWT has invalid claims`, {hint: '--json shows them', cause})
+      throw new CliError(`${where}: the JWT has invalid claims`, {
+        hint: 'use --json to see the claims',
+        cause,
+      })
     }
   }
   return {claims: hideSecrets(readOriginalClaims(jwt)) as AnyClaims, render}

@@ -23,7 +23,7 @@ export function warnAboutCopies(operator: string, reporter: Reporter): void {
 /** A change of the wrong copy never reaches the servers, and its push undoes changes there. */
 export function refuseCopies(operator: string): void {
   if (!describeCopies(operator)) return
-  throw new CliError(`cannot tell which copy of operator ${operator} is meant`, {
+  throw new CliError(`found several copies of operator ${operator}`, {
     exitCode: ExitCode.Conflict,
     hint: `move the copy that you no longer use out of its store: ${listStoreFolders().join(' or ')}`,
   })

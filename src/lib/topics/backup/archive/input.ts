@@ -60,7 +60,7 @@ export class ArchiveInput {
   async start(): Promise<void> {
     const start = await this.readFile(S2_IDENTIFIER.length + CHUNK_HEAD_BYTES)
     if (start.length === 0) throw new Damage('it is empty')
-    if (!isStream(start)) throw new Damage('it does not begin like a stream archive')
+    if (!isStream(start)) throw new Damage('it does not have the header of a stream archive')
     this.head = start.subarray(S2_IDENTIFIER.length)
   }
 

@@ -104,7 +104,7 @@ function parseState(raw: RawEntry): StreamState {
   const isPossible = first_seq === 0 ? last_seq === 0 && messages === 0 : messages <= range
   if (!isPossible) {
     throw new Damage(
-      `${STATE_NAME} declares ${messages} messages with sequences ${first_seq} to ${last_seq}`,
+      `${STATE_NAME} is inconsistent: it declares ${messages} messages with sequences ${first_seq} to ${last_seq}`,
     )
   }
   return state

@@ -56,7 +56,7 @@ export async function findEarlierCopies(copies: Copy[], reporter: Reporter): Pro
     const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
     if (from > first) {
       reporter.inform(
-        `Looking for copies of earlier runs only in the newest ${counted(most, 'message')} of ${config.name}`,
+        `Looking for already replayed copies only in the newest ${counted(most, 'message')} of ${config.name}`,
       )
     }
     for (const copy of await searchStream(wanted, {from, to: state.last_seq}, reporter)) {

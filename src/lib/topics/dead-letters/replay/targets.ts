@@ -93,7 +93,7 @@ function checkKeeps(copy: Copy, place: CopyPlace, consumers: Consumers): void {
   if (config.retention !== 'interest' || consumers.gaps.has(place.key)) return
   if (consumers.find(place).length > 0 || listFollowers(copy, place).length > 0) return
   throw refuse(
-    `the stream of ${quote(place.subject)} would drop the messages`,
+    `the stream that stores ${quote(place.subject)} would drop the messages`,
     `${config.name} has interest retention and no consumer of that subject: create one with \`nats consumer add\``,
   )
 }

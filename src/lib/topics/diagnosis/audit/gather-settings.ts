@@ -196,7 +196,7 @@ export function toConfigFile({
 function readConfigFile(file: string, source: string, reporter: Reporter): GatherSettings {
   const where = `${source} ${quote(file)}`
   const fail = (problem: string) =>
-    new UsageError(`${where}: ${problem}`, '--write-config FILE writes a valid file')
+    new UsageError(`${where}: ${problem}`, 'to create a valid file, use --write-config FILE')
 
   const content = readNamedFile(file, {name: where})
   let parsed: unknown

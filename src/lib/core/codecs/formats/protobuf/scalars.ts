@@ -41,7 +41,7 @@ export function parseScalar(kind: ScalarName, value: unknown, path: string): Pro
     case 'string':
       if (typeof value !== 'string') throw createValueError(path, value, 'is not text')
       if (!value.isWellFormed()) {
-        throw createValueError(path, value, 'has half of a surrogate pair, which is not UTF-8')
+        throw createValueError(path, value, 'has an unpaired surrogate, which is not valid UTF-8')
       }
       return value
     case 'bool':

@@ -78,7 +78,7 @@ export class ProtoSchema {
 
     const files = listFirst(likely.map(({file}) => file.name))
     return new UsageError(
-      `--schema: ${quote(this.path)} has different messages ${name}`,
+      `--schema: ${quote(this.path)} has conflicting definitions of ${name}`,
       `name one file: ${files}`,
     )
   }
