@@ -1,7 +1,6 @@
 import {chmodSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {compareVersions} from '#core/base/versions.ts'
 import {listen, startConfigured, stop} from '#support/fixtures/auth-callout.ts'
 import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
 import {place} from '#support/fixtures/auth-store.ts'
@@ -10,6 +9,7 @@ import {ROOT} from '#support/program/build.ts'
 import {findMismatches} from '#support/program/shapes.ts'
 import {nats} from '#support/run/cli.ts'
 import {connectTo} from '#support/servers/client.ts'
+import {hasFix} from '#support/servers/fixes.ts'
 import {freePorts} from '#support/servers/server.ts'
 import {installedServer} from '#support/servers/versions.ts'
 import {openRequest} from '#topics/auth/callout/request.ts'
@@ -151,9 +151,8 @@ test('in operator mode, a sentinel logs in with a password, in a role', async ()
   await watcher.waitFor('stdout', /kim from 127.0.0.1: admitted to SHOP/)
   await stop(service)
 
-  // Without an answer of the service, servers up to 2.12 close the connection without an error.
-  const [, version] = /Version: +(\S+)/.exec(server.log())!
-  const code = compareVersions(version!, '2.14.0') < 0 ? 5 : 4
+  // Without an answer of the service, older servers close the connection without an error.
+  const code = hasFix(server, ['2.14.8', '2.15.1']) ? 4 : 5
   expect(await codes('rtt --context kim --timeout 1m')).toEqual([code])
   await watcher.waitFor('stdout', /no answer in time \(start the service/)
   await listen(`auth callout serve --account BUYER --allow-all ${as}`, options)

@@ -5,6 +5,7 @@ import {expect, test} from 'vitest'
 import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
 import {nats} from '#support/run/cli.ts'
 import {connectTo} from '#support/servers/client.ts'
+import {hasFix} from '#support/servers/fixes.ts'
 
 const {server, home, options, run, json, fails} = await createAuthFixture()
 await run(
@@ -67,6 +68,13 @@ test('the same service can be imported from two accounts, with a warning', async
   expect(second.code).toBe(0)
   expect(second.stderr).toContain('also go to the account of the import "SHOP"')
   await fails(add('OTHER', 'again'), 8, 'is already imported')
+
+  if (!hasFix(server, ['2.11.15', '2.12.6'])) {
+    const pushed = await nats('auth account push BUYER --force --context ACME-sys', options)
+    expect(pushed.stdout).toContain('overlapping subject namespace')
+    expect(pushed.code).toBe(1)
+    return
+  }
   await push()
 
   const inboxes = [

@@ -229,7 +229,7 @@ export function describeSharedService(imports: Import[] = [], added: Import): st
     (one) => one.type === 'service' && one.account !== added.account && overlapsLocally(one, added),
   )
   if (added.type !== 'service' || !other) return undefined
-  return `requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers 2.9 and 2.10 reject this; --local gives the import another subject`
+  return `requests on ${quote(localSubject(added))} also go to the account of the import ${quote(other.name ?? '')}. Servers before 2.11.15 and 2.12.6 reject this; --local gives the import another subject`
 }
 
 /** Adds an import, whose name must be new too. */
