@@ -171,5 +171,5 @@ testRefusals('subscribe', [
   ['a b --stream S --direct', '--direct can only read one subject'],
   ['--stream S --start-sequence 0', '--start-sequence'],
   ['--stream S --durable D --nak-delay 1s', '--nak-delay needs --command'],
-  ['--stream S --durable D --command "echo {{Subject}}"', 'is not replaced'],
+  ['--stream S --durable D --command "echo {{Subject}}"', 'is not expanded'],
 ])
