@@ -177,7 +177,9 @@ export default class Apply extends NatsCommand {
     }
 
     if (deleted) {
-      this.inform(`to create it again, pass this to \`nats apply -f -\`: ${toJson(deleted)}`)
+      this.inform(
+        `to recreate the deleted resource, pass this to \`nats apply -f -\`: ${toJson(deleted)}`,
+      )
     }
   }
 }

@@ -42,7 +42,10 @@ export default class Latency extends BenchCommand {
     const {rate = 1000, duration = 5000, size = 8, histogram} = flags
     const url = flags['server-b']
     if (url === undefined) {
-      throw new UsageError('--server-b is missing', 'give the server to receive on')
+      throw new UsageError(
+        '--server-b is missing',
+        'give the URL of the server that receives the messages',
+      )
     }
 
     const settings = await this.settings()

@@ -210,9 +210,9 @@ function refuseOtherUrls(name: string, known: string[], wanted: string[]): void 
 
   const other = saved.find(({urls}) => urls !== wanted.join(','))
   if (other) {
-    throw new CliError(`${other.what} already exists, and has ${other.urls || 'no URL'}`, {
+    throw new CliError(`${other.what} already exists with ${other.urls || 'no URL'}`, {
       exitCode: ExitCode.Conflict,
-      hint: `omit --url to keep it, or change it: ${other.change}`,
+      hint: `omit --url to keep the current URL, or change it with: ${other.change}`,
     })
   }
 }

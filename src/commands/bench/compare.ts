@@ -60,7 +60,7 @@ export default class BenchCompare extends NatsCommand {
     const relative = assertions.find((assertion) => assertion.relative)
     if (relative && groups.every(({entries}) => entries.length < 2)) {
       throw new UsageError(
-        `--assert ${JSON.stringify(relative.text)} compares with the first result, but there is only one`,
+        `--assert ${JSON.stringify(relative.text)} needs at least two results to compare`,
       )
     }
 

@@ -77,6 +77,8 @@ export default class ConsumerReset extends NatsCommand {
     if (last === undefined || minus(next, last) <= 1) return
 
     const skipped = counted(minus(minus(next, last), 1), 'new message')
-    this.warn(`${title}: the last sequence is ${last}, so it will skip ${skipped}`)
+    this.warn(
+      `${title}: the stream is only at sequence ${last}, so the consumer will skip ${skipped}`,
+    )
   }
 }

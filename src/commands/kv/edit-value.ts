@@ -72,7 +72,7 @@ async function readEditableText({bucket, key, value, headers}: Entry): Promise<B
   // JSON cannot represent all types of other formats.
   if (format && format !== 'json') {
     throw new CliError(`${name} is ${format}, not text`, {
-      hint: '`nats kv get --decode` and `nats kv put --encode` convert it',
+      hint: 'to change the value, use `nats kv get --decode` and `nats kv put --encode`',
     })
   }
 

@@ -51,10 +51,13 @@ export default class KvEdit extends BucketEditCommand {
       throw new Exit(ExitCode.Different, error.result)
     })
     const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
-    if (lag > 0) this.warn(`${counted(lag, 'message')} of the origin had not been copied`)
+    if (lag > 0)
+      this.warn(`the mirror had not yet copied ${counted(lag, 'message')} from its origin`)
     if (isUnfinished && !renames) {
       const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
-      this.warn(`${args.bucket} may still lack keys of its origin; to copy them: ${again}`)
+      this.warn(
+        `${args.bucket} may still be missing keys from its origin; to copy them, run: ${again}`,
+      )
     }
 
     this.log(renderKvInfo(info))

@@ -76,7 +76,7 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     // Any file could belong to an object whose metadata cannot be read.
     const deleting = flags.delete && contents.broken.length === 0
     if (flags.delete && !deleting) {
-      reporter.inform('Nothing is deleted, because some objects cannot be read')
+      reporter.inform('Skipping --delete, because some objects cannot be read')
     }
 
     const objects = new Map(

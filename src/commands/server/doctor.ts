@@ -97,7 +97,7 @@ export default class ServerDoctor extends NatsCommand {
     const left = flags.archive ? [...skip, 'clocks'] : skip
     if (flags.archive && flags.check?.includes('clocks')) {
       throw new UsageError(
-        '--check clocks: an archive does not show how the clocks of servers differ',
+        '--check clocks cannot be used with an archive, which does not record clock skew',
       )
     }
     const checks = NAMES.filter(

@@ -76,7 +76,7 @@ export default class ServerList extends NatsCommand {
 
     const isEverywhere = !flags.host && !flags.cluster && !flags.tags
     if (isEverywhere && expect && active > expect) {
-      this.inform(`${number(active)} servers are active, more than ${expect}`)
+      this.inform(`${number(active)} servers are active, more than the expected ${expect}`)
     }
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)

@@ -40,7 +40,9 @@ If the service returns an error, it is printed with its code, and the exit code 
     const services = new Services(await this.connect(), timeout.value)
     const {subject, instances, replies} = await findEndpoint(services, service, endpoint, flags.all)
     if (flags.all && replies < instances) {
-      this.inform(`${instances} instances share the requests: ${replies} of them will answer`)
+      this.inform(
+        `requests are load balanced across ${instances} instances, so only ${replies} will answer`,
+      )
     }
     const options = {subject, replies, untilEmpty: false, timeout: timeout.value}
     await this.exchange(requests, {...options, fault: readServiceError})

@@ -35,7 +35,9 @@ export default class StreamLs extends NatsCommand {
       if (names.length > 0) this.log(names.join('\n'))
       const shown = names.filter(isShown)
       if (flags.names && this.jsonOutput && followsGoClient() && shown.length < names.length) {
-        this.warn('unlike the Go client, this omits the streams of buckets; add --all')
+        this.warn(
+          'unlike in the Go client, key-value and object store streams are omitted; use --all to include them',
+        )
       }
       return shown
     }

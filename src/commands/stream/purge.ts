@@ -120,7 +120,9 @@ export default class StreamPurge extends BulkCommand {
   private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {
     const {filter = '>', seq = 0} = selection
     if (filter !== '>' || seq <= plus(last, 1)) return
-    this.warn(`all messages of ${stream} are deleted, and it continues at sequence ${seq}`)
+    this.warn(
+      `this deletes all messages in ${stream}, and the next message will have sequence ${seq}`,
+    )
   }
 
   private purge(

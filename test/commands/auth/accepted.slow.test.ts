@@ -104,7 +104,11 @@ test('tags are in lower case, and those of earlier releases are found in any cas
 
   const tagsOf = async () => saying((await json('auth user info u A')).token).nats.tags
   expect(await tagsOf()).toEqual(['team:blue'])
-  await store.fails('auth user add v A --key role --tags team:red', 2, 'the user has no tag site:…')
+  await store.fails(
+    'auth user add v A --key role --tags team:red',
+    2,
+    'requires the user to have a tag site:…',
+  )
   await run('auth user add v A --key role --tags team:red --tags site:east')
 
   const tool = toolFor(store)

@@ -110,7 +110,7 @@ describe('a request', async () => {
 
   test.each([
     ['another server', byOther, /it is not signed by its server/],
-    ['an account', signJwt(claims, issuer), /signed with a wrong key/],
+    ['an account', signJwt(claims, issuer), /signed with the wrong type of key/],
     ['nobody', genuine.replace(/[^.]+$/, byOther.split('.')[2]!), /signature .* is not valid/],
   ])('signed by %s is not answered', async (_, request, warning) => {
     const answers: unknown[] = []

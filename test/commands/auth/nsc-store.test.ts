@@ -24,9 +24,9 @@ describe('a revocation until a future time', () => {
     const before = claimsOf('SHOP', 'kim')
     rewrite(({nats}) => (nats.revocations = {'*': fromNow(DAY)}), 'SHOP')
 
-    const {stderr} = await fails(line, 1, 'makes old credentials valid again')
+    const {stderr} = await fails(line, 1, 'old credentials become valid again')
     expect(claimsOf('SHOP', 'kim')).toEqual(before)
-    await run(/valid again: nats (.*)/.exec(stderr)![1]!, line)
+    await run(/valid again\): nats (.*)/.exec(stderr)![1]!, line)
   })
 
   test('from a clock that is a little ahead refuses nothing', async () => {

@@ -113,7 +113,7 @@ test('--skip-existing refuses the leftover of a drained work queue, and names mi
 
   await storeNumbers('left.a', 1)
   const {code, stderr} = await nats(line)
-  expect(stderr).toContain('WARNING: Stream LEFT lacks these consumers of the backup: W')
+  expect(stderr).toContain('WARNING: Stream LEFT is missing these consumers from the backup: W')
   expect(code).toBe(0)
   await nats('consumer add LEFT W --pull --defaults')
   expect((await nats(line)).stderr).not.toContain('WARNING')

@@ -9,7 +9,7 @@ import {startServer} from '#support/servers/server.ts'
 const {nats} = await startServer({jetstream: true})
 
 testRefusals('bench', [
-  ["pub x --assert 'rate >= 0.9x'", 'compares with another result'],
+  ["pub x --assert 'rate >= 0.9x'", 'needs another result to compare with'],
   ["pub x --assert 'highest_rate > 1'", 'needs --find-rate'],
   ["pub x --assert 'p98 < 1s'", 'unknown figure'],
   ['pub x --find-rate', 'use nats bench pubsub'],

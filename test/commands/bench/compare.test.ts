@@ -241,7 +241,7 @@ test('a ratio needs a second result', async () => {
   await nats.fails(
     ['bench', 'compare', 'a.json', '--assert', 'rate > 1x'],
     2,
-    'there is only one',
+    'needs at least two results to compare',
     {cwd},
   )
 })

@@ -28,7 +28,7 @@ test.each([
   const memory = await bench(nats, `${words} ${SMALL} --storage memory`)
   expect([memory.code, memory.result.stream?.storage]).toEqual([0, 'memory'])
   expect(memory.stderr).toContain(
-    `Deleting ${what} of an earlier benchmark, with ${messages} messages`,
+    `Deleting ${what} from an earlier benchmark (${messages} messages`,
   )
 
   const cwd = temporaryFolder()

@@ -204,7 +204,7 @@ describe.each([
     await nats.fails(
       `${REPLAY} --user mute --password p`,
       9,
-      'DEAD_LETTERS_HELD keeps the originals',
+      'are kept in stream DEAD_LETTERS_HELD',
     )
     expect(await read('W')).toEqual([])
     const [, second] = await nats.json('dead-letters ls')
@@ -489,7 +489,7 @@ describe.each([
     await fixture.addDead({subject_transform: {src: 'w.*', dest: 'w.all.x'}, subjects: ['w.*']}, [
       {subject: 'w.a'},
     ])
-    await nats.fails(REPLAY, 1, 'cannot tell on which subject "w.all.x" was published')
+    await nats.fails(REPLAY, 1, 'cannot determine the original subject of "w.all.x"')
     await nats(`${REPLAY} --to w.a`)
     expect(await fixture.read('W')).toEqual(['w.all.x ', 'w.all.x '])
   })

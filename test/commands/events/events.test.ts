@@ -189,7 +189,7 @@ test('continues after a restart of the server, and reports missing events', asyn
   const lost = await startServer({jetstream: true})
   const running = await follow('--js-advisory --no-srv-advisory --short', lost.nats)
   await lost.restart()
-  await running.waitFor('stderr', /The events of the last \S+ are missing/)
+  await running.waitFor('stderr', /Events from the last \S+ are missing/)
   await subscribed(lost, '$JS.EVENT.ADVISORY.>')
   await (await connectTo(lost.url)).createStream('BACK')
   await running.waitFor('stdout', /\[Stream Create\] BACK/)

@@ -7,6 +7,6 @@ export async function expectReplaced(owner: Nats, publisher: Nats) {
   const schedule = (body: string) =>
     `pub jobs.a ${body} --schedule-after 1h --schedule-dest jobs.due`
   await expect.poll(async () => (await publisher(schedule('first'))).code).toBe(0)
-  await publisher.fails(schedule('second'), 0, 'they were not read')
+  await publisher.fails(schedule('second'), 0, 'cannot check whether there are any')
   expect((await owner('stream cat JOBS --raw')).stdout).toBe('second\n')
 }

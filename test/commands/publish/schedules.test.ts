@@ -67,7 +67,7 @@ test('a run that replaces its own schedules warns once, and the last one stays',
 test('a user who may not read gets a warning', async () => {
   await client.storeNumbers('s.unseen', 2)
   const {stderr, code} = await nats(schedule('s.unseen', '--user publisher --password p'))
-  expect(stderr).toContain('WARNING: the schedule replaces all messages of "s.unseen"')
+  expect(stderr).toContain('WARNING: the schedule replaces all messages on "s.unseen"')
   expect(code).toBe(0)
 })
 

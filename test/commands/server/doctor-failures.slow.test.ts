@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 
 testRefusals('server doctor', [
-  ['--check clocks --archive a.zip', 'an archive does not show how the clocks'],
+  ['--check clocks --archive a.zip', 'an archive, which does not record clock skew'],
 ])
 
 test('reports no problems for a healthy system', async () => {

@@ -93,7 +93,7 @@ describe('server list', () => {
     expect(stdout.trimEnd().split('\n')).toHaveLength(4)
     const {stderr, code} = await system.nats('server list 2')
     expect({stderr, code}).toEqual({
-      stderr: expect.stringContaining('3 servers are active, more than 2'),
+      stderr: expect.stringContaining('3 servers are active, more than the expected 2'),
       code: 0,
     })
     await system.app.fails('server list', 4, 'this command needs a system account user')

@@ -5,7 +5,7 @@ import {ACCOUNTS} from '#support/servers/system.ts'
 
 testRefusals('server report connections', [
   [['--filter', '('], '--filter: unexpected'],
-  [['--filter', 'in_msgs == "many"'], '--filter: in_msgs is a number and "many" is a text'],
+  [['--filter', 'in_msgs == "many"'], '--filter: in_msgs is a number and "many" is a string'],
   ['--subject a', '--subject needs --account'],
   ['--closed-reason x --state open', '--closed-reason needs --state closed or all'],
   ['--sort bogus', 'in-bytes, out-bytes, in-msgs, out-msgs, uptime, cid, subs'],

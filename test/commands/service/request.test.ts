@@ -72,7 +72,7 @@ test('request --all waits for a reply from each queue group', async () => {
   for (const text of ['one', 'two']) await offer(nc, {name: 'share'}, {share: answer(text).who})
   const shared = await nats('service request share share x --all --raw')
   expect(shared.stdout).toMatch(/^(one|two)\n$/)
-  expect(shared.stderr).toContain('2 instances share the requests: 1 of them will answer')
+  expect(shared.stderr).toContain('load balanced across 2 instances, so only 1 will answer')
 })
 
 test('serve reports replies that are too large to the requester', async () => {

@@ -70,7 +70,7 @@ describe('a line of a script', () => {
   })
 
   test.each([
-    ['kv put CONFIG theme lost; echo x', 'to run the line in your shell, begin it with !'],
+    ['kv put CONFIG theme lost; echo x', 'begin the line with ! to run it in your system shell'],
     ['kv put CONFIG theme lost && nosuch', 'unknown command "nosuch"'],
     ['nats kv put CONFIG theme lost; nats nosuch', 'unknown command "nosuch"'],
     ['kv put CONFIG theme lost; kv put CONFIG theme $NOT_SET', 'the variable NOT_SET is not set'],
@@ -218,8 +218,8 @@ describe('a line that can be read in two ways', () => {
     ['nats --timeout 9s kv put CONFIG color #', '# is ambiguous here: it can begin'],
     ['pub chat #general | cat', '# is ambiguous here: it can begin'],
     ['object del -f FILES #notes', '# is ambiguous here: it can begin'],
-    ['kv put CONFIG color color:red;', '; is ambiguous here: it can be part of the value'],
-    ['pub a one;rtt', '; is ambiguous here: it can be part of the body'],
+    ['kv put CONFIG color color:red;', '; is ambiguous here: it could be part of the value'],
+    ['pub a one;rtt', '; is ambiguous here: it could be part of the body'],
     ['pub a 10>5', '> is part of a word'],
     ['pub a 1<2', '< is part of a word'],
     ['pub a x&>y', '& is part of a word'],

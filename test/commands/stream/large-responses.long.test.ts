@@ -97,7 +97,7 @@ describe('a list of subjects above max_payload', () => {
   test('is requested once if there is no other way, and the error names the cause', async () => {
     const {nats, countDisconnects} = await startLeaf()
     const {stderr, code} = await nats(`stream subjects ORDERS --timeout 4s ${VIEWER}`)
-    expect(stderr).toContain('larger than max_payload (64 KiB)')
+    expect(stderr).toContain('may have exceeded max_payload (64 KiB)')
     expect(code).toBe(6)
     expect(countDisconnects()).toBe(1)
   })

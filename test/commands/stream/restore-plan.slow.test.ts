@@ -171,7 +171,7 @@ describe('the backup of an account in a cluster', async () => {
 
     const {stderr, code} = await restore('--replicas 1 --skip-existing')
     expect(code).toBe(8)
-    expect(stderr).toMatch(/"B" already exists, and is incomplete.*nats stream rm B/s)
+    expect(stderr).toMatch(/"B" already exists, but is incomplete.*nats stream rm B/s)
   })
 
   test.each([{keep: 1}, {}])('nor when its oldest messages are gone: %j', async (purge) => {
@@ -189,7 +189,9 @@ describe('the backup of an account in a cluster', async () => {
 
     const {stderr, code} = await restore('--replicas 1 --skip-existing')
     expect(code).toBe(0)
-    expect(stderr.match(/Stream \w lacks the messages/g)).toEqual(['Stream B lacks the messages'])
+    expect(stderr.match(/Stream \w is missing the messages/g)).toEqual([
+      'Stream B is missing the messages',
+    ])
   })
 
   test('can be validated and shown', async () => {
@@ -213,7 +215,7 @@ test.each([
   'sub a --backup -',
 ])('"-" is no folder: %s', async (line) => {
   const {stderr, code} = await nats(line)
-  expect([code, stderr]).toEqual([2, expect.stringContaining('a backup is a folder')])
+  expect([code, stderr]).toEqual([2, expect.stringContaining('a backup cannot be read from stdin')])
 })
 
 test('an edit warns if it cuts objects', async () => {

@@ -94,7 +94,7 @@ describe('a consumer that is acknowledged by flow control', () => {
     const again = nats.start(['sub', ...args, '--raw', '--count', String(10 - floor.stream_seq)])
     await again.waitFor(
       'stderr',
-      /does not redeliver .* by itself; to redeliver, run: nats consumer reset WORK flow/,
+      /does not redeliver .* automatically; to redeliver, run: nats consumer reset WORK flow/,
     )
     await nats('consumer reset WORK flow -f')
     expect(await again.done).toMatchObject({

@@ -88,7 +88,7 @@ describe('--expect', () => {
 
   test('refuses numbers that make no test', async () => {
     await nats.fails('sub a --expect 0', 2, 'at least 1')
-    await nats.fails('sub a --expect 2 --count 1', 2, 'stops before')
+    await nats.fails('sub a --expect 2 --count 1', 2, 'must not be less than')
   })
 })
 

@@ -163,7 +163,7 @@ describe('two flags that go together', () => {
 
 testRefusals('subscribe', [
   ['a --expect 0', '--expect'],
-  ['a --expect 3 --count 2', '--count 2 stops before the 3 messages'],
+  ['a --expect 3 --count 2', '--count 2 must not be less than --expect 3'],
   ['a --stream S --durable D', 'both subjects and --durable'],
   ['--durable D', '--durable needs a stream'],
   ['--stream S --command true', '--command needs a consumer'],

@@ -61,7 +61,7 @@ describe('--count on a push consumer', () => {
   test.each(['--command cat', '--raw'])('warns about the deliveries, with %s', async (flags) => {
     const {stream} = await prepare({deliver_subject: `push.${streams}`, max_deliver: 3})
     const {code, stderr} = await nats(`sub --stream ${stream} --durable C --count 1 ${flags}`)
-    expect(stderr).toMatch(/WARNING: .* each uses up a delivery \(max deliver is 3\)/)
+    expect(stderr).toMatch(/WARNING: .* each one counts as a delivery attempt \(max deliver is 3\)/)
     expect(code).toBe(0)
   })
 })

@@ -42,9 +42,12 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     const parent = await api.safetyCheck((api) => streamInfo(api, stream))
     const available = listServers(parent?.cluster)
     if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
-      throw new CliError(`${group.title} already has a replica on every server of its stream`, {
-        hint,
-      })
+      throw new CliError(
+        `${group.title} already has a replica on every server that hosts the stream`,
+        {
+          hint,
+        },
+      )
     }
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`

@@ -208,7 +208,7 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
       const isSubscription = error.operation === 'subscription'
       const hint =
         isSubscription && INBOX.test(subject)
-          ? 'replies use this inbox: set a prefix you may subscribe to with --inbox-prefix or in the context'
+          ? 'replies arrive on this inbox; use --inbox-prefix or the context to set a prefix that you may subscribe to'
           : PERMISSION_HINT
       const action = isSubscription ? 'subscribe to' : 'publish to'
       // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
@@ -235,7 +235,7 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
   }
 
   if (isOutOfFiles(error)) {
-    const hint = 'raise the limit (ulimit -n), or request less at once'
+    const hint = 'raise the limit (ulimit -n), or use fewer connections or files at once'
     return {message: 'too many files and connections are open', hint, exitCode: Failed}
   }
 

@@ -17,7 +17,7 @@ export type FailureKind =
 
 const {Auth, Timeout, Unreachable} = ExitCode
 export const HTTP_HINT =
-  'an http:// address is usually a monitoring port: `nats top` and `nats server list`, `info`, `report` and `doctor` read it with --monitor URL'
+  'an http:// address is usually a monitoring port; use --monitor URL with `nats top` or `nats server list`, `info`, `report` or `doctor`'
 export const CHECK_LOG = 'check the log of the server'
 
 /** The URL of a server, with the context that it comes from. */

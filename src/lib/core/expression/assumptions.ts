@@ -162,7 +162,7 @@ function listNames(value: unknown, {kind}: Assumption): string[] {
 
 function describeValue(value: unknown): string {
   if (isNumeric(value)) return 'a number'
-  if (typeof value === 'string') return 'a text'
+  if (typeof value === 'string') return 'a string'
   if (typeof value === 'boolean') return 'true or false'
   return Array.isArray(value) ? 'a list' : 'an object'
 }

@@ -61,7 +61,7 @@ export function checkFilter(
     throw fault(
       context,
       tree,
-      `${describe(checked)}, which is neither true nor false`,
+      `${describe(checked)}, but a boolean is required`,
       'compare it with a value',
     )
   }
@@ -110,7 +110,7 @@ const toList = ({at}: Tree, items: Checked[]): Checked => ({
 function checkCondition(context: CheckContext, tree: Tree): Tree {
   const condition = check(context, tree)
   if (['value', 'list'].includes(condition.tree.type) && !mayBe(condition.type, 'boolean')) {
-    const message = `${describe(condition)}, which is neither true nor false`
+    const message = `${describe(condition)}, but a boolean is required`
     throw fault(context, tree, message, 'to compare with several values, write FIELD in ["a", "b"]')
   }
 

@@ -48,9 +48,7 @@ export class Condition {
     try {
       const result = this.evaluate(scope) ?? false
       if (typeof result === 'boolean') return result
-      throw new UsageError(
-        `${this.source} is ${formatValue(result)}, which is neither true nor false`,
-      )
+      throw new UsageError(`${this.source} is ${formatValue(result)}, but a boolean is required`)
     } catch (error) {
       throw this.addFlag(error)
     }

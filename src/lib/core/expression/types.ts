@@ -114,7 +114,7 @@ export const isOpen = (type: ValueType): boolean =>
 
 const KIND_NAMES: {[kind in TypeKind]?: string} = {
   boolean: 'true or false',
-  text: 'a text',
+  text: 'a string',
   number: 'a number',
   enum: 'a name',
   list: 'a list',

@@ -35,7 +35,9 @@ export async function checkFlags(
   }
   refuseContradictions(flags, ...rules.contradictions)
   if (flags.format === 'json' && rules.flags?.decode) {
-    reporter.inform('--format takes a template, and prints the word "json"; did you mean --json?')
+    reporter.inform(
+      '--format takes a template, so this prints the word "json"; did you mean --json?',
+    )
   }
 }
 

@@ -79,7 +79,7 @@ function isStored(record: Fields): boolean {
   if (typeof data !== 'string' || headers !== undefined || encoding !== undefined) return false
   if (hasOnlyStoredFields || subject !== undefined) return true
   throw new CliError('cannot tell whether "data" is text or base64', {
-    hint: `${NO_RECORD}; to send only "data", add "encoding": "utf8" or "base64"`,
+    hint: `${NO_RECORD}; to use "data" as the body, add an "encoding" field with "utf8" or "base64"`,
   })
 }
 

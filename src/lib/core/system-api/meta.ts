@@ -40,7 +40,7 @@ export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
   const names = led.map(({name, leader}) => `${leader} (cluster ${name})`).toSorted()
   throw new CliError(`there are ${led.length} JetStream meta leaders: ${names.join(', ')}`, {
     exitCode: ExitCode.Conflict,
-    hint: 'their clusters share a system account, so any of them could handle the request; nothing was changed. If they have domains, choose one with --js-domain',
+    hint: 'nothing was changed, because these clusters share a system account and any of them could handle the request. If they have domains, choose one with --js-domain',
   })
 }
 

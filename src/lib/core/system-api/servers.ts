@@ -179,7 +179,7 @@ export function noUsableAnswer(faults: AnswerFault[]): CliError {
 export const noSystemAccount = (): CliError =>
   new CliError('this command needs a system account user', {
     exitCode: ExitCode.Auth,
-    hint: 'log in with the credentials of such a user, or select a context that has them (--context); `nats top` and `nats server list`, `info`, `report` and `doctor` can read the HTTP monitoring port instead (--monitor URL)',
+    hint: 'log in as a system account user (--context, --creds, --user). `nats top` and `nats server list`, `info`, `report` and `doctor` also work with the HTTP monitoring port (--monitor URL)',
   })
 
 /**

@@ -88,7 +88,7 @@ export function archivePath(folder: string): string {
   if (!existsSync(oldPath)) return newPath
 
   throw new CliError(`${folder} has two archives, ${NEW_ARCHIVE} and ${ARCHIVE}`, {
-    hint: `move the one that does not belong to its ${DESCRIPTION} out of the folder`,
+    hint: `keep only the archive that matches ${DESCRIPTION} in the folder`,
   })
 }
 
@@ -106,7 +106,7 @@ export function readDescription(folder: string): BackupDescription {
     checkFolder(folder)
     const [stream] = listAccountStreams(folder)
     if (stream?.startsWith(INCOMPLETE)) {
-      const hint = `to restore that part, name ${join(folder, stream)}`
+      const hint = `to restore the partial backup, use the folder ${join(folder, stream)}`
       throw new NotFoundError(
         `no backup in ${folder}: the server could save only a part of the stream`,
         hint,
@@ -170,8 +170,8 @@ export function listAccountStreams(folder: string): string[] {
 export function refuseDash(folder: string): void {
   if (folder !== '-') return
   throw new UsageError(
-    'a backup is a folder, so it cannot use stdin or stdout',
-    'name a folder; for messages in a pipe, use nats stream cat --json',
+    'a backup cannot be read from stdin or written to stdout',
+    'specify a folder; to pipe messages, use nats stream cat --json',
   )
 }
 

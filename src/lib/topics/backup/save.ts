@@ -45,7 +45,7 @@ const CHUNK_BYTES = 64 * 1024
 /** Checking all messages can take very long. */
 const CHECK_MS = 7 * 24 * 3600 * 1000
 const SLOW_HINT =
-  'the link may be too slow for the 8 MiB that older servers send at once: raise `write_deadline` of the server, or run the backup closer to it'
+  "the connection may be too slow, because older servers send 8 MiB at once; raise the server's `write_deadline`, or run the backup closer to the server"
 const CONSUMER_HINT =
   'the consumer may be offline or have no leader: try again, or omit the consumers with --no-consumers'
 

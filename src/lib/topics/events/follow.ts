@@ -37,7 +37,7 @@ export async function listen(
       return true
     },
     missed: (milliseconds: number) =>
-      reporter.inform(`The events of the last ${duration(milliseconds)} are missing`),
+      reporter.inform(`Events from the last ${duration(milliseconds)} are missing`),
   }
   await new Reception({subjects, ignore: [], count: 0}, writer, hooks).run(nc, interrupt)
 }

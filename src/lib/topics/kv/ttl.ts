@@ -79,7 +79,7 @@ export async function putExpiringValue(
   const {api, name, info} = opened
   if (info?.config.mirror) {
     throw new CliError(
-      `bucket ${name} is a mirror, so it cannot be checked for older revisions that would come back`,
+      `bucket ${name} is a mirror: cannot check whether an older revision would come back when the value expires`,
       {
         hint: 'use --ttl with the bucket that it mirrors',
       },

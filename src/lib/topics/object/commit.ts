@@ -94,7 +94,7 @@ function createUncommittedError(
   const chunks = chunkSubject(bucket, nuid)
   return new UncommittedError(`${bucket} > ${name} may or may not be stored: ${why}`, {
     exitCode,
-    hint: `its chunks are on ${chunks}: if \`nats object info\` does not show it, remove them with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
+    hint: `if \`nats object info\` does not show the object, remove its chunks on ${chunks} with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
   })
 }
 

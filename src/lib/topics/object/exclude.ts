@@ -71,7 +71,7 @@ function refuseFolderPrefix(pattern: string, dir: string): void {
   const inside = quoteForShell(`/${path.slice(prefix.length)}`)
   const nested = quoteForShell(path.startsWith('/') ? `.${path}` : `/${path}`)
   throw new UsageError(
-    `--exclude: ${quote(pattern)} begins with the folder, but patterns are relative to it`,
+    `--exclude: ${quote(pattern)} must be relative to the folder that is synchronized`,
     `write ${inside}, or ${nested} for a subfolder of the same name`,
   )
 }

@@ -16,7 +16,7 @@ export abstract class RunsPlugin extends NatsCommand {
     if (lost) {
       throw new UsageError(
         `--${lost} has no effect on plugins`,
-        'plugins get their settings from environment variables, and there is none for this flag: save it in a context, or use a flag of the plugin',
+        "this flag cannot be passed to plugins: save the setting in a context, or use the plugin's own flag",
       )
     }
 

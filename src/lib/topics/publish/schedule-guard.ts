@@ -113,7 +113,7 @@ export class ScheduleGuard {
     if (!found) {
       this.warnOnce(
         'denied',
-        `the schedule replaces all messages of "${subject}"; they were not read`,
+        `the schedule replaces all messages on "${subject}", and this user cannot check whether there are any`,
       )
       return true
     }

@@ -56,7 +56,7 @@ function refuseSeveralDomains(answers: Answer[]): void {
   if (domains.length <= 1) return
   throw new CliError(`multiple domains found, pick one from ${domains.join(', ')}`, {
     exitCode: ExitCode.Conflict,
-    hint: 'name it with --js-domain; nothing was changed',
+    hint: 'choose one with --js-domain; nothing was changed',
   })
 }
 

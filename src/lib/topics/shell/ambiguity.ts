@@ -45,8 +45,8 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
   if (isSeparator && !DATA.includes(command.args.get(at) ?? '')) return
   if (isSeparator) {
     throw new UsageError(
-      `${next} is ambiguous here: it can be part of the ${command.args.get(at)}, or end the command`,
-      `put the text in quotes, or a space before ${next}`,
+      `${next} is ambiguous here: it could be part of the ${command.args.get(at)} or a command separator`,
+      `quote the text, or add a space before ${next}`,
     )
   }
   if (next === undefined || /\s/.test(read[at] ?? '')) {
@@ -58,6 +58,6 @@ export function refuseAmbiguous(line: string, program: RunningProgram): void {
 
   throw new UsageError(
     `${next} is part of a word`,
-    'put the word in quotes, or a space before the redirection',
+    'quote the word, or add a space before the redirection',
   )
 }

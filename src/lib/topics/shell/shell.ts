@@ -232,7 +232,7 @@ export class Shell implements ShellSession {
     if (SHELL_SYNTAX.test(name) || findProgram(name)) {
       throw new UsageError(
         `unknown command ${quote(name)}`,
-        'to run the line in your shell, begin it with !',
+        'begin the line with ! to run it in your system shell',
       )
     }
     return this.options.program.run([name], this)

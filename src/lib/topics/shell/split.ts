@@ -161,7 +161,7 @@ class Splitter {
     this.at++
     this.part.problem ??= new UsageError(
       'background jobs (&) are not supported',
-      'put the text in quotes; to run the line in your shell, begin it with !',
+      'quote the text, or begin the line with ! to run it in your system shell',
     )
     return true
   }
@@ -175,7 +175,7 @@ class Splitter {
     if (/[<>]/.test(this.peek())) {
       this.part.problem ??= new UsageError(
         `${this.peek()} is part of a word`,
-        'put the word in quotes, or a space before the redirection',
+        'quote the word, or add a space before the redirection',
       )
     }
   }

@@ -97,7 +97,7 @@ function readVariable(written: string, at: number): {piece: Piece; length: numbe
     const start = written[at] === '$' ? written.slice(at, at + 2) : written[at]
     throw new UsageError(
       `${start} works only in your system shell`,
-      "put the text in single quotes ('); to run the line in your shell, begin it with !nats",
+      "put the text in single quotes ('), or begin the line with !nats to run it in your system shell",
     )
   }
 

@@ -138,7 +138,7 @@ export class BackupSink implements MessageSink {
       // With the ack policy `all`, any acknowledgement would include the dropped messages.
       const dropped = counted(this.dropped.size, 'message')
       reporter.warn(
-        `The backup lacks ${dropped} redelivered out of order; nothing was acknowledged`,
+        `The backup is missing ${dropped} that the server redelivered out of order; nothing was acknowledged`,
       )
       return
     }

@@ -261,7 +261,7 @@ function checkExpect({expect, count}: SubscribeFlags): void {
   if (expect === 0) throw new UsageError('--expect must be at least 1')
   if (expect && count && count < expect) {
     throw new UsageError(
-      `--count ${count} stops before the ${expect} messages of --expect`,
+      `--count ${count} must not be less than --expect ${expect}`,
       'raise --count',
     )
   }

@@ -147,7 +147,7 @@ describe('Condition', () => {
     ['a@b', 'cannot read "@"\n | a@b\n | .^'],
     ['system("x")', 'unknown function system'],
     ['constructor("x")', 'unknown function constructor'],
-    ['state.messages', 'state.messages is a number, which is neither true nor false'],
+    ['state.messages', 'state.messages is a number, but a boolean is required'],
     ['config.name matches "("', 'matches: "(" is not a regular expression'],
     ['', 'unexpected end of expression'],
   ])('rejects %j', (source, message) => {
@@ -182,7 +182,7 @@ describe('Condition', () => {
       'no stream has the value File in config.storage; did you mean file?',
     ],
     ['config.storage not in ["file", "mem"]', 'did you mean memory?'],
-    ['config.storage == "file" or "memory"', '"memory" is a text, which is neither true nor false'],
+    ['config.storage == "file" or "memory"', '"memory" is a string, but a boolean is required'],
     [
       'config.subjects != "a"',
       'to check whether the list contains an item, write: "a" in config.subjects',
@@ -190,7 +190,7 @@ describe('Condition', () => {
     ['"ORD" not in config.name', 'write config.name contains "ORD"'],
     [
       'state.messages != "many"',
-      'state.messages is a number and "many" is a text, so they cannot be compared',
+      'state.messages is a number and "many" is a string, so they cannot be compared',
     ],
     ['state.bytes < "1GB"', 'cannot be compared'],
     ['config.name != 5', 'write "5" in quotes'],

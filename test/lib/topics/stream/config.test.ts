@@ -129,7 +129,10 @@ describe('buildStream', () => {
       {'no-transform': true, 'transform-source': 'a'},
       '--no-transform and --transform-source contradict each other',
     ],
-    [{mirror: '{"nam":"X"}'}, '--mirror: the JSON has no stream "name"'],
+    [
+      {mirror: '{"nam":"X"}'},
+      '--mirror: the JSON needs a "name" field with the name of the stream',
+    ],
     [{source: ['{bad']}, '--source is not JSON'],
     [{metadata: ['a']}, '"a" is not KEY=VALUE'],
     [{subjects: [',', ' ']}, '--subjects: "," " " names nothing'],

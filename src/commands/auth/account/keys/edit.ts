@@ -46,7 +46,9 @@ export default class AuthAccountKeysEdit extends AccountCommand {
       (claims) => {
         const role = listRoles({...account, claims}).find((one) => one.key === key)
         if (!role) {
-          throw new UsageError(`the key ${key} is not a role: its users have their own permissions`)
+          throw new UsageError(
+            `the key ${key} is not a role, so permissions must be set on each user`,
+          )
         }
 
         if (flags.description !== undefined) role.description = flags.description || undefined

@@ -129,7 +129,9 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
   }
   if (warnedHosts.has(host)) return
   warnedHosts.add(host)
-  reporter.warn(`the certificate of ${host} has only a common name, which Go refuses; ${remedy}`)
+  reporter.warn(
+    `the certificate of ${host} has only a common name, which the Go client rejects; ${remedy}`,
+  )
 }
 
 /** Only ASCII, because some other letters become ASCII in lower case. */

@@ -103,7 +103,7 @@ export function checkVersion(server: string, requirements: Requirement[]): void 
   throw new CliError(
     `the server, version ${server.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
     {
-      hint: 'the required version is in brackets; update the server, or omit these features',
+      hint: 'the required version is in parentheses; upgrade the server, or omit these features',
     },
   )
 }

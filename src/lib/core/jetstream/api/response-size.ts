@@ -77,7 +77,7 @@ export function toLargeResponseError(
   const limit = bytes(getMaxPayload(api))
   return new LargeResponseError(describeError(cause).message, {
     exitCode: ExitCode.Timeout,
-    hint: `${what} may be larger than max_payload (${limit}), which closes a leaf node connection: ${remedy}, or connect to a server of the stream`,
+    hint: `${what} may have exceeded max_payload (${limit}) and disconnected a leaf node: ${remedy}, or connect to a server that hosts the stream`,
     cause,
   })
 }

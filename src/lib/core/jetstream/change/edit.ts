@@ -251,7 +251,7 @@ export type ConfigFile = {
 export function readConfigFile(path: string, fields: Fields, reporter: Reporter): ConfigFile {
   const name = `--config: ${path}`
   const hint = /\.ya?ml$/i.test(path)
-    ? `for a manifest in YAML, \`${shellLine`nats diff -f ${path}`}\` shows the changes, and \`${shellLine`nats apply -f ${path}`}\` makes them`
+    ? `for a YAML manifest, preview the changes with \`${shellLine`nats diff -f ${path}`}\` and apply them with \`${shellLine`nats apply -f ${path}`}\``
     : undefined
   const document = parseDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)

@@ -171,7 +171,7 @@ export function checkFirstSequence(before: StreamConfig, config: StreamConfig): 
   if ((config.first_seq ?? 0) > (before.first_seq ?? 1)) {
     throw new UsageError(
       `the first sequence of ${config.name} cannot be raised: the server would delete the messages below it at its next start`,
-      `keep the first sequence, or check \`${shellLine`nats stream state ${config.name}`}\` and delete them now: ${shellLine`nats stream purge ${config.name} --seq ${config.first_seq!}`}`,
+      `keep the current first sequence. To delete the older messages, check \`${shellLine`nats stream state ${config.name}`}\` and run: ${shellLine`nats stream purge ${config.name} --seq ${config.first_seq!}`}`,
     )
   }
 }

@@ -78,7 +78,7 @@ export class Push implements Listener {
 
     if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
       options.reporter.inform(
-        `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} by itself; to redeliver, run: ${this.reset}`,
+        `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} automatically; to redeliver, run: ${this.reset}`,
       )
     }
 
@@ -149,7 +149,7 @@ export class Push implements Listener {
     this.over = true
     const hint = `redeliver them with: ${this.reset}`
     this.failure.fail(
-      new CliError(`messages of consumer ${this.lookUp.name} were lost in transit`, {hint}),
+      new CliError(`messages from consumer ${this.lookUp.name} were lost in transit`, {hint}),
     )
     return true
   }
@@ -203,7 +203,7 @@ export class Push implements Listener {
 
     this.hasWarned = true
     this.options.reporter.inform(
-      `Consumer ${this.lookUp.name} delivers to ${info.config.deliver_subject}, but its server sees no subscription there: no messages arrive unless that subject is imported here`,
+      `Consumer ${this.lookUp.name} delivers to ${info.config.deliver_subject}, but its server sees no subscriber. Messages will arrive only if this account imports that subject`,
     )
   }
 }

@@ -35,7 +35,7 @@ export async function correctSelection(
   // With a sequence, the server may fail, but it deletes nothing else.
   if (!selection.keep) return selection
   throw new CliError(
-    `--keep needs the permission to read ${info.config.name}: this server miscounts --keep in a stream with deleted messages`,
+    `--keep needs permission to read ${info.config.name}, because this server version counts incorrectly in streams with deleted messages`,
     {
       exitCode: ExitCode.Auth,
       hint: 'nothing was deleted; request the permission, or update the server to 2.15',

@@ -30,7 +30,7 @@ export function refuseOversized(
     `the message with sequence ${sequence} of stream ${stream} is ${bytes(size)}, more than the max_payload of the leaf node (${bytes(limit)})`,
     {
       exitCode: ExitCode.Timeout,
-      hint: 'each attempt to read it closes the leaf node connection: raise max_payload there, or connect to a server of the stream',
+      hint: 'each attempt to read it closes the leaf node connection: raise max_payload there, or connect to a server that hosts the stream',
     },
   )
 }

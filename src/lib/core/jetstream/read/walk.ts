@@ -84,7 +84,7 @@ class Walker {
       if (round === 0) {
         this.receiver.ready?.()
         session.reporter.inform(
-          `Polling ${slice.stream} without a consumer: messages that it deletes quickly are not shown`,
+          `Polling ${slice.stream} without a consumer: messages that are deleted between polls are not shown`,
         )
       }
 

@@ -176,7 +176,7 @@ class Round {
     const names = [...this.identified.values()].map(({server}) => server.name).toSorted()
     return new NotFoundError(
       `none of the --monitor addresses belongs to a server with ${describeSelection(this.question.select ?? {})}`,
-      `the addresses of --monitor belong to ${names.join(', ')}`,
+      `the --monitor addresses belong to ${names.join(', ')}`,
     )
   }
 }

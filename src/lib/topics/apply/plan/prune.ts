@@ -91,8 +91,8 @@ export async function findObsolete(
   )
   if (used.length > 0) {
     throw new UsageError(
-      `the files define consumers of ${joinWithAnd(used.map(formatAssetTitle).sort())}, which --prune would delete`,
-      'add the stream to the files, or remove its consumers from them',
+      `--prune would delete ${joinWithAnd(used.map(formatAssetTitle).sort())}, but the files still define consumers for it`,
+      'add the stream definition, or remove the consumer definitions',
     )
   }
   if (found.length > 0 && kept === 0) {

@@ -71,8 +71,8 @@ function findOverrides(folder: string, all: FileCandidate[], reporter: Reporter)
   if (unclear) {
     // The first release read no subfolders, the second one all of them.
     throw new UsageError(
-      `it is unclear whether to read ${unclear.file}, because -f names only some files in the subfolders of ${folder}`,
-      `add it or its folder with -f; to leave it out, name the files in ${folder} instead of the folder`,
+      `-f is ambiguous: it does not name ${unclear.file}, but names other files in the subfolders of ${folder}`,
+      `to include the file, add it or its folder with -f; to exclude it, list the files in ${folder} instead of the folder`,
     )
   }
 

@@ -91,7 +91,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
   if (twice) {
     throw new UsageError(
       `${quote(source)} would have the target ${quote(twice.subject)} twice; servers reject that`,
-      'see nats auth account mappings ls; to change the weight or cluster, first remove the mapping: nats auth account mappings rm',
+      'to change the weight or cluster, find the mapping with `nats auth account mappings ls` and remove it with `nats auth account mappings rm`',
     )
   }
 
@@ -100,7 +100,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
     if (sum > 100) {
       throw new UsageError(
         `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would add up to ${number(sum)}, but the maximum is 100`,
-        'lower the weight, or see nats auth account mappings ls and remove existing mappings first: nats auth account mappings rm',
+        'lower the weight, or find other mappings with `nats auth account mappings ls` and remove them with `nats auth account mappings rm`',
       )
     }
   }

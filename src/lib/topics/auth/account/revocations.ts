@@ -40,7 +40,7 @@ export function applyRevocationFlags(
   for (const user of undone ?? []) {
     if (!(toKey(user) in revocations)) {
       const hint = `${shellLine`nats auth account info ${account.name}`} lists the revocations`
-      throw new UsageError(`--rm-revocation: there is no revocation of ${quote(user)}`, hint)
+      throw new UsageError(`--rm-revocation: no revocation found for ${quote(user)}`, hint)
     }
     delete revocations[toKey(user)]
   }
@@ -86,9 +86,9 @@ export function findEarliestIssue(account: Account, user: Claims): number {
   const revoked = isForAll ? '*' : user.sub
   const lift = shellLine`nats auth account edit ${account.name} --rm-revocation ${revoked} --operator ${account.operator.name}`
   throw new CliError(
-    `cannot sign user ${quote(user.name ?? user.sub)}: account ${account.name} revokes ${isForAll ? 'all users' : 'it'} until a future time`,
+    `cannot sign user ${quote(user.name ?? user.sub)}: account ${account.name} has revoked ${isForAll ? 'all users' : 'it'}, and the revocation time is in the future`,
     {
-      hint: `wait until ${dateTime(new Date(until * 1000))}, or lift the revocation, which makes old credentials valid again: ${lift}`,
+      hint: `wait until ${dateTime(new Date(until * 1000))}, or remove the revocation (old credentials become valid again): ${lift}`,
     },
   )
 }

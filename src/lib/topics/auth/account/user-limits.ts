@@ -223,7 +223,7 @@ export function checkRoleTags(
       const prefix = `${name.toLowerCase()}:`
       if ((account ? accountTags : tags).some((tag) => tag.startsWith(prefix))) continue
       throw new UsageError(
-        `the role ${role} denies ${quote(subject)}, and the ${account ? 'account' : 'user'} has no tag ${prefix}…`,
+        `the role ${role} has the deny rule ${quote(subject)}, which requires the ${account ? 'account' : 'user'} to have a tag ${prefix}…`,
         `add it: --tags ${prefix}VALUE`,
       )
     }

@@ -28,7 +28,7 @@ export function checkNameForRole(
 
   const refuse = (problem: string) =>
     new CliError(
-      `the role has {{name()}} in a subject, and ${problem}; let --command print a "name"`,
+      `the role uses {{name()}} in a subject, but ${problem}; add a "name" field to the output of --command`,
     )
   if (isPlaceholder(name)) throw refuse('the client has no name')
 

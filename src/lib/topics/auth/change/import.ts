@@ -59,7 +59,7 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
   if (!account) {
     const hint = `import the account first, or run: ${shellLine`nats auth account pull ${key} --save`}`
     throw new NotFoundError(
-      `operator ${operator.name} does not have the account of this user`,
+      `this user's account does not belong to operator ${operator.name}`,
       hint,
     )
   }

@@ -199,7 +199,7 @@ export function checkRenaming(subject: string, local: string): void {
   const hasFullWildcard = (text: string) => text.split('.').at(-1) === '>'
   if (hasFullWildcard(subject) !== hasFullWildcard(local)) {
     throw new UsageError(
-      `--local ${quote(local)} and ${quote(subject)} must both end with >, or neither`,
+      `--local ${quote(local)} and ${quote(subject)} do not match: only one of them ends with >`,
     )
   }
 
@@ -212,7 +212,7 @@ export function checkRenaming(subject: string, local: string): void {
   if (used.length !== wildcards.length || wildcards.some((_, i) => !used.includes(i + 1))) {
     throw new UsageError(
       `--local ${quote(local)} must use each * of ${quote(subject)} once`,
-      'write * for each, or $1, $2 … to change their order',
+      'write * for each wildcard, or $1, $2 … to change their order',
     )
   }
 }

@@ -71,7 +71,7 @@ export function readJwt<T>(
     throw fail(`the JWT does not contain the public key of its ${subject}`)
   }
   if (!signer.includes(kindOfKey(String(claims.iss)) ?? '')) {
-    throw fail('the JWT is signed with a wrong key')
+    throw fail('the JWT is signed with the wrong type of key')
   }
 
   const signed = isVersion1(claims) ? payload : parts.slice(0, 2).join('.')

@@ -11,9 +11,9 @@ import {type Account, isTrusted, type Operator} from '../store/store.ts'
  */
 export function serverConfig(operator: Operator, accounts: Account[], folder?: string): string {
   if (!accounts.some(isSystem)) {
-    throw new CliError(`the store has no system account of operator ${operator.name}`, {
+    throw new CliError(`the store has no system account for operator ${operator.name}`, {
       hint: operator.claims.nats.system_account
-        ? 'restore the operator with its accounts: nats auth operator restore'
+        ? 'restore the operator and its accounts: nats auth operator restore'
         : `add one: ${shellLine`nats auth init ${operator.name}`}`,
     })
   }

@@ -183,10 +183,10 @@ export function findPlainSigner(account: Account, preferred?: string): KeyPair {
   if (keys.length > 0) return signerAmong(keys, `account ${account.name}`)
 
   const hint = account.claims.nats.signing_keys?.length
-    ? 'give the user one of its roles: --key ROLE'
+    ? "choose one of the account's roles with --key ROLE"
     : `add one: ${shellLine`nats auth account edit ${account.name}`}`
   throw new CliError(
-    `account ${account.name} has no signing key without a role, and its operator requires one`,
+    `the operator requires signing keys, but account ${account.name} has no signing key without a role`,
     {hint},
   )
 }

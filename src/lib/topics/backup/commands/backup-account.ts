@@ -119,7 +119,9 @@ export abstract class BackupAccountCommand extends NatsCommand {
       .sort()
       .filter((name) => !streams.includes(name))
     if (others.length > 0) {
-      this.warn(`${target} also contains ${others.join(', ')}, which the account no longer has`)
+      this.warn(
+        `${target} also contains backups of streams that are no longer in the account: ${others.join(', ')}`,
+      )
     }
   }
 }

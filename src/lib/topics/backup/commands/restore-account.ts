@@ -192,7 +192,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
       this.log(`Skipping Stream "${name}", which exists`)
       if (isUnrelated) {
         this.warn(
-          `Stream ${name} lacks the messages of the backup: newer messages already use their sequences`,
+          `Stream ${name} is missing the messages from the backup, because newer messages already use their sequences`,
         )
       }
       const missing = consumers
@@ -200,7 +200,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
         : []
       if (missing.length > 0) {
         this.warn(
-          `Stream ${name} lacks these consumers of the backup: ${shortList(missing).join(', ')}`,
+          `Stream ${name} is missing these consumers from the backup: ${shortList(missing).join(', ')}`,
         )
       }
       skipped.push(folder)

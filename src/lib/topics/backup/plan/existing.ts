@@ -39,7 +39,7 @@ export async function findExisting(
 
   const hasNewer = info.state.messages > 0 && isAfter(info.state.last_ts, backup)
   const error = conflict(
-    `Stream "${name}" already exists, and is incomplete, as after an interrupted restore: it has ${counted(info.state.messages, 'message')}, and lacks the end of the backup`,
+    `Stream "${name}" already exists, but is incomplete: it has ${counted(info.state.messages, 'message')}, and the end of the backup is missing. An earlier restore may have been interrupted`,
     `check with \`${shellLine`nats stream info ${name}`}\` that no other restore is adding messages, ${describeRemoval(backup, hasNewer)}`,
   )
   return {isPartial: true, error}

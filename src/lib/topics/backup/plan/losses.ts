@@ -95,6 +95,6 @@ export function refuseLosingFailed({config}: BackupDescription, count: number): 
       : KEEP_ALL
   return new CliError(
     `Stream ${config.name} would lose ${counted(count, 'failed message')}; nothing was restored`,
-    {hint: `${keep}; --force accepts the loss`},
+    {hint: `${keep}; use --force to restore anyway`},
   )
 }

@@ -365,7 +365,7 @@ function setSwitch(given: Given, name: string, isOn: boolean): void {
 function requireOneSubject([subject, ...more]: string[]): string {
   const hint = 'see: nats bench --help'
   if (subject === undefined) throw new UsageError('the subject is missing', hint)
-  if (more.length > 0) throw new UsageError('there is more than one subject', hint)
+  if (more.length > 0) throw new UsageError('only one subject is allowed', hint)
   return subject
 }
 

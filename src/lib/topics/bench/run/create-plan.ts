@@ -42,12 +42,12 @@ export function createPlan(
   const size = payloadSize ?? options.size ?? (receives ? 0 : SIZE)
   if (size < least) {
     throw new UsageError(
-      `--size must be at least ${least} bytes, because each message contains its number`,
+      `--size must be at least ${least} bytes, because each message must contain a sequence number`,
     )
   }
   if (least > 0 && payloadSize !== undefined) {
     throw new UsageError(
-      '--payload cannot be used, because each message contains its number; give --size',
+      '--payload cannot be used, because each message must contain a sequence number; use --size',
     )
   }
 
@@ -108,7 +108,7 @@ function checkAssertions({assert: texts, 'find-rate': findRate}: BenchOptions) {
   for (const {text, name, relative} of (texts ?? []).map(parseAssertion)) {
     if (relative) {
       throw new UsageError(
-        `--assert ${quote(text)} compares with another result`,
+        `--assert ${quote(text)} needs another result to compare with`,
         'save both with --json, and use nats bench compare',
       )
     }

@@ -410,7 +410,7 @@ class Bench {
     await Promise.all(this.groups.map((group) => group.close()))
     const closing = this.setup.close?.()
     if (closing && !(await this.finishesInTime(closing))) {
-      this.host.reporter.inform('The consumers of the benchmark may be left on the server')
+      this.host.reporter.inform("The benchmark's consumers may be left on the server")
     }
   }
 }

@@ -61,7 +61,7 @@ export async function reconfigure(
   await checkDeletable(found, `${what} must be created again for ${setting}`, context)
   const consumers = state.consumer_count ? ` and ${counted(state.consumer_count, 'consumer')}` : ''
   reporter.inform(
-    `Deleting ${what} of an earlier benchmark, with ${counted(state.messages, 'message')}${consumers}, to create it with ${setting}`,
+    `Deleting ${what} from an earlier benchmark (${counted(state.messages, 'message')}${consumers}) to recreate it with ${setting}`,
   )
   await deleteStream(api, config.name, announcement)
   return createAndWait(toWanted(withoutServerMetadata(wanted), plan), what, context)

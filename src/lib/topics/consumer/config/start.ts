@@ -72,7 +72,7 @@ export async function correctStart(
   }
 
   reporter.inform(
-    `The consumer starts at sequence ${sequence}, the first since ${start}: with a start time, the server could pick the wrong message`,
+    `The consumer starts at sequence ${sequence}, the first message since ${start}, because this server may resolve a start time incorrectly`,
   )
   return {...rest, deliver_policy: 'by_start_sequence', opt_start_seq: sequence}
 }

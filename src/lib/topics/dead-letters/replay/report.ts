@@ -164,7 +164,7 @@ export function warnOfLeftovers({left, isHolding}: Replayed, reporter: Reporter)
   }
   if (isHolding) {
     reporter.inform(
-      `Stream ${HELD_STREAM} keeps the originals of remaining dead letters for the next replay`,
+      `The original messages of the remaining dead letters are kept in stream ${HELD_STREAM} for the next replay`,
     )
   }
 }

@@ -56,7 +56,7 @@ export async function findEarlierCopies(copies: Copy[], reporter: Reporter): Pro
     const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
     if (from > first) {
       reporter.inform(
-        `Looking for already replayed copies only in the newest ${counted(most, 'message')} of ${config.name}`,
+        `Only the newest ${counted(most, 'message')} in ${config.name} are checked for duplicates from an earlier replay`,
       )
     }
     for (const copy of await searchStream(wanted, {from, to: state.last_seq}, reporter)) {

@@ -38,10 +38,11 @@ export function findPublishSubject(
 
   const cause = isCopying ? 'received it from a source or transform' : 'has a subject transform'
   throw refuse(
-    `cannot tell on which subject ${quote(subject)} was published, because stream ${config.name} ${cause}`,
-    [...routes.gaps, 'name the subject with --to, and select its messages with --subject'].join(
-      '; ',
-    ),
+    `cannot determine the original subject of ${quote(subject)}, because stream ${config.name} ${cause}`,
+    [
+      ...routes.gaps,
+      'use --subject to select the messages, and --to to set the subject to publish to',
+    ].join('; '),
   )
 }
 

@@ -48,7 +48,7 @@ export function refuseAll(words: string[], {force}: {force?: boolean}): void {
   if (force && word) {
     throw new UsageError(
       `--force does not accept the pattern '${word}'`,
-      "write '?*' to select everything, or leave out --force",
+      "to select everything without confirmation, use the pattern '?*'; otherwise omit --force",
     )
   }
 }

@@ -294,7 +294,7 @@ export function parseSource(flag: string, text: string): StreamSource {
   if (isObject(source) && typeof source.name === 'string' && source.name) {
     return normalise(expandDomain(source), SOURCE_FIELDS) as StreamSource
   }
-  throw new UsageError(`${flag}: the JSON has no stream "name"`)
+  throw new UsageError(`${flag}: the JSON needs a "name" field with the name of the stream`)
 }
 
 /** The headings in the help of `stream add`, `edit` and `copy`. */

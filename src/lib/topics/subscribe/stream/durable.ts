@@ -107,7 +107,7 @@ export function limitBackup({config}: ConsumerInfo, count: number, reporter: Rep
   if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
 
   reporter.inform(
-    `The backup ends after at most ${counted(max, 'message')}, the max ack pending of the consumer`,
+    `The backup is limited to ${counted(max, 'message')} by the consumer's max ack pending`,
   )
   return max
 }
@@ -133,7 +133,7 @@ export function checkPushCount(
       'use --terminate-at-end instead of --count, or a pull consumer',
     )
   }
-  reporter.warn(`${cause}: each uses up a delivery (max deliver is ${max})`)
+  reporter.warn(`${cause}: each one counts as a delivery attempt (max deliver is ${max})`)
 }
 
 export type DurableOptions = {

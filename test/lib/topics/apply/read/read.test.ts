@@ -365,7 +365,7 @@ streams:
         'f/more/t.yaml': 'streams: [{name: T}]',
       }
       expect((await readFiles(files, {}, ['f', 'f/envs/prod.yaml'])).error).toContain(
-        'whether to read f/more/t.yaml',
+        'it does not name f/more/t.yaml',
       )
       expect((await readFiles(files, {}, ['f', 'f/more', 'f/envs/prod.yaml'])).wanted.size).toBe(2)
     })

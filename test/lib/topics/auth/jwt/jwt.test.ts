@@ -55,7 +55,7 @@ describe('a JWT', () => {
     ],
     [forged({nats: {type: '__proto__'}}), 'the JWT has the unknown type "__proto__"'],
     [forged({sub: user.getPublicKey()}), 'the JWT does not contain the public key of its account'],
-    [forged({iss: user.getPublicKey()}), 'the JWT is signed with a wrong key'],
+    [forged({iss: user.getPublicKey()}), 'the JWT is signed with the wrong type of key'],
     [
       signJwt({...claims, nats: {type: 'user'}, sub: user.getPublicKey()}, account),
       'it is the JWT of a user, not of an account',

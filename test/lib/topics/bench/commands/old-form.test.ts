@@ -147,7 +147,7 @@ describe('the old form of bench', () => {
     ['foo --js', 'no publishers or subscribers', 'give --pub 1, --sub 1 or both'],
     ['foo --request', 'no publishers or subscribers', 'give --pub 1'],
     ['--pub 1', 'the subject is missing', 'see: nats bench --help'],
-    ['foo bar --pub 1', 'there is more than one subject', 'see: nats bench --help'],
+    ['foo bar --pub 1', 'only one subject is allowed', 'see: nats bench --help'],
     ['foo --pub', '--pub needs a value', undefined],
     ['foo --pub 1 --js=on', '--js takes only =true or =false', undefined],
     [

@@ -70,7 +70,7 @@ export async function waitForMove(
   if (step === undefined) return servers
 
   throw new CliError(
-    `the move of ${group.title} has not ended after ${goDuration(timeout)}: ${step}`,
+    `the move of ${group.title} did not finish within ${goDuration(timeout)}: ${step}`,
     {
       exitCode: ExitCode.Timeout,
       hint: 'the move continues; start the servers that are down, or raise --wait to wait longer',

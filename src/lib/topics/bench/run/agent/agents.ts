@@ -190,7 +190,7 @@ export class Agents {
     return new CliError(`${wanted} needed; found within ${goDuration(timeout)}: ${found}`, {
       exitCode: ExitCode.Timeout,
       hint: sorted.every(isSame)
-        ? 'start nats bench agent on each load machine; check --timeout and --control-context'
+        ? 'start `nats bench agent` on each machine that generates load; check --timeout and --control-context'
         : 'install the same version of nats on all machines, and restart their agents',
     })
   }
