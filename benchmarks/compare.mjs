@@ -93,7 +93,8 @@ const COMMANDS = [
   // After the backup, which fails if a consumer that the Go client has left expires meanwhile.
   {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
   {args: ['kv', 'ls', 'CONFIG']},
-  {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress']},
+  // On a busy cluster, an acknowledgement can take longer than the default timeout.
+  {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress', '--timeout', '1m']},
   {args: ['object', 'get', 'FILES', 'object', '--output', 'copy', '--force', '--no-progress']},
 ]
 

@@ -26,6 +26,9 @@ export const ROUNDS = Number(process.env.ROUNDS ?? 3)
 export const folder = mkdtempSync(join(tmpdir(), 'nats-bench-'))
 const cache = process.env.XDG_CACHE_HOME || join(homedir(), '.cache')
 export const env = {...process.env, HOME: folder, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: cache}
+// Node reads these certificates at every start, which can take longer than a short command.
+delete env.NODE_EXTRA_CA_CERTS
+
 const running = new Set()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
