@@ -51,8 +51,9 @@ export default class KvEdit extends BucketEditCommand {
       throw new Exit(ExitCode.Different, error.result)
     })
     const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
-    if (lag > 0)
+    if (lag > 0) {
       this.warn(`the mirror had not yet copied ${counted(lag, 'message')} from its origin`)
+    }
     if (isUnfinished && !renames) {
       const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
       this.warn(
