@@ -99,7 +99,7 @@ function checkStore(store: StreamInfo): void {
       `stream ${name} subscribes to the dead letter subjects, but does not keep the messages: ${defect}`,
       {
         exitCode,
-        hint: `only one stream can store dead letters: change that setting, or remove the subjects under ${CONSUMER_ADVISORIES} from the stream and run setup again`,
+        hint: `two streams cannot store the same subjects: change that setting, or remove the subjects under ${CONSUMER_ADVISORIES} from the stream and run setup again`,
       },
     )
   }

@@ -56,7 +56,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       throw new CliError(
         this.changes.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`),
         {
-          hint: `to keep the messages, run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or ${shellLine`nats stream edit ${stream} --replicas 3`} (if the account allows replicas). To delete them, use --force`,
+          hint: `to keep the messages, run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or first add replicas if the account allows them: ${shellLine`nats stream edit ${stream} --replicas 3`}; --force deletes the messages`,
         },
       )
     }

@@ -88,7 +88,7 @@ export function archivePath(folder: string): string {
   if (!existsSync(oldPath)) return newPath
 
   throw new CliError(`${folder} has two archives, ${NEW_ARCHIVE} and ${ARCHIVE}`, {
-    hint: `keep only the archive that matches ${DESCRIPTION} in the folder`,
+    hint: `move the archive that does not match ${DESCRIPTION} to another folder`,
   })
 }
 

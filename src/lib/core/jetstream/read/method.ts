@@ -64,7 +64,7 @@ export async function chooseGetter(
   if (retention === 'unknown') {
     if (!isRecent) {
       reporter.warn(
-        `${denial}: if ${stream} is an interest stream, reading deletes messages that no consumer needs`,
+        `${denial}: if ${stream} is an interest stream, reading deletes its failed messages`,
       )
     }
     return undefined

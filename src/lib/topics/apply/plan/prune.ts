@@ -91,7 +91,7 @@ export async function findObsolete(
   )
   if (used.length > 0) {
     throw new UsageError(
-      `--prune would delete ${joinWithAnd(used.map(formatAssetTitle).sort())}, but the files still define consumers for it`,
+      `--prune would delete ${joinWithAnd(used.map(formatAssetTitle).sort())}, for which the files still define consumers`,
       'add the stream definition, or remove the consumer definitions',
     )
   }

@@ -58,10 +58,7 @@ export function planUserImport(operator: Operator, imported: Imported): PlannedI
   const account = listAccounts(operator).find(({claims}) => claims.sub === key)
   if (!account) {
     const hint = `import the account first, or run: ${shellLine`nats auth account pull ${key} --save`}`
-    throw new NotFoundError(
-      `this user's account does not belong to operator ${operator.name}`,
-      hint,
-    )
+    throw new NotFoundError(`this user's account was not found in operator ${operator.name}`, hint)
   }
 
   const {name, differences, stored} = compare(listUsers(account), imported, 'user')
