@@ -6,17 +6,14 @@ import {execFileSync, spawnSync} from 'node:child_process'
 import {resolve} from 'node:path'
 import {performance} from 'node:perf_hooks'
 import {newestNode} from '../scripts/build/newest-node.mjs'
-import {BIN, compileExecutable, folder as home, median, startServer} from './lab.mjs'
+import {BIN, compileExecutable, env as inherited, median, startServer} from './lab.mjs'
 import {commandFor} from './runtime.mjs'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 60)
 const OTHER = process.env.COMPARE && resolve(process.env.COMPARE)
 
 const {url, close} = await startServer()
-// Node 20 reads the certificates of NODE_EXTRA_CA_CERTS at every start, which takes it longer than
-// starting.
-const {NODE_EXTRA_CA_CERTS: _, ...inherited} = process.env
-const env = {...inherited, HOME: home, XDG_CONFIG_HOME: '', XDG_CACHE_HOME: '', NATS_URL: url}
+const env = {...inherited, XDG_CACHE_HOME: '', NATS_URL: url}
 for (const line of [
   'stream add ORDERS --subjects orders --defaults',
   'kv add CONFIG',
