@@ -13,6 +13,7 @@ const USERS = {
   push: [...CONSUMERS, ...api('CONSUMER.CREATE.*.*'), '$JS.FC.>'],
   stuck: CONSUMERS,
   noflow: api('>'),
+  noinfo: [...api('INFO', 'CONSUMER.>'), '$JS.FC.>'],
   unfiltered: [...api('STREAM.INFO.*', 'CONSUMER.CREATE.*.*', 'CONSUMER.DELETE.>'), '$JS.FC.>'],
   direct: [...WRITES, ...api('DIRECT.GET.>')],
   leader: [...WRITES, ...api('STREAM.MSG.GET.*')],
@@ -242,4 +243,21 @@ test('a replicated bucket is read from its leader, if that is permitted and want
     await as(user, first)(`kv put R k ${user}`)
     expect(await as(user, first)('kv get R k --raw')).toMatchObject({stdout: user, code: 0})
   }
+})
+
+test('an older server and an unknown retention policy cause a warning about failed messages', async () => {
+  const old = await startServer({version: '2.9', jetstream: true, config})
+  await as('admin', old).each([
+    'stream add JOBS --subjects jobs --retention interest --defaults',
+    'consumer add JOBS WORKER --pull --defaults',
+    'pub jobs one --jetstream',
+  ])
+
+  const line = 'sub --stream JOBS --all --raw --count 1'
+  expect(await as('noinfo', old)(line)).toMatchObject({
+    code: 0,
+    stdout: 'one\n',
+    stderr: expect.stringContaining('reading deletes its failed messages'),
+  })
+  expect((await as('admin', old)(line)).stderr).not.toContain('deletes')
 })
