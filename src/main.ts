@@ -1,5 +1,6 @@
 import {chooseExitCode, type Ending} from '#core/base/compat.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
+import {exitProcess} from '#core/output/exit.ts'
 import {writePlainError} from '#core/output/plain-error.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import {isErrorTerminal, leaveTerminal} from '#core/output/terminal.ts'
@@ -28,7 +29,10 @@ let index: Index | undefined
 /** Runs the command line of this process, and ends it. */
 export async function start(): Promise<void> {
   process.on('exit', leaveTerminal)
-  process.exit(await main(process.argv.slice(2)))
+  const ending = toEnding(await runLine(process.argv.slice(2)))
+  // A plugin or the command of `server exec` can exit with 130 for reasons of its own.
+  if (ending.kind === 'passed on' && !ending.gotSigint) process.exit(ending.exitCode)
+  exitProcess(chooseExitCode(ending))
 }
 
 /**
@@ -44,9 +48,11 @@ const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
  * @returns the exit code
  */
 export async function main(argv: string[], session?: ShellSession): Promise<number> {
-  const ending = await runLine(argv, session)
-  return chooseExitCode(typeof ending === 'number' ? {exitCode: ending} : ending)
+  return chooseExitCode(toEnding(await runLine(argv, session)))
 }
+
+const toEnding = (ending: Ending | number): Ending =>
+  typeof ending === 'number' ? {exitCode: ending} : ending
 
 async function runLine(argv: string[], session?: ShellSession): Promise<Ending | number> {
   try {

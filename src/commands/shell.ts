@@ -6,6 +6,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, readOnly} from '#core/flags/flags.ts'
 import {openStdin, readLines} from '#core/message/stdin.ts'
 import {toExitCode} from '#core/os/signals.ts'
+import {exitProcess} from '#core/output/exit.ts'
 import type {LineEditor} from '#core/output/prompt/line-editor.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {writeError} from '#core/output/stdout.ts'
@@ -56,7 +57,7 @@ export default class ShellCommand extends NatsCommand {
     // prompt.
     this.interruption.passTo((signal) => {
       if (!shell.isRunning && !(isInteractive && signal === 'SIGINT')) {
-        process.exit(toExitCode(signal))
+        exitProcess(toExitCode(signal))
       }
     })
 

@@ -139,7 +139,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     // Our own program ends the process now, and a late signal must not change its exit code.
     if (!program) interruption.stopListening()
     const isOutputComplete = closeQueues()
-    if (ending && (isOutputComplete || signalCode === undefined)) return ending
+    const {gotSigint} = interruption
+    if (ending && (isOutputComplete || signalCode === undefined)) return {...ending, gotSigint}
     return {goClient: command.ctor.goClient, exitCode: signalCode!}
   }
 

@@ -42,6 +42,8 @@ export type Ending = {
   kind?: EndingKind
   /** 128 + the number of the signal after which the command drained. */
   signalCode?: number
+  /** Whether SIGINT has arrived, also if the command left it to a program. */
+  gotSigint?: boolean
   /** What a successful command has returned. */
   result?: unknown
 }

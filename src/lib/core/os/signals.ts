@@ -90,6 +90,7 @@ export class Interruption {
   readonly expired = new Promise<number>((resolve) => {
     this.expire = resolve
   })
+  gotSigint = false
   /** How long (ms) draining may take. */
   grace = GRACE_MS
   /** Receives SIGHUP, which then does not interrupt the command. */
@@ -119,6 +120,7 @@ export class Interruption {
   }
 
   private receive(signal: keyof typeof CODES): void {
+    this.gotSigint ||= signal === 'SIGINT'
     if (signal === 'SIGHUP' && this.onHangup) this.onHangup()
     else if (this.handOver) this.handOver(signal)
     else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) this.drain()

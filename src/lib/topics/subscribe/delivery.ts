@@ -46,7 +46,7 @@ export async function openDelivery(
   subjects: string[],
   flags: SubscribeFlags,
 ): Promise<MessagePipeline> {
-  const {interrupt, reporter} = host
+  const {interrupt} = host
   const printing = await host.codecs.printing(
     hidesBodies(flags) ? {...flags, decode: 'none'} : flags,
     printedKind(flags),
@@ -66,7 +66,7 @@ export async function openDelivery(
   const backupOrWorker = backup ?? worker
   const {sink, result} = backupOrWorker
     ? {sink: backupOrWorker, result: () => backup?.result}
-    : await openSink(flags, printing, output, reporter, acknowledger)
+    : await openSink(flags, printing, output, host, acknowledger)
 
   const parts = {host, flags, limits, stop, filter, output, acknowledger, backup, worker, result}
   return {sink, limits, stop, finish: (receiving) => finish(receiving, parts)}

@@ -2,9 +2,9 @@ import {followsGoClient} from '#core/base/compat.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
-import type {Reporter} from '#core/output/reporter.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 import {readsStream, type SubscribeFlags} from './flags.ts'
+import type {SubscribeEnvironment} from './host.ts'
 import type {ReportResult} from './report.ts'
 import {
   AcknowledgingWriter,
@@ -25,7 +25,7 @@ export async function openSink(
   flags: SubscribeFlags,
   printing: Printing,
   output: OutputStream,
-  reporter: Reporter,
+  {reporter, interrupt}: SubscribeEnvironment,
   acknowledger?: Acknowledger,
 ): Promise<OpenSink> {
   const {json = false, translate} = flags
@@ -51,7 +51,7 @@ export async function openSink(
 
   if (translate === undefined) return {sink: writer}
   const {TranslatingSink} = await import('./translate.ts')
-  return {sink: new TranslatingSink(translate, writer, reporter)}
+  return {sink: new TranslatingSink(translate, writer, reporter, interrupt)}
 }
 
 async function openWriter(

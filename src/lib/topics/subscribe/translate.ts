@@ -1,4 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
 import {Translation} from '#core/message/program.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -15,6 +16,7 @@ export class TranslatingSink implements MessageSink {
   private readonly translation: Translation
   private readonly writer: Writer
   private readonly reporter: Reporter
+  private readonly interrupt: AbortSignal
   private readonly stop = new AbortController()
   private queue: Received[] = []
   private queued = 0
@@ -25,10 +27,11 @@ export class TranslatingSink implements MessageSink {
   busy: Promise<void> | undefined
   private release: () => void = () => {}
 
-  constructor(command: string, writer: Writer, reporter: Reporter) {
+  constructor(command: string, writer: Writer, reporter: Reporter, interrupt: AbortSignal) {
     this.translation = new Translation(command)
     this.writer = writer
     this.reporter = reporter
+    this.interrupt = interrupt
   }
 
   message(frame: Frame, details: Details): void {
@@ -70,11 +73,18 @@ export class TranslatingSink implements MessageSink {
     )
   }
 
+  /** Ctrl+C also kills the program, whose exit can be reported just before our own signal. */
+  private async isInterrupted(): Promise<boolean> {
+    await delay(1)
+    return this.interrupt.aborted
+  }
+
   private async work(): Promise<void> {
     for (let received = this.queue.shift(); received; received = this.queue.shift()) {
       const {message} = received
       const size = message.data.length
       const {stdout, failure} = await this.translation.run(message, this.stop.signal)
+      if (failure && (await this.isInterrupted())) this.stop.abort()
 
       if (this.stop.signal.aborted) {
         this.queue.unshift(received)
