@@ -218,3 +218,49 @@ test('--ack without a stream acknowledges messages that a push consumer sends to
   expect(code).toBe(0)
   expect(await info('plain')).toMatchObject({num_ack_pending: 0, ack_floor: {stream_seq: 10}})
 })
+
+describe.each(['pull', 'push'] as const)('-T without acknowledgements on a %s consumer', (kind) => {
+  let consumers = 0
+  /** Returns a function that reads a new consumer of 10 messages to its end. */
+  async function createReader(max_ack_pending: number) {
+    const stream = `BACKLOG-${kind}-${++consumers}`
+    await client.createStream(stream)
+    await client.storeNumbers(`${stream.toLowerCase()}.a`, 10)
+    const mode = kind === 'push' ? `--target to.${stream}` : '--pull'
+    await nats(
+      `consumer add ${stream} C ${mode} --ack explicit --wait 1h --max-pending=${max_ack_pending} --defaults`,
+    )
+    return (flags: string) => nats(`sub --stream ${stream} --durable C -T ${flags}`)
+  }
+  const WARNING = /WARNING: .* has 6 more messages, .* run: nats (.*)/
+
+  test.each(['--no-ack --raw', '--no-ack --json', '--no-ack --count 8', '--report-subjects'])(
+    'stops at max ack pending with %s, and names a command for the whole backlog',
+    async (flags) => {
+      const {stderr, code} = await (await createReader(4))(flags)
+      expect({stderr, code}).toEqual({stderr: expect.stringMatching(WARNING), code: 0})
+      expect((await nats(`${WARNING.exec(stderr)![1]} --raw`)).stdout).toBe(numbers(10))
+    },
+  )
+
+  test('does not wait for the redelivery of messages that are already pending', async () => {
+    const read = await createReader(4)
+    expect((await read('--no-ack --count 1')).stderr).not.toContain('WARNING')
+    expect(await read('--no-ack')).toMatchObject({stderr: expect.stringMatching(WARNING), code: 0})
+  })
+
+  test.each([
+    [10, '--no-ack'],
+    [-1, '--no-ack'],
+    [4, '--ack'],
+  ])('reads everything with a max ack pending of %d and %s', async (max, flag) => {
+    const {stdout, stderr} = await (await createReader(max))(`--raw ${flag}`)
+    expect(stdout).toBe(numbers(10))
+    expect(stderr).not.toContain('WARNING')
+  })
+})
+
+test('--json does not hide that an existing consumer ignores a starting point', async () => {
+  const {stderr} = await nats(['sub', ...(await consumer('start', 'pull')), '-T', '--last', '-j'])
+  expect(stderr).toContain('--last is ignored')
+})

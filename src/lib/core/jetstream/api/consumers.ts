@@ -2,6 +2,7 @@ import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
+import {isTime} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
@@ -204,3 +205,13 @@ export function listFilters({filter_subject: one, filter_subjects: several}: Con
   if (one) return [one]
   return several?.length ? several : ['>']
 }
+
+/** Whether a consumer delivers no new message until another one is acknowledged. */
+export function isAtMaxAckPending({config, num_ack_pending: count = 0}: ConsumerInfo): boolean {
+  const limit = config.max_ack_pending ?? 0
+  return limit > 0 && count >= limit
+}
+
+/** Servers forget the time of the last delivery when they restart. */
+export const isLastDeliveryUnknown = ({delivered}: ConsumerInfo): boolean =>
+  Boolean(delivered?.consumer_seq) && !isTime(delivered?.last_active)

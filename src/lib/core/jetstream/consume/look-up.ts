@@ -3,7 +3,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {goDuration, number} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
-import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
+import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {consumerProblems} from '../health/consumer.ts'
 import {SHORT_TOKENS} from '../read/protocol/delivery.ts'
@@ -165,3 +165,7 @@ export async function explainFilters(
   const words = [stream, name, ...(found.correction ?? ['--filter', 'SUBJECT'])]
   return `${found.text} (change it: ${shellLine`nats consumer edit ${words}`})`
 }
+
+/** Whether a consumer has no new messages, or with `untilBlocked`, may not deliver them. */
+export const isAtEnd = (info: ConsumerInfo, untilBlocked = false): boolean =>
+  !info.num_pending || (untilBlocked && isAtMaxAckPending(info))

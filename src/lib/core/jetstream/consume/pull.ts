@@ -23,6 +23,7 @@ import {
   createConsumerLookup,
   describeKeptPin,
   explainFilters,
+  isAtEnd,
   type LookUp,
   lateError,
 } from './look-up.ts'
@@ -34,6 +35,8 @@ const NEAR_MS = 50
 const OUTAGE_MS = 30_000
 /** The duration of a request if the reader may have to drain. */
 const DRAIN_REQUEST_MS = 1000
+/** The same if it may reach max ack pending, where the server does not answer `no_wait`. */
+const BLOCKED_REQUEST_MS = 100
 const UNSEEN_HINT =
   'this user is not permitted to look up the consumer: check its name, or create it with `nats consumer add`'
 
@@ -44,6 +47,8 @@ export type PullOptions = {
   timeout: number
   /** Ends when the consumer has no more messages. */
   untilEmpty?: boolean
+  /** With `untilEmpty`: also ends at max ack pending, because the reader does not acknowledge. */
+  untilBlocked?: boolean
   interrupt?: AbortSignal
   /**
    * Ends after the open request. That is not cancelled, because the server counts a delivery before
@@ -194,10 +199,14 @@ export class Pull implements Listener {
     const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {
       wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
-      timeLeft: Math.min(this.waitLimit.left, options.drain ? DRAIN_REQUEST_MS : Infinity),
+      timeLeft: Math.min(
+        this.waitLimit.left,
+        options.drain ? DRAIN_REQUEST_MS : Infinity,
+        options.untilBlocked ? BLOCKED_REQUEST_MS : Infinity,
+      ),
       maxPayload,
       window,
-      noWait: options.untilEmpty,
+      noWait: options.untilEmpty && !options.untilBlocked,
       single: api.isForeign,
     })
     this.maxSilence = maxSilence
@@ -313,7 +322,7 @@ export class Pull implements Listener {
       const info = await this.lookUp.look()
       if (info === 'gone') throw this.gone()
       if (info === 'denied') this.over = received === 0 || received === receivedWhenEmpty
-      else if (info !== 'silent') this.over = !info.num_pending
+      else if (info !== 'silent') this.over = isAtEnd(info, this.options.untilBlocked)
     }
 
     if (!this.over) await delay(RETRY_MS)

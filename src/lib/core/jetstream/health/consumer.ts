@@ -1,7 +1,7 @@
 import {largest, minus} from '#core/base/integers.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
 import {counted, isTime, localTime, number, serverClock} from '#core/output/human.ts'
-import {type ConsumerInfo, isPush} from '../api/consumers.ts'
+import {type ConsumerInfo, isAtMaxAckPending, isPush} from '../api/consumers.ts'
 import {clusterProblems, critical, type HealthProblem, isLeftToExpire, warning} from './health.ts'
 
 /**
@@ -41,9 +41,9 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
  * a warning, and only if other messages have to wait.
  */
 function blocked(info: ConsumerInfo): HealthProblem[] {
-  const {config, num_ack_pending: unacknowledged = 0, num_pending: pending = 0} = info
+  if (!isAtMaxAckPending(info)) return []
+  const {config, num_pending: pending = 0} = info
   const limit = config.max_ack_pending ?? 0
-  if (limit <= 0 || unacknowledged < limit) return []
   const isWorking = isAcknowledging(info)
   if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
   const evidence = `is blocked: max ack pending (${number(limit)}) reached`

@@ -1,16 +1,20 @@
 import {UsageError} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   consumerInfo,
   consumerInfoIfPermitted,
+  isAtMaxAckPending,
   isPush,
 } from '#core/jetstream/api/consumers.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {sendConsumer} from '#core/jetstream/api/destructive/requests.ts'
+import {isAtEnd} from '#core/jetstream/consume/look-up.ts'
 import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
 import {Pull} from '#core/jetstream/consume/pull.ts'
 import {Push} from '#core/jetstream/consume/push.ts'
+import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {deliverPolicy} from '#core/jetstream/read/temporary.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -63,13 +67,13 @@ export async function openDurable(
       `${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`,
     )
     if (ignored) {
-      reporter.notice(
+      reporter.inform(
         `The consumer exists and continues from its position: --${ignored} is ignored`,
       )
     }
   } else {
     reporter.notice(`${subscribing} consumer "${name}"`)
-    if (ignored) reporter.notice(`Not permitted to look up the consumer: --${ignored} is ignored`)
+    if (ignored) reporter.inform(`Not permitted to look up the consumer: --${ignored} is ignored`)
   }
   if (wanted && !acknowledged) {
     reporter.notice('Messages are not acknowledged, and will be delivered again')
@@ -96,20 +100,35 @@ async function createDurable(
 }
 
 /**
- * The number of messages that --backup can receive. It acknowledges them only at the end, so the
- * consumer would stop delivering at its max ack pending.
+ * The number of messages that a reader can get without acknowledging one. After max ack pending,
+ * the consumer would only repeat them, and use up their deliveries.
  *
  * @param count 0 for no limit
  */
-export function limitBackup({config}: ConsumerInfo, count: number, reporter: Reporter): number {
+export function limitToMaxAckPending({config}: ConsumerInfo, count: number): number {
   const max = Number(config.max_ack_pending ?? 0)
   const isWithinLimit = count > 0 && count <= max
-  if (max <= 0 || config.ack_policy === 'none' || isWithinLimit) return count
+  return max <= 0 || config.ack_policy === 'none' || isWithinLimit ? count : max
+}
 
-  reporter.inform(
-    `The backup is limited to ${counted(max, 'message')} by the consumer's max ack pending`,
+/** Warns if max ack pending has ended a read before the last message. */
+export async function warnOfUnread(
+  api: JetStreamApi,
+  {stream_name: stream, name, config}: ConsumerInfo,
+  {received, pending}: Intake,
+  reporter: Reporter,
+): Promise<void> {
+  if (received > 0 && pending === 0) return
+
+  // Another reader may have taken the rest, or --wait may have ended the read.
+  const isAtLimit = received === config.max_ack_pending
+  const now = isAtLimit ? undefined : await ifSuccessful(consumerInfo(api.asOptional, stream, name))
+  const unread = now?.num_pending ?? pending
+  if (unread === 0 || (now && !isAtMaxAckPending(now))) return
+
+  reporter.warn(
+    `Consumer ${stream} > ${name} has ${counted(unread, 'more message')}, but has reached its max ack pending; to read the whole backlog without consuming it, run: ${shellLine`nats stream cat ${stream} --consumer ${name}`}`,
   )
-  return max
 }
 
 /**
@@ -141,6 +160,8 @@ export type DurableOptions = {
   count: number
   /** End when the consumer has no more messages. */
   untilEmpty?: boolean
+  /** See `PullOptions`. */
+  untilBlocked?: boolean
   /** Request one message at a time, because processing takes long. */
   oneByOne?: boolean
   /** See `PullOptions` and `PushOptions`. */
@@ -157,7 +178,7 @@ export async function readDurable(
   api: JetStreamApi,
   info: ConsumerInfo,
   intake: Intake,
-  {count, untilEmpty, oneByOne, drain, reporter}: DurableOptions,
+  {count, untilEmpty, untilBlocked, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
   if (!isPush(info.config)) {
@@ -165,13 +186,14 @@ export async function readDurable(
       count: count || Infinity,
       timeout: Infinity,
       untilEmpty,
+      untilBlocked,
       batch: oneByOne ? 1 : undefined,
     }
     return new Pull(api, info, intake, {...limits, interrupt, drain, reporter}).run()
   }
 
   if (untilEmpty && !info.num_pending) return
-  const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake) : undefined
+  const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake, untilBlocked) : undefined
   try {
     await new Push(api, info, intake, {untilEmpty, interrupt, drain, reporter}).run()
   } finally {
@@ -187,6 +209,7 @@ function endWhenEmpty(
   api: JetStreamApi,
   {stream_name, name}: ConsumerInfo,
   intake: Intake,
+  untilBlocked?: boolean,
 ): () => void {
   let before = intake.received
   let empty = 0
@@ -196,7 +219,7 @@ function endWhenEmpty(
       .then(
         // If the user is not permitted to read it, the consumer counts as empty when no more messages
         // arrive. `Push` reports a deleted one.
-        (info) => !info?.num_pending,
+        (info) => !info || isAtEnd(info, untilBlocked),
         () => false,
       )
     empty = isEmpty && intake.received === before ? empty + 1 : 0

@@ -64,6 +64,11 @@ export class Intake implements Receiver {
     return this.limits.received
   }
 
+  /** The number of messages that the source had after the last received one. */
+  get pending(): Delivered['pending'] {
+    return this.details.from.delivered.pending
+  }
+
   message(frame: Frame, delivered: Delivered): boolean {
     if (this.signal.aborted) return true
     if (!this.limits.accept(frame, delivered)) return false
@@ -100,7 +105,7 @@ export class Intake implements Receiver {
     this.finish()
     await this.sink.end(this.interrupt.aborted)
 
-    const isLast = this.received > 0 && this.details.from.delivered.pending === 0
+    const isLast = this.received > 0 && this.pending === 0
     const isComplete = !this.interrupt.aborted && (isLast || this.limits.isReached)
     if (this.tally) this.tally.isComplete = isComplete
   }

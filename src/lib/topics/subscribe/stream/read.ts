@@ -1,6 +1,7 @@
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception-limits.ts'
@@ -33,25 +34,37 @@ async function readFromConsumer(
   consumer: string,
   {flags, sink, limits, interrupt, reporter}: ReadOptions,
 ): Promise<void> {
-  const {checkPushCount, limitBackup, openDurable, readDurable} = await import('./durable.ts')
+  const {checkPushCount, limitToMaxAckPending, openDurable, readDurable, warnOfUnread} =
+    await import('./durable.ts')
   checkName('consumer', consumer)
   const {info, acknowledged} = await openDurable(api, stream, consumer, flags, reporter)
   sink.useConsumer?.(api, info)
 
   const hasCommand = flags.command !== undefined
-  const count =
-    flags.backup === undefined ? limits.count : limitBackup(info, limits.count, reporter)
-  checkPushCount(info, {count, hasCommand}, reporter)
+  const isBackup = flags.backup !== undefined
+  const untilEmpty = flags['terminate-at-end']
+  const untilBlocked = untilEmpty && !acknowledged && info.config.ack_policy !== 'flow_control'
+  // A backup acknowledges its messages only at the end.
+  const count = isBackup || untilBlocked ? limitToMaxAckPending(info, limits.count) : limits.count
+  if (isBackup && count !== limits.count) {
+    reporter.inform(
+      `The backup is limited to ${counted(count, 'message')} by the consumer's max ack pending`,
+    )
+  }
+  checkPushCount(info, {count: isBackup ? count : limits.count, hasCommand}, reporter)
 
   const plan = {...limits, count, subjects: [`${stream} > ${consumer}`]}
   const intake = new Intake(plan, {stream, consumer, acknowledged}, sink, interrupt)
   intake.begin()
   intake.ready()
 
-  const untilEmpty = flags['terminate-at-end']
   const oneByOne = flags.translate !== undefined || hasCommand
-  await readDurable(api, info, intake, {count, untilEmpty, oneByOne, drain: sink.drain, reporter})
+  const {drain} = sink
+  await readDurable(api, info, intake, {count, untilEmpty, untilBlocked, oneByOne, drain, reporter})
   await intake.end()
+
+  const wantsMore = !interrupt.aborted && intake.received < (limits.count || Infinity)
+  if (untilBlocked && wantsMore) await warnOfUnread(api, info, intake, reporter)
 }
 
 /** Reads with a temporary consumer, or with --direct without one. */
