@@ -32,7 +32,9 @@ If the import stops early, it reports the line to continue from (--from-line).`
     file: Args.string({description: 'File to read; stdin if omitted or -'}),
   }
   static override flags = {
-    'skip-existing': Flags.boolean({summary: 'Skip keys that have a value'}),
+    'skip-existing': Flags.boolean({
+      summary: 'Skip keys that have a value, unless this import has stored it',
+    }),
     'from-line': count({default: 1, helpValue: 'LINE', summary: 'Start at this line'}),
     'dry-run': Flags.boolean({summary: 'Check every line without storing anything'}),
   }

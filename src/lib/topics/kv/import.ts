@@ -5,15 +5,15 @@ import {quote} from '#core/base/text.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {PublishCondition} from '#core/jetstream/publish/in-flight.ts'
+import {getMessageId, PublishCondition} from '#core/jetstream/publish/in-flight.ts'
 import {UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
-import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import {MessageTooLarge, type Outgoing} from '#core/message/outgoing.ts'
 import {counted, number} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {Receiver} from '#core/wire/receiver.ts'
+import type {Entry} from './entry.ts'
+import {existingKeys, OwnRevisions} from './existing-keys.ts'
 import {newestEntry} from './read.ts'
 import {
   countedEntries,
@@ -23,7 +23,6 @@ import {
   readEntries,
   readEntryLine,
 } from './record.ts'
-import {KeyIndex, scanKeys} from './scan.ts'
 import {revisionHeader} from './write.ts'
 
 /** The default of servers, for users who may not read the configuration of the bucket. */
@@ -41,6 +40,9 @@ const ENTRY_ERRORS = new Set<number>([
 
 /** Servers store messages with the same ID once. */
 const ID = 'Nats-Msg-Id'
+
+const INEXACT_CONTINUATION =
+  'another run with --skip-existing skips the keys that this one has stored: if the rest of the input has newer revisions of them, they keep an old value'
 
 type ImportOptions = {
   /** Skip the lines before this one. */
@@ -80,6 +82,8 @@ export class BucketImport {
   private readonly pendingKeys = new Set<string>()
   private readonly stop = new AbortController()
   private readonly existing: ReturnType<typeof existingKeys>
+  /** With `skipExisting`, these keys do not count as existing until another client changes them. */
+  private readonly own = new OwnRevisions()
   private line = 0
   /** The last line that was sent or skipped. */
   private lastDone = 0
@@ -97,13 +101,10 @@ export class BucketImport {
       outOfOrder: true,
       // Values for a mirror are stored in its origin, whose configuration is unknown.
       stream: bucket.info?.config.mirror ? undefined : {duplicateWindow: Number(window) / 1e6},
-      onStored: (entry) => {
-        this.stored++
-        this.settle(entry)
-      },
-      onRefused: (entry, error) => {
+      onStored: (entry, ack) => this.confirm(entry, ack!.seq),
+      onRefused: (entry, error, wasRepeated) => {
         if (options.skipExisting && error.exitCode === ExitCode.Conflict) {
-          void this.resolveConflict(entry, error)
+          void this.resolveConflict(entry, error, wasRepeated)
         } else {
           this.refuse(entry, error)
         }
@@ -143,7 +144,7 @@ export class BucketImport {
         if (this.line >= this.options.fromLine && !isBlank(bytes)) {
           const entry = readEntryLine(bytes)
           const {key} = entry
-          if (this.existing.has(key)) {
+          if (this.existing.has(key) && !pendingKeys.has(key) && !this.own.get(key)) {
             this.skipped++
           } else {
             // Wait only if necessary, because messages that are sent without a pause leave in one
@@ -166,7 +167,7 @@ export class BucketImport {
     const {bucket, line} = this
     const {key, value: data} = entry
     const headers = createEntryHeaders(entry)
-    if (this.options.skipExisting) headers.unshift(revisionHeader(0))
+    if (this.options.skipExisting) headers.unshift(revisionHeader(this.own.get(key) ?? 0))
     const withId: HeaderList = [...headers, [ID, `${this.run}.${line}`]]
 
     // The size limit of a bucket includes headers. Without the ID, the import stops at this line if
@@ -183,6 +184,12 @@ export class BucketImport {
       key,
       line,
     })
+  }
+
+  private confirm(entry: Pending, revision: Integer): void {
+    this.stored++
+    if (this.options.skipExisting) this.own.set(entry.key, revision)
+    this.settle(entry)
   }
 
   private settle({line, key}: Pending): void {
@@ -212,14 +219,25 @@ export class BucketImport {
     this.stop.abort()
   }
 
-  /** Skips an entry if its key has a value, and sends it again if the key was deleted. */
-  private async resolveConflict(entry: Pending, conflict: CliError): Promise<void> {
+  /** Skips an entry if another client has written its key, and otherwise sends it again. */
+  private async resolveConflict(
+    entry: Pending,
+    conflict: CliError,
+    wasRepeated = false,
+  ): Promise<void> {
+    const {key, isRetry} = entry
+    const own = this.own.get(key)
     try {
-      const hasValue = entry.isRetry || (await this.existing.hasAfterConflict(entry.key))
-      const last = hasValue ? undefined : await newestEntry(this.bucket, entry.key)
+      const isTaken =
+        !wasRepeated && (isRetry || (!own && (await this.existing.hasAfterConflict(key))))
+      const last = isTaken ? undefined : await newestEntry(this.bucket, key)
+      const id = last && getMessageId(last)
 
-      if (last && last.operation !== 'PUT') {
-        await this.sendAgain(entry, last.revision)
+      if (id && id === getMessageId(entry)) {
+        // The server checks the revision before the ID, so a repeated entry conflicts with itself.
+        this.confirm(entry, last.revision)
+      } else if (!isTaken && !isRetry && mayReplace(last, own)) {
+        await this.sendAgain(entry, last?.revision ?? 0)
       } else {
         this.skipped++
         this.settle(entry)
@@ -262,6 +280,7 @@ export class BucketImport {
     if (nextLine !== undefined) {
       const advice = nextLine > 1 ? `; to continue, add --from-line ${nextLine}` : ''
       reporter.inform(`Stopped at line ${nextLine}, with ${countedEntries(stored)} stored${advice}`)
+      if (this.options.skipExisting && stored > 0) reporter.warn(INEXACT_CONTINUATION)
     }
 
     if (signal.aborted) throw signal.reason
@@ -292,59 +311,12 @@ export class BucketImport {
   }
 }
 
-/** After this number of conflicts, all keys are read at once instead of one by one. */
-const MAX_LOOKUPS = 500
-/** How long (ms) the result is used: keys may be deleted meanwhile. */
-const VALIDITY_MS = 10_000
-
 /**
- * Finds out which keys of a bucket have a value. After many conflicts, all of them are read at
- * once.
+ * Whether --skip-existing allows a write after the newest entry of a key.
+ *
+ * @param own the revision that this import has stored for the key, if any
  */
-function existingKeys(bucket: Bucket, context: ReadContext) {
-  let keys = new KeyIndex()
-  /** Keys that changed while all were read. */
-  const changed = new Set<string>()
-  let validUntil = 0
-  let conflicts = 0
-  let reading: Promise<void> | undefined
-
-  const read = async () => {
-    const found = new KeyIndex()
-    const message: Receiver['message'] = ({chunk, subjectStart, subjectEnd}) => {
-      found.add(chunk, subjectStart, subjectEnd)
-    }
-
-    const withdraw = (key: string) => changed.add(key)
-
-    // Without the permission to read all keys, they are looked up one by one.
-    await bucket.api.optional((api) =>
-      scanKeys({...bucket, api}, {message}, {...context, keys: [], headersOnly: true, withdraw}),
-    )
-    keys = found
-    validUntil = performance.now() + VALIDITY_MS
-    conflicts = 0
-    reading = undefined
-  }
-
-  /** Whether a key is known to have a value. */
-  const has = (key: string) =>
-    performance.now() < validUntil &&
-    !changed.has(key) &&
-    keys.find(Buffer.from(bucket.subject(key))) >= 0
-
-  /**
-   * Like `has`, for a key that could not be created. After many conflicts, all keys are read first.
-   *
-   * @throws as scanKeys
-   */
-  const hasAfterConflict = async (key: string) => {
-    if (performance.now() >= validUntil && ++conflicts > MAX_LOOKUPS) {
-      reading ??= read()
-      await reading
-    }
-    return has(key)
-  }
-
-  return {has, hasAfterConflict}
+function mayReplace(last: Entry | undefined, own: Integer | undefined): boolean {
+  if (!last || last.marker === 'MaxAge') return true
+  return own ? last.revision === own : last.operation !== 'PUT'
 }

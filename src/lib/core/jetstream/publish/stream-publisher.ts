@@ -31,11 +31,16 @@ type StreamPublisherOptions<T> = {
   /**
    * Called for every stored message. There is no acknowledgement while the message waits for the
    * rest of its batch.
+   *
+   * @param isDiscarded whether the stream had a message with this id from another publication
    */
-  /** @param isDiscarded whether the stream had a message with this id from another publication */
   onStored(item: T, ack: PubAck | undefined, isDiscarded: boolean): void
-  /** Called for every message that is not stored, or may not be (UnknownOutcomeError). */
-  onRefused(item: T, error: CliError): void
+  /**
+   * Called for every message that is not stored, or may not be (UnknownOutcomeError).
+   *
+   * @param wasRepeated whether the stream has refused it after an attempt without an answer
+   */
+  onRefused(item: T, error: CliError, wasRepeated?: boolean): void
   /** Called after all answers that arrived together: a good moment to write. */
   onBatchEnd?(): void
   /** Whether messages may be sent again now; the default is yes. */
@@ -262,7 +267,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       inFlight.hold(message, {unknown, isKnown: true})
     } else if (outcome.kind === 'refused') {
       inFlight.remove(message)
-      options.onRefused(message.item, outcome.error)
+      options.onRefused(message.item, outcome.error, message.mayBeStored)
     } else {
       this.stored(message, outcome.kind === 'stored' ? outcome.ack : undefined)
     }

@@ -1,0 +1,81 @@
+// What `kv import --skip-existing` knows about the keys of its bucket.
+import type {Integer} from '#core/base/integers.ts'
+import type {Bucket} from '#core/jetstream/bucket/keys.ts'
+import type {ReadContext} from '#core/jetstream/read/slice.ts'
+import type {Receiver} from '#core/wire/receiver.ts'
+import {KeyIndex, scanKeys} from './scan.ts'
+
+/** After this number of conflicts, all keys are read at once instead of one by one. */
+const MAX_LOOKUPS = 500
+/** How long (ms) the result is used: keys may be deleted meanwhile. */
+const VALIDITY_MS = 10_000
+
+/**
+ * Finds out which keys of a bucket have a value. After many conflicts, all of them are read at
+ * once.
+ */
+export function existingKeys(bucket: Bucket, context: ReadContext) {
+  let keys = new KeyIndex()
+  /** Keys that changed while all were read. */
+  const changed = new Set<string>()
+  let validUntil = 0
+  let conflicts = 0
+  let reading: Promise<void> | undefined
+
+  const read = async () => {
+    const found = new KeyIndex()
+    const message: Receiver['message'] = ({chunk, subjectStart, subjectEnd}) => {
+      found.add(chunk, subjectStart, subjectEnd)
+    }
+
+    const withdraw = (key: string) => changed.add(key)
+
+    // Without the permission to read all keys, they are looked up one by one.
+    await bucket.api.optional((api) =>
+      scanKeys({...bucket, api}, {message}, {...context, keys: [], headersOnly: true, withdraw}),
+    )
+    keys = found
+    validUntil = performance.now() + VALIDITY_MS
+    conflicts = 0
+    reading = undefined
+  }
+
+  /** Whether a key is known to have a value. */
+  const has = (key: string) =>
+    performance.now() < validUntil &&
+    !changed.has(key) &&
+    keys.find(Buffer.from(bucket.subject(key))) >= 0
+
+  /**
+   * Like `has`, for a key that could not be created. After many conflicts, all keys are read first.
+   *
+   * @throws as scanKeys
+   */
+  const hasAfterConflict = async (key: string) => {
+    if (performance.now() >= validUntil && ++conflicts > MAX_LOOKUPS) {
+      reading ??= read()
+      await reading
+    }
+    return has(key)
+  }
+
+  return {has, hasAfterConflict}
+}
+
+/** The last revision that an import has stored for each key. A Map holds only 16 million keys. */
+export class OwnRevisions {
+  private readonly keys = new KeyIndex()
+  private readonly revisions: Integer[] = []
+
+  get(key: string): Integer | undefined {
+    if (this.keys.size === 0) return undefined
+    const index = this.keys.find(Buffer.from(key))
+    return index < 0 ? undefined : this.revisions[index]
+  }
+
+  set(key: string, revision: Integer): void {
+    const bytes = Buffer.from(key)
+    this.keys.add(bytes)
+    this.revisions[this.keys.find(bytes)] = revision
+  }
+}
