@@ -2,9 +2,10 @@ import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
-import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
+import {type ConsumerInfo, isLastDeliveryUnknown, isPush} from '#core/jetstream/api/consumers.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /** Criteria of `consumer find` and `consumer cluster balance`. */
@@ -37,6 +38,13 @@ export const findFlags = {
   ),
 }
 
+/** The flags that compare a count, with its field. As in the Go client, 0 is no filter. */
+const COUNTS = [
+  ['waiting', 'num_waiting'],
+  ['ack-pending', 'num_ack_pending'],
+  ['pending', 'num_pending'],
+] as const
+
 export type FindConsumerOptions = FlagValues<typeof findFlags> & {'api-level'?: number}
 
 /**
@@ -57,13 +65,17 @@ export function consumerFilter(
     options.bound,
     ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0,
   )
-  criteria.someBelow(options.waiting, ({num_waiting = 0}) => num_waiting)
-  criteria.someBelow(options['ack-pending'], ({num_ack_pending = 0}) => num_ack_pending)
-  criteria.someBelow(options.pending, ({num_pending = 0}) => num_pending)
-  criteria.add(
-    idle,
-    ({created, delivered}, time) => now - Date.parse(delivered?.last_active ?? created) >= time,
-  )
+  for (const [flag, field] of COUNTS) {
+    criteria.someBelow(options[flag], (info) => info[field] ?? 0)
+    if (options[flag] !== 0) continue
+    reporter.warn(`--${flag} 0 is ignored; to filter by 0, use --expression 'state.${field} == 0'`)
+  }
+  const isIdle = (info: ConsumerInfo, time: number) =>
+    now - Date.parse(info.delivered?.last_active ?? info.created) >= time
+  // A consumer that is younger than --idle cannot have been idle for that long.
+  const isIdleUnknown = (info: ConsumerInfo) =>
+    idle !== undefined && idle > 0 && isLastDeliveryUnknown(info) && isIdle(info, idle)
+  criteria.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
   criteria.add(created, (info, age) => now - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
@@ -79,7 +91,13 @@ export function consumerFilter(
   if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
 
   return (infos) => {
-    const selected = infos.filter(criteria.hold)
+    const candidates = infos.filter(criteria.hold)
+    const selected = candidates.filter((info) => !isIdleUnknown(info))
+    if (selected.length < candidates.length) {
+      reporter.warn(
+        `--idle leaves out ${counted(candidates.length - selected.length, 'consumer')} whose last delivery is unknown, as after a restart of the server`,
+      )
+    }
     for (const info of infos) condition?.observer.observe(toScope(info))
     condition?.confirm('consumer', selected.length > 0, reporter)
     return selected

@@ -6,6 +6,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   describeMissingConsumers,
+  isLastDeliveryUnknown,
   listConsumers,
   listConsumersOfStreams,
   listReachableConsumers,
@@ -145,6 +146,8 @@ export function filterConsumers(
 }
 
 function idleTime(info: ConsumerInfo): number {
+  // People delete the consumers that rank highest.
+  if (isLastDeliveryUnknown(info)) return -Infinity
   const last = info.delivered?.last_active
   return isTime(last) ? serverClock(info) - Date.parse(last) : Infinity
 }

@@ -1,6 +1,6 @@
-import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {type ConsumerInfo, isLastDeliveryUnknown} from '#core/jetstream/api/consumers.ts'
 import {emptyColumns} from '#core/jetstream/config/metadata.ts'
-import {age, isTime, localTime, number, serverClock} from '#core/output/human.ts'
+import {age, localTime, number, serverClock} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {ListedConsumer} from './list.ts'
@@ -58,8 +58,5 @@ export function renderConsumers(list: ConsumerInfo[], {streams, problems}: Extra
   })
 }
 
-/** Servers forget the time when they restart. */
-function describeLastDelivery(info: ConsumerInfo): string {
-  const {last_active: time, consumer_seq: count} = info.delivered ?? {}
-  return count && !isTime(time) ? 'unknown' : age(time, serverClock(info))
-}
+const describeLastDelivery = (info: ConsumerInfo): string =>
+  isLastDeliveryUnknown(info) ? 'unknown' : age(info.delivered?.last_active, serverClock(info))
