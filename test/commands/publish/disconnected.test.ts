@@ -1,5 +1,5 @@
 import type {Socket} from 'node:net'
-import {expect, test} from 'vitest'
+import {describe, expect, test} from 'vitest'
 import {startProxy} from '#support/proxies/proxy.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -10,18 +10,19 @@ client.nc.subscribe('lines', {callback: (_, request) => void request.respond('an
 
 /** Starts a command behind a link that can go down, and waits until it has sent its first line. */
 async function startPipe(command: string, first = 'one\n') {
-  const link = {isDown: false, refused: 0, socket: undefined as Socket | undefined}
+  const link = {isDown: false, refused: 0, noResponders: 0, socket: undefined as Socket | undefined}
   const {url} = await startProxy(server, (socket, upstream) => {
     if (link.isDown) {
       link.refused++
       return void socket.destroy()
     }
     link.socket = socket
+    upstream.on('data', (data) => data.includes('NATS/1.0 503') && link.noResponders++)
     socket.pipe(upstream).pipe(socket)
   })
   const inbox = await client.listen('lines')
   const running = server.nats.start(`${command} -s ${url}`, {stdin: first})
-  await running.waitFor('stderr', /Published|Received/)
+  await running.waitFor('stderr', /Published|Received|No responders/)
 
   async function writeDuringOutage(text: string) {
     link.isDown = true
@@ -93,4 +94,33 @@ test('a request that cannot be sent within --timeout counts as unanswered', asyn
   const {stderr, code} = await pipe.running.done
   expect(stderr).toContain('no reply on "lines" within 2s: the request was not sent')
   expect(code).toBe(9)
+})
+
+describe('a request without responders', () => {
+  test('is repeated if it has waited for the reconnect, and arrives once', async () => {
+    const {link, running, writeDuringOutage} = await startPipe(
+      'request late --send-on newline --timeout 30s',
+    )
+    expect(link.noResponders).toBe(1)
+    await writeDuringOutage('two\nthree\n')
+    link.isDown = false
+    await until(() => link.noResponders > 1)
+
+    const received: string[] = []
+    client.nc.subscribe('late', {
+      callback: (_, request) => {
+        received.push(request.string())
+        request.respond('answer')
+      },
+    })
+    expect((await running.whole()).stderr).toContain('1 of 3 requests not answered')
+    expect(received).toEqual(['two', 'three'])
+  })
+
+  test('fails after --timeout if its service does not come back', async () => {
+    const pipe = await startPipe('request gone --send-on newline --timeout 5s')
+    await pipe.writeDuringOutage('two\n')
+    pipe.link.isDown = false
+    expect((await pipe.running.whole()).stderr).toContain('2 of 2 requests not answered')
+  })
 })

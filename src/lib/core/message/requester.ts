@@ -1,5 +1,6 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import {delay} from '#core/base/timer.ts'
 import {RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
 import {goDuration, number, waitedTime} from '#core/output/human.ts'
@@ -17,6 +18,7 @@ export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
 
 const MAX_PATIENCE_MS = 2000
+const REPEAT_MS = 100
 
 /**
  * How long (ms) to wait in any case for an unknown number of replies, so that distant ones count.
@@ -88,8 +90,32 @@ export class Requester {
    *
    * @throws IncompleteAnswer; PermissionViolationError
    */
-  async *request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
-    await this.requireConnection(request, options.timeout)
+  request(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
+    return isConnected(this.nc)
+      ? this.requestOnce(request, options)
+      : this.requestAfterOutage(request, options)
+  }
+
+  /**
+   * After a restart of the server, a service can reconnect later than we do. Nobody has received a
+   * request without responders, so it is safe to repeat.
+   */
+  private async *requestAfterOutage(request: Outgoing, options: RequestOptions) {
+    let deadline: number | undefined
+    for (;;) {
+      await this.requireConnection(request, options.timeout)
+      deadline ??= performance.now() + options.timeout
+      try {
+        return yield* this.requestOnce(request, options)
+      } catch (error) {
+        const hasNoResponders = (error as CliError).exitCode === ExitCode.NoResponders
+        if (!hasNoResponders || performance.now() + REPEAT_MS > deadline) throw error
+      }
+      await delay(REPEAT_MS)
+    }
+  }
+
+  private async *requestOnce(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
     const inbox = this.newInbox()
     const pending = new PendingRequest(this.nc, request, options)
     this.unsubscribe()
