@@ -14,7 +14,7 @@ import {
 import {writeNamedFile} from '#core/os/output-file.ts'
 import {showLive} from '#core/output/live/live-screen.ts'
 import {monitor, parseSeconds} from '#core/system-api/flags.ts'
-import {onlyServer} from '#core/system-api/servers.ts'
+import {nameAfterOutage, onlyServer} from '#core/system-api/servers.ts'
 import {
   createPortSource,
   createSystemSource,
@@ -93,7 +93,7 @@ export default class Top extends NatsCommand {
     const source = flags.monitor
       ? createPortSource(servers)
       : createSystemSource(servers, await this.connect(), timeout.value)
-    const read = createTopReader(source, name)
+    const read = createTopReader(source, name, (old) => nameAfterOutage(servers, old, args.name))
     const next = async () => {
       const options = {subscriptions: view.subs, sort: view.sort, limit: Math.max(conns, PAGE)}
       const reading = await read(options)

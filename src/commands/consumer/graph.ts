@@ -30,6 +30,6 @@ export default class ConsumerGraph extends NatsCommand {
       }
     }
 
-    await drawPlots(`Consumer Statistics for ${stream} > ${consumer}`, sample, this.interrupt)
+    await drawPlots(() => `Consumer Statistics for ${stream} > ${consumer}`, sample, this.interrupt)
   }
 }

@@ -3,7 +3,13 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 import {conform} from '#core/system-api/conform.ts'
-import {askOne, byNameOrId, onlyServer} from '#core/system-api/servers.ts'
+import {
+  askOne,
+  byNameOrId,
+  isServerId,
+  nameAfterOutage,
+  onlyServer,
+} from '#core/system-api/servers.ts'
 
 const TRAFFIC = {msgs: 0}
 const STATISTICS = {
@@ -32,14 +38,18 @@ export default class ServerGraph extends NatsCommand {
     const {args, flags} = await this.parse(ServerGraph)
     needTerminal()
     const servers = await this.servers()
-    const server = args.server ?? (await onlyServer(servers))
+    let server = args.server ?? (await onlyServer(servers))
+    let hasAnswered = true
 
     const messages = growth()
     const requests = growth()
     const errors = growth()
 
     const sample = async (): Promise<{[caption: string]: number | undefined}> => {
+      if (!hasAnswered) server = await nameAfterOutage(servers, server, args.server)
+      hasAnswered = false
       const {data} = await askOne(servers, {kind: 'STATSZ', select: byNameOrId(server)})
+      hasAnswered = true
 
       const {cpu, mem, connections, sent, received, jetstream} = conform(data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
@@ -62,9 +72,9 @@ export default class ServerGraph extends NatsCommand {
       }
     }
 
-    // A cluster does not list a server while it restarts.
-    await drawPlots(`Server Statistics for ${server}`, sample, this.interrupt, {
-      waitsIfMissing: true,
+    // A cluster does not list a server while it restarts. But an id never comes back.
+    await drawPlots(() => `Server Statistics for ${server}`, sample, this.interrupt, {
+      waitsIfMissing: !isServerId(args.server ?? ''),
     })
   }
 }

@@ -28,6 +28,6 @@ export default class StreamGraph extends NatsCommand {
         'Messages deleted / second': deleted(minus(last_seq, messages)),
       }
     }
-    await drawPlots(`Stream Statistics for ${stream}`, sample, this.interrupt)
+    await drawPlots(() => `Stream Statistics for ${stream}`, sample, this.interrupt)
   }
 }

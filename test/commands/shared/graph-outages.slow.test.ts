@@ -1,6 +1,6 @@
-import {expect, test} from 'vitest'
+import {describe, expect, test} from 'vitest'
 import {Viewer} from '#support/run/screen.ts'
-import {startServer} from '#support/servers/server.ts'
+import {startServer, type TestServer} from '#support/servers/server.ts'
 import {startSystem, stopAndAnnounce} from '#support/servers/system.ts'
 
 test.each(['stream graph LOGS', 'consumer graph LOGS READER'])(
@@ -43,4 +43,27 @@ test('server graph waits while its server of a cluster restarts', async () => {
   await viewer.sees(/still trying: there is no server/)
   await second.restart()
   await viewer.sees(/Server Statistics/)
+})
+
+describe('after the restart of a server without a name', () => {
+  const config = 'accounts { SYS { users: [{user: sys, password: p}] } }\nsystem_account: SYS'
+  const FLAGS = '--user sys --password p --timeout 2s'
+  const size = {cols: 160, rows: 40}
+  const findId = (server: TestServer) => /ID: +(N\w+)/.exec(server.log())![1]!
+
+  test.each(['server graph', 'top'])('%s follows the only server', async (line) => {
+    const server = await startServer({config, name: ''})
+    const viewer = new Viewer(server.nats.inTerminal(`${line} ${FLAGS}`, size), size)
+    await viewer.sees(new RegExp(findId(server)))
+    await server.restart()
+    expect(await viewer.sees(new RegExp(findId(server)))).not.toContain('still trying')
+  })
+
+  test('server graph of its old id ends', async () => {
+    const server = await startServer({config, name: ''})
+    const running = server.nats.inTerminal(`server graph ${findId(server)} ${FLAGS}`, size)
+    await new Viewer(running, size).sees(/Server Statistics/)
+    await server.restart()
+    expect((await running.done).code).toBe(3)
+  })
 })

@@ -214,9 +214,25 @@ export async function onlyServer(servers: Servers): Promise<string> {
   throw new UsageError('no server given, and there are several', `name one of ${names.join(', ')}`)
 }
 
-/** Selects a server by its name or its id (`NCZFH2…`, a public NKEY). */
+/**
+ * Whether a word is the id of a server (`NCZFH2…`, a public NKEY). Each start has a new id, which is
+ * also the name of a server without `server_name`.
+ */
+export const isServerId = (word: string): boolean => /^N[A-Z2-7]{55}$/.test(word)
+
+/** Selects a server by its name or its id. */
 export const byNameOrId = (word: string): ServerSelection =>
-  /^N[A-Z2-7]{55}$/.test(word) ? {id: word} : {name: word}
+  isServerId(word) ? {id: word} : {name: word}
+
+/**
+ * The name of a server that may have restarted.
+ *
+ * @param given the server that the user has named, if any
+ * @throws as onlyServer
+ */
+export async function nameAfterOutage(servers: Servers, name: string, given?: string) {
+  return given === undefined && isServerId(name) ? onlyServer(servers) : name
+}
 
 /**
  * Adds a selection to the options of a request. Servers before 2.11 also match a part of a name:

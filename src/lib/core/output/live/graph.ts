@@ -23,7 +23,7 @@ export function needTerminal(): void {
  *   `waitsIfMissing` is set
  */
 export async function drawPlots(
-  title: string,
+  title: () => string,
   sample: () => Promise<{[caption: string]: number | undefined}>,
   interrupt: AbortSignal,
   {waitsIfMissing = false} = {},
@@ -34,7 +34,7 @@ export async function drawPlots(
       for (const [caption, value = 0] of Object.entries(await sample())) {
         series.set(caption, [...(series.get(caption) ?? []), value].slice(-KEPT))
       }
-      return {heading: title}
+      return {heading: title()}
     } catch (error) {
       const {exitCode, message} = describeError(error)
       const isDeleted = exitCode === ExitCode.NotFound && !waitsIfMissing
