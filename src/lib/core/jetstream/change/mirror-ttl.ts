@@ -8,18 +8,25 @@ import {KV, toBucketName} from '../bucket/kind.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {toOriginApi} from '../loss/origins.ts'
 
-/** Warns of a new mirror that keeps the keys of a bucket for longer than the bucket does. */
+/**
+ * Warns of a mirror that will keep the keys of a bucket for longer than the bucket does.
+ *
+ * @param options.before the mirror before an edit, which gets a warning only if its TTL changes
+ * @param options.planned the origin, if the same command creates or changes it
+ */
 export async function checkMirrorTtl(
   api: JetStreamApi,
   title: string,
   {name, mirror, mirror_direct: isDirect, max_age: ttl}: StreamConfig,
+  {before, planned}: {before?: StreamConfig; planned?: StreamConfig} = {},
 ): Promise<string[]> {
+  if (before && (before.max_age ?? 0) === (ttl ?? 0)) return []
   const bucket = mirror && toBucketName(KV, mirror.name)
   // Within an account and domain, the server takes mirror_direct from the origin.
   if (!bucket || (mirror.external && !isDirect)) return []
 
-  const info = await ifSuccessful(streamInfo(toOriginApi(api.asOptional, mirror), mirror.name))
-  const origin = info?.config
+  const originApi = toOriginApi(api.asOptional, mirror)
+  const origin = planned ?? (await ifSuccessful(streamInfo(originApi, mirror.name)))?.config
   if (!origin?.max_age || origin.subject_delete_marker_ttl || !origin.allow_direct) return []
   if (ttl && ttl <= origin.max_age) return []
 

@@ -134,7 +134,7 @@ export async function editStream(
   }
 
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
-  const [forecast, orphans, skipped] = await Promise.all([
+  const [forecast, orphans, skipped, expired] = await Promise.all([
     forecastLoss(
       api,
       title,
@@ -143,12 +143,13 @@ export async function editStream(
     ),
     findOrphanedConsumers(api, title, existing, after),
     checkAddedSources(api, title, after, existing),
+    checkMirrorTtl(api, title, after, {before}),
   ])
   const plan = {
     operation,
     fields,
     differences: found,
-    warnings: [...findStreamWarnings(title, after, before), ...orphans, ...skipped],
+    warnings: [...findStreamWarnings(title, after, before), ...orphans, ...skipped, ...expired],
     forecast,
     isBucket: given.bucket !== undefined,
     isOutdated: flags.interactive,

@@ -91,7 +91,7 @@ export async function planChanges(
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       if (!compared) return
-      for (const warning of await findWarnings(api, compared, wanted, info, parent)) {
+      for (const warning of await findWarnings(api, compared, wanted, streams, parent)) {
         reporter.warn(warning)
       }
       if (info && consumer !== undefined && compared.after && compared.action !== 'update') {
@@ -156,7 +156,7 @@ async function findWarnings(
   api: JetStreamApi,
   change: Compared,
   wanted: Wanted,
-  info: StreamInfo | undefined,
+  streams: Map<string, StreamInfo>,
   parent: Json | undefined,
 ): Promise<string[]> {
   const title = formatAssetTitle(change)
@@ -165,6 +165,7 @@ async function findWarnings(
     return findConsumerWarnings(title, change.after, change.before, parent as StreamConfig)
   }
 
+  const info = streams.get(change.stream)
   const refiltered = [...wanted.get(change.stream)!.consumers]
     .filter(([, {config}]) => 'filter_subject' in config || 'filter_subjects' in config)
     .filter(([, {config}]) => hasSubjects(config, change.after))
@@ -178,14 +179,28 @@ async function findWarnings(
     change.action === 'recreate'
       ? await checkAddedSources(api, title, continued)
       : await checkAddedSources(api, title, change.after, info)
-  const isCreated = !info || change.action === 'recreate'
-  const expired = isCreated ? await checkMirrorTtl(api, title, change.after) : []
+  const expired = await checkMirrorTtl(api, title, change.after, {
+    before: change.action === 'update' ? change.before : undefined,
+    planned: findPlannedOrigin(change.after, wanted, streams),
+  })
   return [
     ...findStreamWarnings(title, change.after, change.before),
     ...orphans,
     ...skipped,
     ...expired,
   ]
+}
+
+/** The configuration that the origin of a mirror will have, if the files define it. */
+function findPlannedOrigin(
+  {mirror}: StreamConfig,
+  wanted: Wanted,
+  streams: Map<string, StreamInfo>,
+) {
+  if (!mirror || mirror.external) return undefined
+  const stream = mirror.name
+  const given = wanted.get(stream)?.config
+  return given && (configure({stream}, streams.get(stream)?.config, given) as StreamConfig)
 }
 
 /** The keys of a bucket that is no longer a mirror would keep the subjects of its origin. */
