@@ -18,8 +18,8 @@ import {
 import {type DeliveredRecord, printMessages} from '#topics/subscribe/delivered.ts'
 
 const GROUPS = {
-  'Receiving messages': ['count', 'wait', 'raw', 'format'],
-  Acknowledging: ['ack', 'nak', 'term', 'command', 'nak-delay', 'drain-timeout'],
+  'Receiving messages': ['count', 'raw', 'format'],
+  Acknowledging: ['ack', 'nak', 'term', 'wait', 'command', 'nak-delay', 'drain-timeout'],
   'Decoding bodies': ['decode', 'schema', 'import-path', 'emit-defaults'],
 }
 

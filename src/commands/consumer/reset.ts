@@ -50,6 +50,12 @@ export default class ConsumerReset extends NatsCommand {
     const next = flags.from
       ? await findSequence(api, stream, flags.from, this.reporter)
       : flags.sequence
+    if (next === 0) {
+      const flag = flags.from ? '--from' : '--sequence'
+      this.warn(
+        `${flag} 0 is ignored, so delivery continues after the ack floor; to start with the first message, use ${flag} 1`,
+      )
+    }
     const reset = {
       kind: 'consumer',
       stream,

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {PRINT_CONTRADICTIONS, printEntryFlags} from '#core/codecs/flags.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, sequence} from '#core/flags/flags.ts'
@@ -27,7 +27,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
   static override flags = {
     revision: sequence({helpValue: 'REVISION', summary: 'Revision to get; 0 for the newest'}),
     raw: Flags.boolean({summary: 'Print only the value'}),
-    ...printFlags,
+    ...printEntryFlags,
   }
   static override contradictions = [PRINT_CONTRADICTIONS]
 

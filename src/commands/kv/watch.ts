@@ -1,4 +1,4 @@
-import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
+import {PRINT_CONTRADICTIONS, printEntryFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, sequence, withFallbacks} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
@@ -34,7 +34,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
       deletes: Flags.boolean({allowNo: true, summary: 'Show deleted keys'}),
       updates: Flags.boolean({summary: 'Show only new changes'}),
       revision: sequence({helpValue: 'REVISION', summary: 'Start at this revision'}),
-      ...printFlags,
+      ...printEntryFlags,
     },
     {deletes: 'true'},
   )

@@ -25,6 +25,12 @@ export const printFlags = {
   ...decodeFlags,
 }
 
+/** Flags of commands that print the entries of a bucket. */
+export const printEntryFlags = {
+  ...printFlags,
+  format: textFlag('TEMPLATE', `Print each entry like this: '{{Revision}} {{Key}} {{Value}}'`),
+}
+
 export const PRINT_CONTRADICTIONS: Contradictions<
   typeof printFlags & {json: unknown; raw: unknown}
 > = {

@@ -7,7 +7,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {warnOfFileBody} from './body-notes.ts'
 import type {decodeRecord, Recorded} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
-import {type Message, parseHeaders} from './headers.ts'
+import {type HeaderList, type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
 import {readBody, readLines, readsStdin} from './stdin.ts'
 import {checkSubject} from './subject.ts'
@@ -69,6 +69,7 @@ export class Composer {
   private readonly body: Template
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
+  private readonly ignoredHeaders = new Set<string>()
   private usesCount: boolean
   private bodiesRead = 0
   /** Loaded before the first record is read, because most commands have none. */
@@ -233,6 +234,7 @@ export class Composer {
     const added = this.headers.render({count})
     const recorded = encoder ? withoutBodyHeaders(record.headers) : record.headers
     const headers = added ? [...(recorded ?? []), ...added] : recorded
+    if (added && recorded) this.warnOfIgnoredHeaders(added, recorded)
     if (record.hasDecoded) this.checkDecoded?.(record, readDecoded(json))
     const data = encoder
       ? encodeRecordBody(encoder, {...record, subject, headers}, json)
@@ -245,6 +247,20 @@ export class Composer {
     }
 
     return {subject, headers, data, time}
+  }
+
+  /** Servers read only the first value of their own headers, such as Nats-Msg-Id. */
+  private warnOfIgnoredHeaders(added: HeaderList, recorded: HeaderList): void {
+    for (const [name, value] of added) {
+      if (!name.startsWith('Nats-') || this.ignoredHeaders.has(name)) continue
+      const first = recorded.find(([other]) => other === name)
+      if (!first || first[1] === value) continue
+
+      this.ignoredHeaders.add(name)
+      this.options.reporter.warn(
+        `the server uses the ${name} of a record, and ignores that of --header; to remove the recorded one, pipe the records through: jq -c 'del(.headers["${name}"])'`,
+      )
+    }
   }
 }
 

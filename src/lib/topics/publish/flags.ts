@@ -194,7 +194,8 @@ export const publishFlags = withGroups(GROUPS, {
   'force-stdin': Flags.boolean({summary: 'Read the body from stdin even if an argument is given'}),
   templates: Flags.boolean({
     allowNo: true,
-    summary: 'Render templates in stdin too; --no-templates disables them everywhere',
+    summary:
+      'Render templates in stdin too, except with --ndjson; --no-templates disables them everywhere',
   }),
   quiet: Flags.boolean({char: 'q', summary: 'Print only errors'}),
   jetstream: Flags.boolean({char: 'J', summary: 'Wait until a stream has stored each message'}),

@@ -81,7 +81,8 @@ const flags = {
   ...starts,
   'terminate-at-end': Flags.boolean({
     char: 'T',
-    summary: 'Stop at the current last message of the stream',
+    summary:
+      'Stop at the current last message of the stream; with --durable, when the consumer has no more',
   }),
   direct: Flags.boolean({
     summary: 'Read without a consumer, from any replica (the stream must allow direct gets)',

@@ -51,7 +51,9 @@ export const editableFlags = {
         summary: 'Number of steps of a linear backoff; the default is reduced to fit --max-deliver',
       }),
       'backoff-min': durationNsFlag({summary: 'Shortest delay of a linear backoff'}),
-      'backoff-max': durationNsFlag({summary: 'Longest delay of a linear backoff'}),
+      'backoff-max': durationNsFlag({
+        summary: 'Upper limit of a linear backoff; the longest delay is one step below it',
+      }),
     },
     {
       'backoff-steps': '10',
