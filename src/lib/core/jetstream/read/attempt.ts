@@ -373,7 +373,17 @@ class Attempt implements OrderedReader {
     }
 
     if (isDone || sequence === slice.end) this.end({kind: 'done'})
-    else if (pending === 0 || plan.left <= 0) this.idle()
+    else if ((pending === 0 && !this.expectsMore) || plan.left <= 0) this.idle()
+  }
+
+  /**
+   * A consumer for the last message of each subject also lowers its pending count when an older
+   * revision is deleted. If no more messages come, its next heartbeat leads to the end.
+   */
+  private get expectsMore(): boolean {
+    const {plan, outstanding} = this
+    const isCounted = outstanding > 0 && outstanding < Infinity
+    return 'lastPerSubject' in plan.start && plan.mode === 'push' && isCounted
   }
 
   chunk(): void {
