@@ -264,3 +264,16 @@ test('--json does not hide that an existing consumer ignores a starting point', 
   const {stderr} = await nats(['sub', ...(await consumer('start', 'pull')), '-T', '--last', '-j'])
   expect(stderr).toContain('--last is ignored')
 })
+
+test.each([
+  ['reads all messages that fit into a request', {}, 10],
+  ['stops before the next request', {max_batch: 4}, 4],
+])('-T --no-ack that outlasts the ack wait %s, and repeats none', async (_, config, count) => {
+  const name = `slow-${count}`
+  const args = await consumer(name, 'pull', {ack_wait: 1e9, ...config})
+  const slow = ['--translate', 'sh -c "sleep 0.3; cat"']
+  const {stdout} = await nats(['sub', ...args, '-T', '--no-ack', '--raw', '--count', '10', ...slow])
+
+  expect(stdout).toBe(numbers(count))
+  expect(await info(name)).toMatchObject({delivered: {consumer_seq: count}})
+})

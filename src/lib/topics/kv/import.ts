@@ -42,7 +42,7 @@ const ENTRY_ERRORS = new Set<number>([
 const ID = 'Nats-Msg-Id'
 
 const INEXACT_CONTINUATION =
-  'another run with --skip-existing skips the keys that this one has stored: if the rest of the input has newer revisions of them, they keep an old value'
+  'another run with --skip-existing skips the keys that this one has stored: if the rest of the input has newer revisions of them, they keep an old value. If the bucket has no keys of its own to keep, continue without --skip-existing'
 
 type ImportOptions = {
   /** Skip the lines before this one. */

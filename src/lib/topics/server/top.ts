@@ -97,12 +97,12 @@ export const createPortSource = (servers: Servers): TopSource => ({
  * one fails, it returns the last reading with the problem.
  *
  * @param wanted name or id of the server
- * @param rename returns the name that the server has after an outage
+ * @param findNewName returns the name that the server has after an outage
  */
 export function createTopReader(
   source: TopSource,
   wanted: string,
-  rename: (name: string) => Promise<string>,
+  findNewName: (name: string) => Promise<string>,
 ) {
   let name = wanted
   let found: ServerInfo | undefined
@@ -112,7 +112,7 @@ export function createTopReader(
   return async (options: object): Promise<TopReading> => {
     try {
       // The id changes with a restart.
-      found ??= await source.find(last ? await rename(name) : name)
+      found ??= await source.find(last ? await findNewName(name) : name)
       name = found.name
 
       const maxWait = last ? MAX_WAIT_MS : Infinity

@@ -3,6 +3,7 @@ import {CliError, deferredRejection, ExitCode, isDenied, NotFoundError} from '#c
 import {serverHas} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {whileConnected} from '#core/connection/watch.ts'
 import {bytes, number, waitedTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -47,7 +48,10 @@ export type PullOptions = {
   timeout: number
   /** Ends when the consumer has no more messages. */
   untilEmpty?: boolean
-  /** With `untilEmpty`: also ends at max ack pending, because the reader does not acknowledge. */
+  /**
+   * With `untilEmpty`, for a reader that does not acknowledge: also ends at max ack pending, and
+   * before the first message would be redelivered.
+   */
   untilBlocked?: boolean
   interrupt?: AbortSignal
   /**
@@ -162,7 +166,11 @@ export class Pull implements Listener {
 
   private async receiveAll(): Promise<void> {
     this.subscribe()
+    let firstRequest = 0
     while (this.wantsMore) {
+      if (this.received === 0) firstRequest = performance.now()
+      else if (this.options.untilBlocked && this.isRedeliveryDue(firstRequest)) return
+
       const how = await this.request()
       const {busy} = this.receiver
       if (busy) {
@@ -174,6 +182,12 @@ export class Pull implements Listener {
 
       if (this.wantsMore) await this.react(how)
     }
+  }
+
+  /** Whether the ack wait of a message from that time would end during another request. */
+  private isRedeliveryDue(delivered: number): boolean {
+    const ackWait = Number(this.info.config.ack_wait ?? Infinity) / NS_PER_MS
+    return performance.now() + BLOCKED_REQUEST_MS >= delivered + ackWait
   }
 
   private get wantsMore(): boolean {

@@ -5,7 +5,6 @@ import {
   type ConsumerInfo,
   consumerInfo,
   consumerInfoIfPermitted,
-  isAtMaxAckPending,
   isPush,
 } from '#core/jetstream/api/consumers.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
@@ -28,7 +27,7 @@ const CHECK_MS = 500
 /**
  * Finds the consumer of --durable, or creates a pull consumer that starts where the flags say.
  *
- * @returns also whether its messages are to be acknowledged
+ * @returns also whether its messages are to be acknowledged, or stay pending
  * @throws UsageError if --ack does not fit the consumer
  */
 export async function openDurable(
@@ -37,7 +36,7 @@ export async function openDurable(
   name: string,
   flags: SubscribeFlags,
   reporter: Reporter,
-): Promise<{info: ConsumerInfo; acknowledged: boolean}> {
+): Promise<{info: ConsumerInfo; acknowledged: boolean; leavesPending: boolean}> {
   const existing = await ifFound(consumerInfoIfPermitted(api, stream, name))
   const info = existing ?? (await createDurable(api, stream, name, flags))
   const {ack_policy: policy = 'explicit'} = info.config
@@ -75,10 +74,9 @@ export async function openDurable(
     reporter.notice(`${subscribing} consumer "${name}"`)
     if (ignored) reporter.inform(`Not permitted to look up the consumer: --${ignored} is ignored`)
   }
-  if (wanted && !acknowledged) {
-    reporter.notice('Messages are not acknowledged, and will be delivered again')
-  }
-  return {info, acknowledged}
+  const leavesPending = wanted && !acknowledged
+  if (leavesPending) reporter.notice('Messages are not acknowledged, and will be delivered again')
+  return {info, acknowledged, leavesPending}
 }
 
 async function createDurable(
@@ -111,23 +109,22 @@ export function limitToMaxAckPending({config}: ConsumerInfo, count: number): num
   return max <= 0 || config.ack_policy === 'none' || isWithinLimit ? count : max
 }
 
-/** Warns if max ack pending has ended a read before the last message. */
+/** Warns if a read without acknowledgements has ended before the last message. */
 export async function warnOfUnread(
   api: JetStreamApi,
-  {stream_name: stream, name, config}: ConsumerInfo,
+  {stream_name: stream, name}: ConsumerInfo,
   {received, pending}: Intake,
   reporter: Reporter,
 ): Promise<void> {
   if (received > 0 && pending === 0) return
 
-  // Another reader may have taken the rest, or --wait may have ended the read.
-  const isAtLimit = received === config.max_ack_pending
-  const now = isAtLimit ? undefined : await ifSuccessful(consumerInfo(api.asOptional, stream, name))
+  // Another reader may have taken the rest.
+  const now = await ifSuccessful(consumerInfo(api.asOptional, stream, name))
   const unread = now?.num_pending ?? pending
-  if (unread === 0 || (now && !isAtMaxAckPending(now))) return
+  if (unread === 0) return
 
   reporter.warn(
-    `Consumer ${stream} > ${name} has ${counted(unread, 'more message')}, but has reached its max ack pending; to read the whole backlog without consuming it, run: ${shellLine`nats stream cat ${stream} --consumer ${name}`}`,
+    `Consumer ${stream} > ${name} has ${counted(unread, 'more message')}, but without acknowledgements, reading ends at its max ack pending or ack wait; to read the whole backlog without consuming it, run: ${shellLine`nats stream cat ${stream} --consumer ${name}`}`,
   )
 }
 

@@ -37,13 +37,19 @@ async function readFromConsumer(
   const {checkPushCount, limitToMaxAckPending, openDurable, readDurable, warnOfUnread} =
     await import('./durable.ts')
   checkName('consumer', consumer)
-  const {info, acknowledged} = await openDurable(api, stream, consumer, flags, reporter)
+  const {info, acknowledged, leavesPending} = await openDurable(
+    api,
+    stream,
+    consumer,
+    flags,
+    reporter,
+  )
   sink.useConsumer?.(api, info)
 
   const hasCommand = flags.command !== undefined
   const isBackup = flags.backup !== undefined
   const untilEmpty = flags['terminate-at-end']
-  const untilBlocked = untilEmpty && !acknowledged && info.config.ack_policy !== 'flow_control'
+  const untilBlocked = untilEmpty && leavesPending
   // A backup acknowledges its messages only at the end.
   const count = isBackup || untilBlocked ? limitToMaxAckPending(info, limits.count) : limits.count
   if (isBackup && count !== limits.count) {
@@ -58,7 +64,8 @@ async function readFromConsumer(
   intake.begin()
   intake.ready()
 
-  const oneByOne = flags.translate !== undefined || hasCommand
+  // Without acknowledgements, all messages must be fetched within one ack wait.
+  const oneByOne = (flags.translate !== undefined || hasCommand) && !untilBlocked
   const {drain} = sink
   await readDurable(api, info, intake, {count, untilEmpty, untilBlocked, oneByOne, drain, reporter})
   await intake.end()
