@@ -1,5 +1,5 @@
-import {durationFlag, textFlag} from '#core/flags/flags.ts'
-import {batch, createBenchFlags, expectedSize, stream} from '../plan/flags.ts'
+import {textFlag} from '#core/flags/flags.ts'
+import {batch, batchSleepFlags, createBenchFlags, expectedSize, stream} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'
 
@@ -13,7 +13,7 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
       ...stream,
       filter: textFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
       ...batch('Messages per batch'),
-      sleep: durationFlag({summary: 'Time between two batches of a client'}),
+      ...batchSleepFlags,
       ...expectedSize,
     },
     {size: undefined, filter: '>'},

@@ -1,4 +1,10 @@
-import {batch, createBenchFlags, streamPublishFlags, subjectArg} from '../plan/flags.ts'
+import {
+  batch,
+  batchSleepFlags,
+  createBenchFlags,
+  streamPublishFlags,
+  subjectArg,
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
@@ -12,7 +18,11 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   },
   timed: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
-  flags: createBenchFlags({...streamPublishFlags, ...batch('Messages per batch')}),
+  flags: createBenchFlags({
+    ...streamPublishFlags,
+    ...batchSleepFlags,
+    ...batch('Messages per batch'),
+  }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   fillsBatches: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'atomic'),

@@ -12,6 +12,11 @@ import {MAX_REQUESTS} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'
 
+const rate = {
+  ...throughput.throughput,
+  summary:
+    'Messages per second over all clients, sent on schedule (also --rate); 0 for the default',
+}
 const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
 
 /** `bench latency`, and `latency` between two servers. */
@@ -27,7 +32,7 @@ export const latency: BenchmarkKind<'subject'> = {
   timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(
-    {...payload, ...subjects, ...throughput, request},
+    {...payload, ...subjects, throughput: rate, request},
     {msgs: '10000', throughput: '1000'},
   ),
   settings: (options) => ({

@@ -161,6 +161,9 @@ export const throughput = {
   }),
 }
 export const sleepFlags = {sleep: durationFlag({summary: 'Time between two messages of a client'})}
+export const batchSleepFlags = {
+  sleep: durationFlag({summary: 'Time between two batches of a client'}),
+}
 export const publishFlags = {...payload, ...subjects, ...throughput, ...sleepFlags}
 
 const purge = (what: string) => ({
@@ -201,7 +204,7 @@ export const consumer = {
   acks: choice(['explicit', 'none', 'all'], 'Acknowledgement policy'),
   doubleack: Flags.boolean({
     allowNo: true,
-    summary: 'Wait until the server confirms each acknowledgement',
+    summary: 'Take the next message only when the server has confirmed the acknowledgement',
   }),
 }
 
@@ -213,7 +216,10 @@ const newBucket = {
 }
 export const keys = {
   ...bucket,
-  randomize: count({summary: 'Choose keys at random from this many; 0 uses them in order'}),
+  randomize: count({
+    summary:
+      'Choose keys at random from this many, the same ones in every run; 0 uses them in order',
+  }),
 }
 export const newKeys = {
   ...newBucket,

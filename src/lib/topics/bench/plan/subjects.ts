@@ -1,4 +1,7 @@
-export const MAX_SUBJECTS = 1_000_000
+export const MAX_SUBJECTS = 10_000_000
+
+/** The clients of a thread share their random order, which takes up to 40 MB. */
+let lastOrder: Uint32Array | undefined
 
 /** The number of digits after the subject, as in the Go client: `orders.017` for 100 subjects. */
 export const subjectDigits = (subjects: number): number => String(subjects).length
@@ -9,7 +12,8 @@ export const subjectDigits = (subjects: number): number => String(subjects).leng
  */
 export function subjectOrder(subjects: number, random: boolean): (index: number) => number {
   if (!random) return (index) => index % subjects
-  const order = shuffled(subjects)
+  const order = lastOrder?.length === subjects ? lastOrder : shuffled(subjects)
+  lastOrder = order
   return (index) => order[index % subjects]!
 }
 
@@ -27,7 +31,7 @@ export function randomBelow(count: number, index: number): number {
 
 /** The numbers below `count` in a reproducible random order (Fisher-Yates, mulberry32). */
 function shuffled(count: number): Uint32Array {
-  const order = Uint32Array.from({length: count}, (_, i) => i)
+  const order = new Uint32Array(count).map((_, i) => i)
   let state = 0x9e3779b9
   for (let last = count - 1; last > 0; last--) {
     state = (state + 0x6d2b79f5) | 0
