@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {bench, readBenchmark} from '#support/run/bench.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {connectTo, until} from '#support/servers/client.ts'
-import {startLeafNode, startServer} from '#support/servers/server.ts'
+import {startCluster, startLeafNode, startServer} from '#support/servers/server.ts'
 
 /** Flags that make a benchmark last long enough for a restart of the server. */
 const SLOW = '--msgs 100 --sleep 30ms --idle-timeout 20s'
@@ -25,6 +25,7 @@ describe('after a restart of the server, continues and counts exactly', async ()
     `js ordered --stream IN --batch 10 ${SLOW}`,
     `js consume --stream IN --batch 20 --clients 2 ${SLOW}`,
     `js fetch --stream IN --batch 20 ${SLOW}`,
+    `js consume --stream IN --doubleack ${SLOW}`,
     `js get sync --stream IN ${SLOW}`,
     `js get batch --stream IN --batch 1 ${SLOW}`,
     `kv put ${SLOW}`,
@@ -149,3 +150,22 @@ test.each(['2.9', '2.10'] as const)('works with server version %s', async (versi
 
   await nats.fails('bench js get batch', 1, 'is too old for: a batched direct get (2.11.0)')
 })
+
+test.each(['--doubleack', '--batch 1'])(
+  'js consume %s goes on with a new leader',
+  async (flags) => {
+    const {nats, url} = await startCluster(3)
+    const client = await connectTo(url)
+    await client.createStream('R', {num_replicas: 3})
+    await client.storeNumbers('r.x', 5000)
+    await nats('consumer add R C --pull --wait 5s --defaults')
+
+    const running = bench(
+      nats,
+      `js consume --stream R --consumer C --msgs 4000 --clients 2 ${flags}`,
+    )
+    await until(async () => (await client.api('CONSUMER.INFO.R.C')).ack_floor.stream_seq > 0)
+    await client.api('CONSUMER.LEADER.STEPDOWN.R.C')
+    expect(await running).toMatchObject({code: 0, run: {messages: 4000, errors: 0}})
+  },
+)

@@ -5,9 +5,10 @@ import type {PullStatus} from '#core/jetstream/read/protocol/status.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {clock} from '../measure/clock.ts'
+import {Acks} from './acks.ts'
 import type {ClientRun} from './client.ts'
 import {DelayedQueue} from './delayed-queue.ts'
-import {Acks, PullInbox} from './pull-requests.ts'
+import {PullInbox} from './pull-requests.ts'
 import {
   guardWithConnection,
   type Workload,
@@ -18,21 +19,15 @@ import {
 const RETRY_MS = 250
 /** With smaller batches, early requests cost more reads and writes than they save time. */
 const MIN_EARLY_BATCH = 200
+/** The part that each confirmation has in their average time. */
+const CONFIRMATION_WEIGHT = 1 / 8
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
 type Delayed = {reply: Buffer; sequence: number; bytes: number; stored?: number; deliveries: number}
 
-/** With --sleep, a client holds no more messages than it finishes in half of the ack wait. */
-function limitBatch({plan, facts}: PullerOptions): number {
-  const wait = Number(facts.consumer?.ack_wait ?? 0) / NS_PER_MS
-  if (!plan.sleep || wait === 0) return plan.batch
-  return Math.max(1, Math.min(plan.batch, Math.floor(wait / 2 / plan.sleep)))
-}
-
 /** Everything in which `js consume` and `js fetch` differ. */
 type PullMode = {
-  batch: number
-  /** More messages are requested when at most this many are expected or waiting. */
+  /** More messages are requested when at most this part of a batch is expected or waiting. */
   refillAt: number
   /** Whether to request in the middle of a chunk, and before the acknowledgements. */
   requestsEarly: boolean
@@ -44,11 +39,9 @@ type PullMode = {
 
 /** `bench js consume`: requests more messages when half of --batch has arrived. */
 export function consumeMessages(options: PullerOptions): Workload {
-  const batch = limitBatch(options)
   return new Puller(options, {
-    batch,
-    refillAt: batch / 2,
-    requestsEarly: batch >= MIN_EARLY_BATCH,
+    refillAt: 1 / 2,
+    requestsEarly: options.plan.batch >= MIN_EARLY_BATCH,
     serverOffset: options.facts.serverOffset,
   })
 }
@@ -56,7 +49,6 @@ export function consumeMessages(options: PullerOptions): Workload {
 /** `bench js fetch`: requests more messages when all have arrived. */
 export function fetchMessages(options: PullerOptions): Workload {
   return new Puller(options, {
-    batch: limitBatch(options),
     refillAt: 0,
     requestsEarly: false,
     fetchTimer: new FetchTimer(),
@@ -104,8 +96,10 @@ class Puller implements Workload, Receiver<void> {
   private readonly delivery = new Delivery()
   private readonly inbox: PullInbox
   private readonly acks: Acks
-  /** With --sleep, messages wait here before they are counted and acknowledged. */
+  /** With --sleep or --doubleack, messages wait here until it is their turn. */
   private readonly delayed: DelayedQueue<Delayed> | undefined
+  /** With --doubleack: the average wait (ms) for a confirmation, once there was one. */
+  private confirmationTime: number | undefined
   /** When the current chunk arrived; 0 before its first response. */
   private chunkTime = 0
 
@@ -120,14 +114,14 @@ class Puller implements Workload, Receiver<void> {
 
     this.acks = new Acks(client, {
       coversAll: acks === 'all',
-      confirmsEach: doubleAck,
       // The measured time includes the confirmation, even if the messages are counted already.
       onConfirmed: (messages, bytes) =>
         client.run?.tally.did(doubleAck ? messages : 0, doubleAck ? bytes : 0),
     })
-    this.delayed = plan.sleep
-      ? new DelayedQueue(plan.sleep, (message) => this.handleDelayed(message))
-      : undefined
+    this.delayed =
+      plan.sleep || this.confirmsEach
+        ? new DelayedQueue(plan.sleep ?? 0, (message) => this.handleDelayed(message))
+        : undefined
   }
 
   async work(run: ClientRun): Promise<void> {
@@ -145,7 +139,7 @@ class Puller implements Workload, Receiver<void> {
     }
     await run.settle(this.inbox.close())
     this.mode.fetchTimer?.end(run, run.tally.ended)
-    await run.settle(this.acks.confirmed())
+    await run.settle(this.acks.confirmAll())
   }
 
   private request(): void {
@@ -154,12 +148,14 @@ class Puller implements Workload, Receiver<void> {
     const {run} = client
     if (!run || run.isOver || !inbox.canAsk) return
 
-    const held = inbox.expected + (delayed?.items.length ?? 0)
-    if (held > mode.refillAt) return
+    const batch = this.limitBatch()
+    const confirming = this.confirmsEach && !this.acks.areConfirmed ? 1 : 0
+    const held = inbox.expected + (delayed?.items.length ?? 0) + confirming
+    if (held > batch * mode.refillAt) return
     // The server serves requests in turn, so a slow worker with two would get twice its share.
-    if (mode.batch < plan.batch && inbox.expected > 0) return
+    if (batch < plan.batch && inbox.expected > 0) return
 
-    const wanted = pool.take(mode.batch - held, plan.clients)
+    const wanted = pool.take(batch - held, plan.clients)
     if (wanted === 0) {
       if (held === 0) run.completed.resolve()
       return
@@ -167,6 +163,17 @@ class Puller implements Workload, Receiver<void> {
 
     mode.fetchTimer?.begin()
     pool.giveBack(wanted - inbox.ask(wanted))
+  }
+
+  /** A client holds no more messages than it finishes in half of the ack wait. */
+  private limitBatch(): number {
+    const {plan, facts} = this.options
+    const ackWait = Number(facts.consumer?.ack_wait ?? 0) / NS_PER_MS
+    if (!this.delayed || ackWait === 0) return plan.batch
+    if (this.confirmsEach && this.confirmationTime === undefined) return 1
+
+    const perMessage = (plan.sleep ?? 0) + (this.confirmationTime ?? 0)
+    return Math.max(1, Math.min(plan.batch, Math.floor(ackWait / 2 / perMessage)))
   }
 
   message(frame: Frame): void {
@@ -201,7 +208,7 @@ class Puller implements Workload, Receiver<void> {
     recordLatency(run, stored, this.chunkTime)
     this.handle(chunk, replyStart, replyEnd, sequence, bytes)
     // One chunk can hold the whole batch, and the server would be idle until its end.
-    const isRefillDue = inbox.expected === Math.floor(mode.refillAt)
+    const isRefillDue = inbox.expected === Math.floor(this.options.plan.batch * mode.refillAt)
     if (mode.requestsEarly && isRefillDue) this.acknowledgeAndRequest()
   }
 
@@ -230,10 +237,21 @@ class Puller implements Workload, Receiver<void> {
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
-  private handleDelayed({reply, sequence, bytes, stored}: Delayed): void {
+  private handleDelayed({reply, sequence, bytes, stored}: Delayed): Promise<void> | undefined {
     recordLatency(this.options.client.currentRun, stored, clock())
     this.handle(reply, 0, reply.length, sequence, bytes)
+    if (this.confirmsEach) return this.confirmAndRequest()
     this.acknowledgeAndRequest()
+    return undefined
+  }
+
+  private async confirmAndRequest(): Promise<void> {
+    const start = clock()
+    await this.acks.confirmAll()
+    const time = clock() - start
+    const average = this.confirmationTime ?? time
+    this.confirmationTime = average + (time - average) * CONFIRMATION_WEIGHT
+    this.request()
   }
 
   /**
@@ -264,11 +282,18 @@ class Puller implements Workload, Receiver<void> {
       return
     }
 
-    this.acks.send()
+    if (this.willAcknowledgeSoon) this.acks.sendUnconfirmed()
+    else this.acks.send()
     if (this.inbox.expected === 0) {
       this.mode.fetchTimer?.end(this.options.client.currentRun, clock())
     }
     this.request()
+  }
+
+  /** Whether the next messages are waiting, so that their confirmation can cover the present ones. */
+  private get willAcknowledgeSoon(): boolean {
+    const {plan, pool} = this.options
+    return !this.delayed && !pool.isEmpty && this.delivery.pending > plan.clients * plan.batch
   }
 
   private handleStatus(status: PullStatus | undefined): void {
@@ -288,6 +313,8 @@ class Puller implements Workload, Receiver<void> {
 
   private abandonRequests(pause = 0): void {
     const {pool, client} = this.options
+    // The confirmation of a new leader would not cover what was sent to the old one.
+    this.acks.send()
     pool.giveBack(this.inbox.expected)
     this.mode.fetchTimer?.cancel()
     this.inbox.open(pause)

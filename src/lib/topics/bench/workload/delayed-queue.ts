@@ -3,6 +3,9 @@ import {clock, sleep} from '../measure/clock.ts'
 /** Later pauses make up for a late timer, up to this many milliseconds. */
 const MAX_CREDIT_MS = 10
 
+/** The next pause begins when a returned promise is resolved. */
+type Handler<T> = (item: T) => Promise<void> | void
+
 /** Handles items one after the other, with a pause before each. */
 export class DelayedQueue<T> {
   items: T[] = []
@@ -11,9 +14,9 @@ export class DelayedQueue<T> {
   /** By how much the pauses so far were too long. A timer waits for at least a millisecond. */
   private credit = 0
   private readonly pause: number
-  private readonly handle: (item: T) => void
+  private readonly handle: Handler<T>
 
-  constructor(pause: number, handle: (item: T) => void) {
+  constructor(pause: number, handle: Handler<T>) {
     this.pause = pause
     this.handle = handle
   }
@@ -32,7 +35,10 @@ export class DelayedQueue<T> {
       if (signal.aborted) break
       this.credit = clock() - due
       const item = this.items.shift()
-      if (item !== undefined) this.handle(item)
+      const handling = item === undefined ? undefined : this.handle(item)
+      if (!handling) continue
+      await handling
+      due = clock() - this.credit
     }
     this.busy = undefined
   }

@@ -1,3 +1,4 @@
+import {setImmediate as nextTurn} from 'node:timers/promises'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {goDuration} from '#core/output/human.ts'
 import {sendNow} from '#core/wire/connection.ts'
@@ -7,7 +8,7 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
-import {clock, pause} from '../measure/clock.ts'
+import {clock, type Pace, pause} from '../measure/clock.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
@@ -144,27 +145,46 @@ export class Exchange implements Receiver<void> {
 
   /** Sends messages as fast as they are answered, or on schedule. */
   private async work(run: ClientRun): Promise<void> {
-    const {inFlight, options, plan, client} = this
+    const {inFlight, plan} = this
     const {share, pace, signal} = run
-    if (!this.isPaced) this.send()
-
-    while (this.isPaced && inFlight.next < share.count && !run.isOver) {
-      if (pace) {
-        await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
-      } else {
-        await pause(plan.sleep!, signal)
-      }
-
-      if (run.isOver) break
-      this.send()
-      if (!pace || this.sendable < 1 || !client.isConnected) await this.change(signal)
-    }
+    if (pace) await this.sendOnSchedule(run, pace)
+    else if (plan.sleep) await this.sendWithPauses(run, plan.sleep)
+    else this.send()
 
     while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) {
       await this.change(signal)
     }
 
     await run.settle(this.allAnswered(run))
+  }
+
+  private async sendOnSchedule(run: ClientRun, pace: Pace): Promise<void> {
+    const {inFlight, options} = this
+    while (inFlight.next < run.share.count && !run.isOver) {
+      await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
+      if (run.isOver) break
+      this.send()
+      if (this.isBlocked) await this.change(run.signal)
+    }
+  }
+
+  /** A pause begins when the window has room: for a synchronous client, after the answer. */
+  private async sendWithPauses(run: ClientRun, ms: number): Promise<void> {
+    while (this.inFlight.next < run.share.count && !run.isOver) {
+      if (this.isBlocked) {
+        await this.change(run.signal)
+        continue
+      }
+
+      await pause(ms, run.signal)
+      this.send()
+      // A very short pause never waits, but the answers must be read.
+      await nextTurn()
+    }
+  }
+
+  private get isBlocked(): boolean {
+    return this.sendable < 1 || !this.client.isConnected
   }
 
   private get isPaced(): boolean {

@@ -11,9 +11,10 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {clock, sleep, whenAborted} from '../measure/clock.ts'
 import {SubscriberRecorder} from '../measure/delivery/records.ts'
 import {getSubscriberConsumer} from '../plan/plan.ts'
+import {Acks} from './acks.ts'
 import type {ClientRun} from './client.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
-import {Acks, PullInbox} from './pull-requests.ts'
+import {PullInbox} from './pull-requests.ts'
 import {
   guardWithConnection,
   type Workload,
@@ -49,7 +50,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     this.options = options
     this.consumer = consumer.name
     this.inbox = new PullInbox({...options, facts: {consumer}}, this)
-    this.acks = new Acks(client, {coversAll: false, confirmsEach: false, onConfirmed() {}})
+    this.acks = new Acks(client, {coversAll: false, onConfirmed() {}})
   }
 
   prepare({number, tally}: ClientRun): void {

@@ -15,7 +15,7 @@ const GROUP_MS = 10
  * memory.
  */
 const WINDOW = 4
-/** With a rate there are many small groups, which a slow network must not delay. */
+/** With a rate or --sleep there are many small groups, which a slow network must not delay. */
 const RATE_WINDOW = 1000
 
 /** Messages followed by a PING. */
@@ -93,12 +93,9 @@ export class GroupPublisher implements Workload {
       sent += this.writeBlock(run, sent, due)
       while (this.isWindowFull(run)) await run.settle(this.unconfirmed.shift()!)
 
-      if (pauseMs) {
-        await pause(pauseMs, signal)
-      } else if (pace) {
-        // A publisher that is late never waits, but the answers of the server must be read.
-        await nextTurn()
-      }
+      // A very short pause or a late publisher never waits, but the answers must be read.
+      if (pace || pauseMs) await nextTurn()
+      if (pauseMs) await pause(pauseMs, signal)
     }
 
     this.endGroup(run)
@@ -124,7 +121,8 @@ export class GroupPublisher implements Workload {
     group.size += count * frames.size
     tally.sent = sent + count
 
-    if (pace || this.pauseMs || isFull(group, groupBytes, now)) this.endGroup(run)
+    const nextWrite = now + (this.pauseMs ?? 0)
+    if (pace || isFull(group, groupBytes, nextWrite)) this.endGroup(run)
     return count
   }
 
@@ -133,7 +131,7 @@ export class GroupPublisher implements Workload {
     const {tally, pace} = run
     if (unconfirmed.length === 0 || run.isExpired) return false
     if (tally.unanswered * frames.size > chooseMaxUnconfirmed(client)) return true
-    if (unconfirmed.length >= (pace ? RATE_WINDOW : WINDOW)) return true
+    if (unconfirmed.length >= (pace || this.pauseMs ? RATE_WINDOW : WINDOW)) return true
     return client.countSendable(frames.size, tally.unanswered) < 1
   }
 

@@ -26,3 +26,16 @@ test('a search of 0.6.0 gets one', () => {
   const result = resultOf('0.6.0', [])
   expect(listOutdated({...result, plan: {...result.plan, findRate: true}})).toHaveLength(1)
 })
+
+test.each([
+  [{kind: 'js consume', consumer: {doubleAck: true, acks: 'explicit'}}, 1],
+  [{kind: 'js fetch', consumer: {doubleAck: true, acks: 'none'}}, 0],
+  [{kind: 'js consume', sleep: 10, consumer: {acks: 'explicit'}}, 0],
+  [{kind: 'pub', sleep: 10}, 1],
+  [{kind: 'kv get', sleep: 10}, 1],
+  [{kind: 'js pub atomic', sleep: 10}, 0],
+  [{kind: 'js pub async'}, 0],
+])('%j gets %d with 0.13.0, and none with 0.14.0', (plan, count) => {
+  expect(listOutdated({...resultOf('0.13.0', []), plan: plan as never})).toHaveLength(count)
+  expect(listOutdated({...resultOf('0.14.0', []), plan: plan as never})).toEqual([])
+})

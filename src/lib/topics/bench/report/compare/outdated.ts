@@ -4,6 +4,23 @@ import type {BenchmarkResult} from '../../result/result.ts'
 /** The first version that measures as this one does. */
 const METHOD_SINCE = '0.5.0'
 const SEARCH_SINCE = '0.7.0'
+/** Until then, --doubleack did not wait, and the round trip changed --sleep of these kinds. */
+const WAITS_SINCE = '0.14.0'
+const SLEEPING_KINDS: BenchmarkResult['plan']['kind'][] = [
+  'pub',
+  'pubsub',
+  'service request',
+  'js pub sync',
+  'js pub async',
+  'js get sync',
+  'kv put',
+  'kv get',
+]
+
+function findMethodVersion({kind, sleep, consumer}: BenchmarkResult['plan']): string {
+  const confirmsEach = consumer?.doubleAck && consumer.acks !== 'none'
+  return confirmsEach || (sleep && SLEEPING_KINDS.includes(kind)) ? WAITS_SINCE : METHOD_SINCE
+}
 
 /** Warns if the program, or one of its agents, has measured with an older method. */
 export function listOutdated({plan, environment, agents = []}: BenchmarkResult): string[] {
@@ -14,7 +31,9 @@ export function listOutdated({plan, environment, agents = []}: BenchmarkResult):
   const isOldSearch = (version: string) =>
     plan.findRate && version === environment.nats && compareVersions(version, SEARCH_SINCE) < 0
   return [...versions]
-    .filter((version) => compareVersions(version, METHOD_SINCE) < 0 || isOldSearch(version))
+    .filter(
+      (version) => compareVersions(version, findMethodVersion(plan)) < 0 || isOldSearch(version),
+    )
     .map(
       (version) =>
         `nats ${version} measured with an older method; repeat the benchmark with the current version`,
