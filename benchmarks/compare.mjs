@@ -55,7 +55,8 @@ const BENCHMARKS = [
   {args: ['js', 'pub', 'atomic', 'j', '--purge'], msgs: 300_000},
   {args: ['js', 'pub', 'fast', 'j', '--purge'], msgs: 300_000},
   {args: ['js', 'pub', 'async', 'j', '--purge'], msgs: 300_000},
-  {args: ['js', 'ordered'], msgs: 300_000},
+  // Without --batch, we would use a push consumer, and the Go client a pull consumer.
+  {args: ['js', 'ordered', '--batch', '500'], msgs: 300_000},
   {args: ['js', 'consume'], msgs: 300_000, before: removeConsumer},
   {args: ['js', 'fetch'], msgs: 300_000, before: removeConsumer},
   {args: ['js', 'get', 'sync'], msgs: 20_000},
