@@ -222,7 +222,7 @@ testRefusals('bench pub', [
   ['b --multisubjectmax 10', '--multisubjectmax needs --multisubject'],
   ['b --multisubjectrandomize', '--multisubjectrandomize needs --multisubject'],
   ['b --multisubject --multisubjectmax 0', '--multisubjectmax'],
-  ['b --multisubject --multisubjectmax 1000001', '--multisubjectmax'],
+  ['b --multisubject --multisubjectmax 10000001', '--multisubjectmax'],
   ['b --payload /nosuch/file', '--payload "/nosuch/file": there is no such file'],
   ['b --payload /', '--payload'],
   ['b --payload package.json --size 10', '--size and --payload'],

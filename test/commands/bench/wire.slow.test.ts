@@ -47,6 +47,11 @@ describe.each(['consume', 'fetch'])('js %s', (kind) => {
     expect(run.backlog).toBe(5000 - run.messages)
   })
 
+  test('--doubleack requests only what it confirms in --duration', async () => {
+    const {published} = await record(`${line} --doubleack --duration 1s`, PULLS, 51)
+    expect(Math.max(...published.map(batchOf))).toBeLessThanOrEqual(20)
+  })
+
   test('--doubleack prints its result after Ctrl+C', async () => {
     const wire = await startRecordingProxy(server, ACKS, 20)
     const running = nats.start(`bench ${line} --msgs 5000 --doubleack --json -s ${wire.url}`)

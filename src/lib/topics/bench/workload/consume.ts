@@ -165,15 +165,16 @@ class Puller implements Workload, Receiver<void> {
     pool.giveBack(wanted - inbox.ask(wanted))
   }
 
-  /** A client holds no more messages than it finishes in half of the ack wait. */
+  /** A client holds no more messages than it finishes in half of the ack wait, and in the run. */
   private limitBatch(): number {
-    const {plan, facts} = this.options
+    const {plan, facts, client} = this.options
     const ackWait = Number(facts.consumer?.ack_wait ?? 0) / NS_PER_MS
     if (!this.delayed || ackWait === 0) return plan.batch
     if (this.confirmsEach && this.confirmationTime === undefined) return 1
 
     const perMessage = (plan.sleep ?? 0) + (this.confirmationTime ?? 0)
-    return Math.max(1, Math.min(plan.batch, Math.floor(ackWait / 2 / perMessage)))
+    const time = Math.min(ackWait / 2, client.currentRun.endsAt - clock())
+    return Math.max(1, Math.min(plan.batch, Math.floor(time / perMessage)))
   }
 
   message(frame: Frame): void {
