@@ -259,7 +259,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
 
     await server.nats.each([
       'kv add SETTINGS --history 5 --ttl 1h --max-value-size 10k --max-bucket-size 1GB --storage memory',
-      'kv add NEAR --mirror SETTINGS',
+      'kv add NEAR --mirror SETTINGS --ttl 1h',
       'object add FILES --ttl 30d --description files',
       ...(version === '2.9' ? [] : ['kv add BOTH --source SETTINGS --compress --metadata a=b']),
       ...(version === 'newest' ? ['kv add MARKED --marker-ttl 1h'] : []),

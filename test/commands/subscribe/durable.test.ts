@@ -277,3 +277,9 @@ test.each([
   expect(stdout).toBe(numbers(count))
   expect(await info(name)).toMatchObject({delivered: {consumer_seq: count}})
 })
+
+test('-T --no-ack ends before a push consumer with a short ack wait redelivers', async () => {
+  const args = await consumer('short-wait', 'push', {ack_wait: 7e8})
+  const {stdout} = await nats(['sub', ...args, '-T', '--no-ack', '--raw'])
+  expect(stdout).toBe(numbers(10))
+})

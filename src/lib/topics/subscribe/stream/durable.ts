@@ -190,6 +190,8 @@ export async function readDurable(
   }
 
   if (untilEmpty && !info.num_pending) return
+  // A short ack wait would end before the checks do.
+  intake.endsAtLast = untilBlocked === true
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake, untilBlocked) : undefined
   try {
     await new Push(api, info, intake, {untilEmpty, interrupt, drain, reporter}).run()

@@ -11,6 +11,8 @@ export class Intake implements Receiver {
   private readonly over = new AbortController()
   /** Aborted when no more messages are wanted. */
   readonly signal = this.over.signal
+  /** Whether to finish after a message that leaves none pending. */
+  endsAtLast = false
   private readonly limits: ReceptionLimits
   private readonly tally: LimitOptions['tally']
   private readonly subscriptions: ((subject: string) => boolean)[]
@@ -84,7 +86,7 @@ export class Intake implements Receiver {
     details.number = limits.received
     details.from.delivered = delivered
     this.sink.message(frame, details)
-    if (limits.isReached) this.finish()
+    if (limits.isReached || (this.endsAtLast && delivered.pending === 0)) this.finish()
     return this.signal.aborted
   }
 
