@@ -287,7 +287,9 @@ describe('context explain --connect', () => {
       expires: expect.stringMatching(/^\d{4}-\d\d-\d\dT/),
     })
 
-    const untrusted = await explain(['-s', secure.url, '--connect'])
+    // Without this variable, further authorities of the machine would lead to a second attempt.
+    const env = {SSL_CERT_DIR: temporaryFolder()}
+    const untrusted = await explain(['-s', secure.url, '--connect'], {env})
     expect([untrusted.code, steps(untrusted.explained)]).toEqual([
       5,
       ['connect', 'info', 'tls failed'],

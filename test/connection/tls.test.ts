@@ -1,4 +1,12 @@
-import {mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs'
+import {spawnSync} from 'node:child_process'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import {join} from 'node:path'
 import {beforeAll, describe, expect, test} from 'vitest'
 import {secretFile} from '#support/fixtures/auth.ts'
@@ -59,6 +67,10 @@ const probe = (
     env: {NATS_TIMEOUT: '30s', ...env},
   })
 
+const canMount =
+  existsSync('/proc/self/ns/mnt') &&
+  spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', '/etc/ssl/certs']).status === 0
+
 const accepted = {code: 0, stderr: ''}
 const refused = (code: number, problem: string, hint: string) => ({
   code,
@@ -103,6 +115,34 @@ describe('a server with TLS', () => {
       accepted,
     )
     expect((await probe('tls', ['--tlsca', stranger.ca], {env})).code).toBe(5)
+  })
+
+  test.runIf(canMount)('is trusted when its authority has a file in /etc/ssl/certs', async () => {
+    const certs = temporaryFolder()
+    copyFileSync(stranger.ca, join(certs, 'ca-certificates.crt'))
+    const publish = async (flags = '', variables = '') => {
+      const line = `${variables} nats pub a b --timeout 30s -s ${servers.tls.url} ${flags}`
+      const mount = `mount --bind ${certs} /etc/ssl/certs`
+      return (await nats.shell(`unshare -rm sh -c '${mount} && ${line}'`)).code
+    }
+    expect(await publish()).toBe(5)
+
+    copyFileSync(authority.ca, join(certs, 'company.pem'))
+    expect(await publish()).toBe(0)
+    expect(await publish(`--tlsca ${stranger.ca}`)).toBe(5)
+    expect(await publish('', `SSL_CERT_FILE=${stranger.ca}`)).toBe(5)
+    expect(await publish('', `SSL_CERT_FILE=${certs}/missing`)).toBe(5)
+    expect(await publish('', `SSL_CERT_DIR=${temporaryFolder()}`)).toBe(5)
+  })
+
+  test('skips a folder in NODE_EXTRA_CA_CERTS, and refuses one in SSL_CERT_FILE', async () => {
+    const folder = temporaryFolder()
+    const env = {NODE_EXTRA_CA_CERTS: folder, SSL_CERT_FILE: authority.ca}
+    expect((await probe('tls', [], {env})).code).toBe(0)
+    expect(await probe('tls', [], {env: {SSL_CERT_FILE: folder}})).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining('set SSL_CERT_FILE to a readable file'),
+    })
   })
 
   test('is not trusted otherwise', async () => {
@@ -166,7 +206,11 @@ describe('TLS first', () => {
   test('fails with servers that send their INFO first', async () => {
     for (const name of ['tls', 'open'] as const) {
       expect(await probe(name, ['--tlsca', authority.ca, '--tlsfirst'])).toMatchObject(
-        refused(5, 'the server does not start with TLS', 'omit --tlsfirst'),
+        refused(
+          5,
+          'the server does not start with TLS',
+          'omit --tlsfirst; a monitoring port takes no clients, and a websocket port needs ws://',
+        ),
       )
     }
   })

@@ -45,6 +45,7 @@ const LOGIN_REQUIRED = [401, 407]
 const CHECK_PATH = 'check the server, and any proxy or load balancer in front of it'
 /** A server sends these refusals unencrypted, when the client has begun the TLS handshake. */
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
+const OTHER_PORTS = 'a monitoring port takes no clients, and a websocket port needs ws://'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
 
 export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
@@ -163,7 +164,7 @@ function explainUpgrade({error: {message}, server}: FailedAttempt): Explanation 
 function suggestOtherStart({server, settings}: FailedAttempt): string {
   if (isWebSocket(server)) return ''
   const tlsFirst = settings.tlsfirst.value ? '' : '; a server that starts with TLS needs --tlsfirst'
-  return `; a websocket port needs ws://${tlsFirst}`
+  return `; ${OTHER_PORTS}${tlsFirst}`
 }
 
 /** Whether the other side has closed or reset the connection without giving a reason. */
@@ -201,10 +202,10 @@ function explainClose(attempt: FailedAttempt): Explanation {
   return [`${closed} before the server sent its INFO`, CHECK_PATH + suggestOtherStart(attempt)]
 }
 
-function explainTimeout({stage, server, settings}: FailedAttempt): Explanation {
+function explainTimeout(attempt: FailedAttempt): Explanation {
+  const {stage, server, settings} = attempt
   const {value, source} = settings.timeout
   const limit = `within ${goDuration(value)} (${source.from === 'default' ? '--timeout' : source.name})`
-  const tlsFirst = settings.tlsfirst.value ? '' : '; one that starts with TLS needs --tlsfirst'
   const proxy = findProxy(settings)
   const problems: Record<ConnectStage, [string, string]> = {
     proxy: [`the ${proxy?.kind} proxy did not answer`, `check --${proxy?.flag}`],
@@ -216,7 +217,7 @@ function explainTimeout({stage, server, settings}: FailedAttempt): Explanation {
     ],
     info: [
       'it accepted the connection but sent nothing',
-      `check that it is a NATS server${tlsFirst}`,
+      `check that it is a NATS server${suggestOtherStart(attempt)}`,
     ],
     tls: ['the TLS handshake did not finish', 'check that it is a NATS server with TLS'],
     login: ['it did not answer the login', `the server may be overloaded or stuck; ${CHECK_LOG}`],
@@ -359,7 +360,8 @@ function explainTlsRequired({server, settings: {tlsca, tlscert, tlsname}}: Faile
 function suggestPlainStart(attempt: FailedAttempt): string {
   const {server, settings} = attempt
   if (server.scheme === 'wss') return 'use ws://'
-  return settings.tlsfirst.value ? 'omit --tlsfirst' : explainTlsRequired(attempt)
+  if (settings.tlsfirst.value) return `omit --tlsfirst${suggestOtherStart(attempt)}`
+  return explainTlsRequired(attempt)
 }
 
 function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): Explanation {

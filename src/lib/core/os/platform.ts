@@ -155,10 +155,13 @@ export const authorityFiles = (platform = SYSTEM): string[] =>
     platform,
   )
 
-/** Where a system keeps certificate authorities besides files. */
-export function findCertificateStore(platform = SYSTEM): 'store' | 'keychain' | undefined {
+/** The folders in which Go also looks for authorities, on systems without a store or keychain. */
+export const AUTHORITY_FOLDERS = ['/etc/ssl/certs', '/etc/pki/tls/certs']
+
+/** Where a system keeps certificate authorities besides `authorityFiles`. */
+export function findCertificateStore(platform = SYSTEM): 'store' | 'keychain' | 'folders' {
   if (platform === 'win32') return 'store'
-  return platform === 'darwin' ? 'keychain' : undefined
+  return platform === 'darwin' ? 'keychain' : 'folders'
 }
 
 /** The editor for a user who has named none. */

@@ -1,44 +1,60 @@
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
-import {authorityFiles, findCertificateStore} from '#core/os/platform.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
+import {AUTHORITY_FOLDERS, authorityFiles, findCertificateStore} from '#core/os/platform.ts'
 import {isUnknownAuthority} from './invalid-certificate.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 type Trust = {ca?: string[]; allowPartialTrustChain?: boolean}
+/** Certificates of the store or keychain, and of the folders of the system. */
+type Further = {stored?: string[]; fromFolders?: string[]}
 
 /** As in Go, each certificate of these files is trusted, also that of an intermediate authority. */
 const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})
 
 /** The certificate authorities that connections trust. */
 export class Authorities {
-  private readonly store: ReturnType<typeof findCertificateStore>
+  /** Undefined if a variable replaces the authorities of the system. */
+  private readonly store: ReturnType<typeof findCertificateStore> | undefined
   private readonly readStore: () => string[]
-  /** The certificates of the keychain, once it was read. */
-  private keychain?: string[]
+  /** The certificates of the keychain or the folders, once they were read. */
+  private added?: string[]
 
   constructor(store = findCertificateStore(), readStore = readCertificateStore) {
-    const {SSL_CERT_FILE} = process.env
-    this.store = SSL_CERT_FILE && existsSync(SSL_CERT_FILE) ? undefined : store
+    const {SSL_CERT_FILE, SSL_CERT_DIR} = process.env
+    const isReplaced =
+      store === 'folders'
+        ? SSL_CERT_FILE || SSL_CERT_DIR
+        : SSL_CERT_FILE && existsSync(SSL_CERT_FILE)
+    this.store = isReplaced ? undefined : store
     this.readStore = readStore
   }
 
-  /** @param given the content of --tlsca, which replaces all others */
+  /**
+   * @param given the content of --tlsca, which replaces all others
+   * @throws CliError (5) if SSL_CERT_FILE cannot be read
+   */
   read(given?: string): Trust {
+    const {store, added = []} = this
     if (given) return trustFiles([given])
-    return readSystemAuthorities(this.store === 'store' ? this.readStore() : (this.keychain ?? []))
+    if (store === 'folders') return readSystemAuthorities({fromFolders: added})
+    return readSystemAuthorities({stored: store === 'store' ? this.readStore() : added})
   }
 
   /**
-   * Reads the keychain of macOS if an error shows that it is needed. On a managed Mac, that can take
-   * longer than a server waits for the handshake.
+   * Reads the keychain of macOS or the folders of the system if an error shows that they are needed.
+   * The folders would delay every start. On a managed Mac, the keychain can take longer than a
+   * server waits for the handshake.
    *
    * @returns whether there are more authorities now
    */
-  addKeychainAfter(error: Error): boolean {
-    if (this.store !== 'keychain' || this.keychain || !isUnknownAuthority(error)) return false
-    this.keychain = this.readStore()
-    return this.keychain.length > 0
+  addMoreAfter(error: Error): boolean {
+    const {store} = this
+    if (!store || store === 'store' || this.added || !isUnknownAuthority(error)) return false
+    this.added =
+      store === 'keychain' ? this.readStore() : readFolders(AUTHORITY_FOLDERS, this.read().ca ?? [])
+    return this.added.length > 0
   }
 }
 
@@ -46,14 +62,15 @@ export class Authorities {
  * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
  * NODE_EXTRA_CA_CERTS. Without any, those of the runtime apply.
  */
-function readSystemAuthorities(stored: string[]): Trust {
+function readSystemAuthorities({stored = [], fromFolders = []}: Further): Trust {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
   const system = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
-  const files = [system, NODE_EXTRA_CA_CERTS].filter(
-    (path): path is string => !!path && existsSync(path),
-  )
-  const authorities = files.map((path) => readFileSync(path, 'utf8'))
+  const authorities = system && existsSync(system) ? [readSystemFile(system)] : []
+  // Like the runtimes, go on without a file that cannot be read.
+  const extra = NODE_EXTRA_CA_CERTS && readText(NODE_EXTRA_CA_CERTS)
+  if (extra) authorities.push(extra)
   if (SSL_CERT_DIR) authorities.push(...readFolders(SSL_CERT_DIR.split(delimiter), authorities))
+  authorities.push(...fromFolders)
 
   if (authorities.length === 0 && stored.length === 0) return {}
 
@@ -63,6 +80,18 @@ function readSystemAuthorities(stored: string[]): Trust {
   if (!system) authorities.push(...process.getBuiltinModule('node:tls').rootCertificates)
   // A store also has intermediate authorities that are only trusted through their roots.
   return stored.length > 0 ? {ca: [...authorities, ...stored]} : trustFiles(authorities)
+}
+
+/** Going on without this file would trust the authorities of the runtime in its place. */
+function readSystemFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new CliError(`cannot read the authorities in ${path}: ${(error as Error).message}`, {
+      exitCode: ExitCode.Unreachable,
+      hint: 'set SSL_CERT_FILE to a readable file; SSL_CERT_DIR takes a folder',
+    })
+  }
 }
 
 /** The certificate store of Windows or the keychain of macOS. Node reads them from 22.15 on. */
@@ -94,14 +123,15 @@ function listFiles(folder: string): string[] {
   }
 }
 
-function readCertificates(path: string): string[] {
+function readText(path: string): string {
   try {
-    if (!statSync(path).isFile()) return []
-    return readFileSync(path, 'utf8').match(CERTIFICATE) ?? []
+    return statSync(path).isFile() ? readFileSync(path, 'utf8') : ''
   } catch {
-    return []
+    return ''
   }
 }
+
+const readCertificates = (path: string): string[] => readText(path).match(CERTIFICATE) ?? []
 
 function isCertificate(text: string): boolean {
   const {X509Certificate} = process.getBuiltinModule('node:crypto')

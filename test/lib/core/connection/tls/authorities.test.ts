@@ -13,22 +13,22 @@ function create(store: 'store' | 'keychain' | undefined, stored = ['stored']) {
 test('the keychain of macOS is read only after an unknown authority, and only once', () => {
   const {authorities, readStore} = create('keychain')
   expect(authorities.read().ca ?? []).not.toContain('stored')
-  expect(authorities.addKeychainAfter(fail('CERT_HAS_EXPIRED'))).toBe(false)
+  expect(authorities.addMoreAfter(fail('CERT_HAS_EXPIRED'))).toBe(false)
   expect(readStore).not.toHaveBeenCalled()
 
-  expect(authorities.addKeychainAfter(UNKNOWN)).toBe(true)
+  expect(authorities.addMoreAfter(UNKNOWN)).toBe(true)
   expect(authorities.read().ca).toContain('stored')
-  expect(authorities.addKeychainAfter(UNKNOWN)).toBe(false)
+  expect(authorities.addMoreAfter(UNKNOWN)).toBe(false)
   expect(readStore).toHaveBeenCalledOnce()
   expect(authorities.read('given').ca).toEqual(['given'])
 })
 
 test('an empty keychain is no reason to try again', () => {
-  expect(create('keychain', []).authorities.addKeychainAfter(UNKNOWN)).toBe(false)
+  expect(create('keychain', []).authorities.addMoreAfter(UNKNOWN)).toBe(false)
 })
 
 test('the store of Windows is read at once', () => {
   const {authorities} = create('store')
   expect(authorities.read().ca).toContain('stored')
-  expect(authorities.addKeychainAfter(UNKNOWN)).toBe(false)
+  expect(authorities.addMoreAfter(UNKNOWN)).toBe(false)
 })
