@@ -129,6 +129,15 @@ place() {
   fi
 }
 
+# explain_failed_start EXIT_CODE
+explain_failed_start() {
+  case $1 in
+    126) echo "programs cannot run in ${temporary%/*}, which may be mounted with noexec; set TMPDIR to another folder" ;;
+    132) echo 'this processor lacks instructions that the executable needs. In a virtual machine, choose the processor type "host", or use the npm package' ;;
+    *) echo 'the executable does not run on this machine. On Alpine it needs libstdc++: apk add libstdc++' ;;
+  esac
+}
+
 # Everything is in a function, so that nothing runs if the download of this script breaks off.
 main() {
   check_arguments "$@"
@@ -161,8 +170,7 @@ To install from a clone, run: npm ci && npm run install:executable'
   program=nats
   case $target in windows-*) program=nats.exe ;; esac
   tar -xzf "$temporary/$archive" -C "$temporary"
-  "$temporary/$name/$program" --version >/dev/null ||
-    fail 'the executable does not run on this machine. On Alpine it needs libstdc++: apk add libstdc++'
+  "$temporary/$name/$program" --version >/dev/null || fail "$(explain_failed_start $?)"
 
   folder=${NATS_INSTALL_DIR:-$(find_folder)}
   path=$folder/$program

@@ -1,6 +1,5 @@
 import {execFileSync} from 'node:child_process'
-import {mkdtempSync, readdirSync, rmSync} from 'node:fs'
-import {tmpdir} from 'node:os'
+import {mkdirSync, mkdtempSync, readdirSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {PROGRAM, SYSTEM} from '../lib/system.mjs'
 import {fetchBun} from './bun.mjs'
@@ -9,6 +8,13 @@ const root = join(import.meta.dirname, '..', '..')
 const run = (command, ...args) =>
   execFileSync(command, args, {cwd: root, stdio: ['ignore', 'pipe', 'pipe']})
 const runNats = (...args) => run(process.execPath, join(root, 'bin', 'nats.js'), ...args)
+
+/** A temporary folder whose programs can run. That of the system may be mounted with `noexec`. */
+export function makeBuildFolder() {
+  const cache = join(root, 'node_modules', '.cache')
+  mkdirSync(cache, {recursive: true})
+  return mkdtempSync(join(cache, 'nats-executable-'))
+}
 
 /** Compiles the current build into an executable for this machine. */
 export function compile(output, ...options) {
@@ -36,7 +42,7 @@ export function compileOptimized(output, onStep = () => {}) {
   // Bun records the order only on Linux.
   if (SYSTEM !== 'linux') return compile(output)
 
-  const folder = mkdtempSync(join(tmpdir(), 'nats-records-'))
+  const folder = makeBuildFolder()
   const recorder = join(folder, PROGRAM)
   const records = join(folder, 'records')
 

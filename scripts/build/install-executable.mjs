@@ -1,7 +1,6 @@
 // Compiles the executable, and installs a copy of it that does not need this folder.
 import {execFileSync} from 'node:child_process'
-import {mkdtempSync, readFileSync, rmSync} from 'node:fs'
-import {tmpdir} from 'node:os'
+import {readFileSync, rmSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
 import {runScript} from '../lib/run-script.mjs'
@@ -71,7 +70,8 @@ await runScript(async () => {
   prepareFolder(folder)
 
   const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  const temporary = mkdtempSync(join(tmpdir(), 'nats-executable-'))
+  const {makeBuildFolder} = await import('./compile.mjs')
+  const temporary = makeBuildFolder()
   try {
     const file = join(temporary, PROGRAM)
     await buildExecutable(file)

@@ -31,14 +31,14 @@ const SYSTEM = `${process.platform}-${process.arch === 'x64' ? 'amd64' : process
  *
  * @returns their URL
  */
-async function serveReleases({damaged = false} = {}): Promise<string> {
+async function serveReleases({damaged = false, program = PROGRAM} = {}): Promise<string> {
   needProgram('curl', 'wget')
   const files = new Map<string, Buffer>()
   for (const version of ['1.0.0', '1.1.0']) {
     const folder = temporaryFolder()
     const name = `nats-${version}-${SYSTEM}`
     mkdirSync(join(folder, name))
-    writeFileSync(join(folder, name, 'nats'), PROGRAM, {mode: 0o755})
+    writeFileSync(join(folder, name, 'nats'), program, {mode: 0o755})
 
     const archive = execFileSync('tar', ['-C', folder, '-czf', '-', name])
     const digest = createHash('sha256').update(archive).digest('hex')
@@ -105,6 +105,16 @@ test('install.sh keeps every other program that has its name, and replaces only 
   expect(readFileSync(`${path}.old`, 'utf8')).toBe('the Go client')
   expect(readFileSync(`${path}.old.2`, 'utf8')).toBe('a newer Go client')
   expect(readlinkSync(`${path}.old.3`)).toBe('missing')
+})
+
+test.each([
+  ['exit 126', 'noexec; set TMPDIR'],
+  ['ulimit -c 0; kill -ILL $$', 'this processor lacks instructions'],
+  ['exit 127', 'libstdc++'],
+])('install.sh says why a program ends with "%s"', async (line, reason) => {
+  const {stderr, code, path} = await install(await serveReleases({program: `#!/bin/sh\n${line}\n`}))
+  expect(stderr).toContain(reason)
+  expect({code, exists: existsSync(path)}).toEqual({code: 1, exists: false})
 })
 
 test.each(['latest', ''])(
