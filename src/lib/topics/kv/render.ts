@@ -138,8 +138,9 @@ export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListO
   const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, withdraw, reporter})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
   const table = renderTable(`Contents for bucket '${bucket.name}'`, head, [...rows.values()], {
-    shorten: ['Value', 'Key'],
-    drop: ['Delta'],
+    shorten: ['Value'],
+    drop: ['Delta', 'Created'],
+    key: 'Key',
   })
   return {table, count}
 }

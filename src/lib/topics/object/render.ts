@@ -99,7 +99,7 @@ export function renderContents(objects: StoredMeta[]): Span {
   })
   return renderTable('Bucket Contents', ['Name', 'Size', 'Time'], rows, {
     right: ['Size'],
-    shorten: ['Name'],
     drop: ['Time'],
+    key: 'Name',
   })
 }

@@ -10,6 +10,7 @@ import {forwardTo} from '#core/output/reporter.ts'
 import {join} from '#core/output/sanitize.ts'
 import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
 import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import {isServerId} from '#core/system-api/servers.ts'
 import type {Connection} from './answers.ts'
 import {
   type AskForReport,
@@ -229,16 +230,17 @@ export function connectionReport(
       {
         hidden: state === 'open' ? ['reason'] : [],
         totals: count > 1 ? {...sums, name: `Totals for ${number(count)} connections`} : undefined,
-        shorten: ['name'],
+        // The beginning of an id is enough to tell servers apart.
+        shorten: rows.every(({server}) => isServerId(server)) ? ['server', 'name'] : ['name'],
         drop: [
           'cluster',
-          'address',
           'out_bytes',
           'in_bytes',
           'uptime',
           'account',
           'out_msgs',
           'in_msgs',
+          'address',
         ],
       },
     )

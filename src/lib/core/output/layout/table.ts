@@ -16,6 +16,8 @@ export type TableOptions = {
   shorten?: string[]
   /** Columns that may be omitted if that is not enough, in this order. */
   drop?: string[]
+  /** The column that identifies a row. It is shortened last, and only if its cells still differ. */
+  key?: string
   /** Another table that is shown if this one cannot fit. */
   narrower?: () => Span
   /** Without a frame. */
@@ -94,6 +96,12 @@ export function fitColumns(
   const widths = fitWidths(natural, head, options, available, between)
   if (!widths) return undefined
 
+  const key = head.indexOf(options.key ?? '')
+  if (options.key && widths[key]! < natural[key]!) {
+    const shortened = new Set(rows.map((row) => cut(row[key]!, widths[key]!)))
+    if (shortened.size < rows.length) return undefined
+  }
+
   const kept = head.flatMap((_, i) => {
     const width = widths[i]
     return width === undefined ? [] : [{i, width}]
@@ -139,6 +147,7 @@ function fitWidths(
 ): (number | undefined)[] | undefined {
   const shorten = findColumns(head, options.shorten)
   const drop = findColumns(head, options.drop)
+  const key = findColumns(head, options.key ? [options.key] : [])
 
   for (let dropped = 0; dropped <= drop.length; dropped++) {
     const widths = natural.map((width, i) =>
@@ -149,7 +158,8 @@ function fitWidths(
       -available,
     )
 
-    for (const column of shorten) {
+    const isLastTry = dropped === drop.length
+    for (const column of isLastTry ? [...shorten, ...key] : shorten) {
       const width = widths[column]
       if (width === undefined) continue
       const shortest = Math.max(MIN_CELL_WIDTH, textWidth(head[column]!))

@@ -1,6 +1,8 @@
 import {UsageError} from '#core/base/errors.ts'
+import {number} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeError} from '../stdout.ts'
+import type {PromptOutput} from './prompt-output.ts'
 import {describeSkipping, shouldAsk} from './questions.ts'
 
 /**
@@ -8,7 +10,7 @@ import {describeSkipping, shouldAsk} from './questions.ts'
  * sanitized. After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
  */
 export async function prompt<T>(
-  ask: (context: {input: NodeJS.ReadableStream; output: NodeJS.WritableStream}) => Promise<T>,
+  ask: (context: {input: NodeJS.ReadableStream; output: PromptOutput}) => Promise<T>,
   input: NodeJS.ReadableStream = process.stdin,
 ): Promise<T> {
   const {openPromptOutput} = await import('./prompt-output.ts')
@@ -20,6 +22,9 @@ export async function prompt<T>(
     process.off('SIGCONT', resume)
   }
 }
+
+/** The first line of a wizard. */
+export const KEYS_NOTICE = 'Press ENTER for the default, ? for help\n'
 
 /** Returns the error for an invalid answer. */
 export type AnswerCheck = (answer: string) => string | undefined
@@ -74,11 +79,11 @@ export async function askText(
   flag: string,
   initial = '',
   check?: AnswerCheck,
-  help?: string,
+  help = `See ${flag} in the help of this command`,
 ) {
   needTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
-  const isHelp = (answer: string) => help !== undefined && answer.trim() === '?'
+  const isHelp = (answer: string) => answer.trim() === '?'
   const validate = (answer: string) =>
     isHelp(answer) || sanitize(check?.(answer.trim()) ?? '') || true
 
@@ -117,22 +122,48 @@ export async function askChoice<T extends string>(
   return prompt((context) => select<T>(settings, context))
 }
 
-/** The entries of a list that contain the typed text. */
-const listMatches = (names: string[], typed: string, describe = (name: string) => name) =>
-  names
-    .filter((name) => name.toLowerCase().includes(typed.trim().toLowerCase()))
-    .map((name) => ({value: name, name: sanitize(describe(name)), short: sanitize(name)}))
+/** The question, the line about the keys, and some space. */
+const ROWS_BESIDE_LIST = 4
+
+/** The names that contain the typed text. Enter selects the first, so an exact match comes first. */
+function listMatches(names: string[], typed: string): string[] {
+  const wanted = typed.toLowerCase()
+  const rank = (name: string) => {
+    if (name === typed) return 0
+    return name.toLowerCase() === wanted ? 1 : 2
+  }
+  const matches = names.filter((name) => name.toLowerCase().includes(wanted))
+  return matches.sort((a, b) => rank(a) - rank(b))
+}
 
 /** Prompts for one of `names`, which the user can filter by typing. */
 export async function pickName(
   question: string,
   names: string[],
-  describe?: (name: string) => string,
+  describe = (name: string) => name,
   input?: NodeJS.ReadableStream,
 ): Promise<string> {
   const {search} = await import('@inquirer/prompts')
-  const source = (typed = '') => listMatches(names, typed, describe)
-  return prompt((context) => search({message: sanitize(question), source}, context), input)
+  let matches = names
+  const source = (typed = '') => {
+    matches = listMatches(names, typed.trim())
+    return matches.map((name) => ({
+      value: name,
+      name: sanitize(describe(name)),
+      short: sanitize(name),
+    }))
+  }
+
+  return prompt((context) => {
+    const pageSize = Math.max(1, (context.output.rows || 24) - ROWS_BESIDE_LIST)
+    const keysHelpTip = () => {
+      const hidden = matches.length - pageSize
+      const more = hidden > 0 ? `${number(hidden)} more • ` : ''
+      return `${more}type to filter • ↑↓ navigate • ⏎ select`
+    }
+    const theme = {style: {keysHelpTip}}
+    return search({message: sanitize(question), source, pageSize, theme}, context)
+  }, input)
 }
 
 export async function askYes(

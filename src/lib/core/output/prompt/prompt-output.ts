@@ -9,6 +9,8 @@ import {isErrorTerminal} from '../terminal.ts'
 /** The terminal of stdin comes first, because the answer is typed there. */
 const TERMINAL_PATHS = isWindows ? ['\\\\.\\CONOUT$'] : ['/dev/fd/0', '/dev/tty']
 
+export type PromptOutput = NodeJS.WritableStream & {rows: number}
+
 /** Stays open for further prompts. `nats shell` closes it after each command. */
 let terminal: WriteStream | undefined
 
@@ -16,7 +18,7 @@ let terminal: WriteStream | undefined
  * Where a prompt is drawn: stderr, or the terminal if stderr is redirected. The terminal then first
  * gets the warnings that the user has not seen.
  */
-export function openPromptOutput(): NodeJS.WritableStream {
+export function openPromptOutput(): PromptOutput {
   if (isErrorTerminal()) return process.stderr
 
   if (terminal?.destroyed) terminal = undefined
@@ -34,7 +36,7 @@ export function openPromptOutput(): NodeJS.WritableStream {
       done()
     },
   })
-  return Object.assign(output, {isTTY: true, columns})
+  return Object.assign(output, {isTTY: true, columns, rows: device.rows})
 }
 
 function openTerminal(): number {

@@ -15,9 +15,11 @@ import {
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {backoffSteps, newConsumer, type Place} from './build.ts'
-import type {ConsumerOptions} from './flags.ts'
+import {type ConsumerOptions, consumerFlags} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
+
+type Option = keyof typeof consumerFlags
 
 const readCount = readLimit(-1)
 const isDuration: AnswerCheck = (answer) =>
@@ -30,27 +32,28 @@ export const askName = (): Promise<string> =>
     'the argument CONSUMER',
     '',
     checkWith((name) => checkName('consumer', name)),
+    'CONSUMER: Name of the consumer',
   )
+
+/** Asks for the value of a flag, and shows its help for the answer `?`. */
+const askFlag = (question: string, option: Option, initial?: string, check?: AnswerCheck) =>
+  askText(question, `--${option}`, initial, check, `--${option}: ${consumerFlags[option].summary}`)
 
 /**
  * Asks for the deliver subject, also with --defaults. Without one, it is a pull consumer.
  */
-async function askTarget(flag: string, options: ConsumerOptions): Promise<string | undefined> {
-  const target = await askText('Delivery target (empty for Pull Consumers)', flag)
+async function askTarget(option: Option, options: ConsumerOptions): Promise<string | undefined> {
+  const target = await askFlag('Delivery target (empty for Pull Consumers)', option)
   if (!target) options.pull = true
   return target || undefined
 }
 
 type Question = {
-  option: keyof ConsumerOptions
+  option: Option
   /** Asked only if this is true. */
   when?: (options: ConsumerOptions) => boolean
-  /**
-   * Returns the value of the option.
-   *
-   * @param flag named if there is no terminal
-   */
-  ask: (flag: string, options: ConsumerOptions, place?: Place) => Promise<unknown>
+  /** Returns the value of the option. */
+  ask: (option: Option, options: ConsumerOptions, place?: Place) => Promise<unknown>
 }
 
 /** 0 would select a default, which the prompt does not show. */
@@ -73,31 +76,32 @@ const QUESTIONS: Question[] = [
   {
     option: 'deliver-group',
     when: isPush,
-    ask: async (flag) => (await askText('Delivery Queue Group', flag)) || undefined,
+    ask: async (option) => (await askFlag('Delivery Queue Group', option)) || undefined,
   },
   {
     option: 'deliver',
-    ask: (flag) =>
-      askText('Start policy (all, new, last, subject, 1h, msg sequence)', flag, 'all', isStart),
+    ask: (option) =>
+      askFlag('Start policy (all, new, last, subject, 1h, msg sequence)', option, 'all', isStart),
   },
   {
     option: 'ack',
-    ask: (flag, options) =>
+    ask: (option, options) =>
       askChoice(
         'Acknowledgment policy',
-        flag,
+        `--${option}`,
         choices('explicit', 'all', 'none'),
         isPush(options) ? 'none' : 'explicit',
       ),
   },
   {
     option: 'replay',
-    ask: (flag) => askChoice('Replay policy', flag, choices('instant', 'original'), 'instant'),
+    ask: (option) =>
+      askChoice('Replay policy', `--${option}`, choices('instant', 'original'), 'instant'),
   },
   {
     option: 'filter',
-    ask: async (flag) => {
-      const subjects = await askText('Filter Stream by subjects (blank for all)', flag)
+    ask: async (option) => {
+      const subjects = await askFlag('Filter Stream by subjects (blank for all)', option)
       return subjects ? [subjects] : undefined
     },
   },
@@ -105,12 +109,13 @@ const QUESTIONS: Question[] = [
   {
     option: 'heartbeat',
     when: choosesFlow,
-    ask: async (flag) => readDurationLimit(await askText('Idle Heartbeat', flag, '0s', isDuration)),
+    ask: async (option) =>
+      readDurationLimit(await askFlag('Idle Heartbeat', option, '0s', isDuration)),
   },
   {
     option: 'flow-control',
     when: choosesFlow,
-    ask: (flag) => askYes('Enable Flow Control, ie --flow-control', flag),
+    ask: (option) => askYes('Enable Flow Control, ie --flow-control', `--${option}`),
   },
   {
     option: 'headers-only',
@@ -120,9 +125,9 @@ const QUESTIONS: Question[] = [
   {
     option: 'max-deliver',
     when: isAcknowledged,
-    ask: async (flag, options) => {
+    ask: async (option, options) => {
       const proposed = String(newConsumer(options).max_deliver)
-      return readCount(await askText('Maximum Allowed Deliveries', flag, proposed, isLimit))
+      return readCount(await askFlag('Maximum Allowed Deliveries', option, proposed, isLimit))
     },
   },
 ]
@@ -168,41 +173,49 @@ export async function askConsumer(
   const {createConsumerCheck} = await import('./objections.ts')
   return askQuestions(flags, {
     listOpen: (options) => listOpenQuestions(options, given),
-    ask: ({option, ask}, options) => ask(`--${option}`, options, place),
+    ask: ({option, ask}, options) => ask(option, options, place),
     check: await createConsumerCheck(name, place, reporter),
   })
 }
 
-async function askMaxPending(flag: string, _options: ConsumerOptions, place?: Place) {
+async function askMaxPending(option: Option, _options: ConsumerOptions, place?: Place) {
   const proposed = place ? await proposeMaxPending(place.api, place.stream) : DEFAULT_MAX_PENDING
   const question = 'Maximum Acknowledgments Pending'
-  const answer = readCount(await askText(question, flag, String(proposed), isLimit))
+  const answer = readCount(await askFlag(question, option, String(proposed), isLimit))
 
   // 0 selects the default of the server, which may be lower.
   return answer === proposed ? 0 : answer
 }
 
 /** Also sets the other options of a backoff, unless they are given. */
-async function askBackoff(flag: string, options: ConsumerOptions): Promise<'linear' | undefined> {
-  if (!(await askYes('Add a Retry Backoff Policy', flag))) return undefined
-  if ((await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')) === 'none') {
+async function askBackoff(option: Option, options: ConsumerOptions): Promise<'linear' | undefined> {
+  if (!(await askYes('Add a Retry Backoff Policy', `--${option}`))) return undefined
+  if (
+    (await askChoice('Backoff policy', `--${option}`, choices('linear', 'none'), 'linear')) ===
+    'none'
+  ) {
     return undefined
   }
 
   const isWait: AnswerCheck = (answer) =>
     readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
   options['backoff-min'] ??= readNanoseconds(
-    await askText('Minimum retry time', flag, '1m', isWait),
+    await askFlag('Minimum retry time', 'backoff-min', '1m', isWait),
   )
   options['backoff-max'] ??= readNanoseconds(
-    await askText('Maximum retry time', flag, '10m', isWait),
+    await askFlag('Maximum retry time', 'backoff-max', '10m', isWait),
   )
 
   const atLeastOne: AnswerCheck = (answer) =>
     (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
   const proposed = String(backoffSteps(options, options['max-deliver'], 20))
   options['backoff-steps'] ??= Number(
-    await askText('Number of steps to generate in the policy', flag, proposed, atLeastOne),
+    await askFlag(
+      'Number of steps to generate in the policy',
+      'backoff-steps',
+      proposed,
+      atLeastOne,
+    ),
   )
   return 'linear'
 }

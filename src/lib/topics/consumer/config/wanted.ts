@@ -6,9 +6,10 @@ import type {WantedConsumer} from '#core/jetstream/change/wanted.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {INDIRECT_FLAGS} from '#core/jetstream/config/indirect-flags.ts'
-import {describeDefaults, describeFixed} from '#core/output/prompt/ask.ts'
+import {describeDefaults, describeFixed, KEYS_NOTICE} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {writeError} from '#core/output/stdout.ts'
 import {applyOptions, buildConsumer, newConsumer, type Place, withName} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
@@ -36,18 +37,20 @@ export async function fromFlags(
   place: Place | undefined,
   reporter: Reporter,
 ): Promise<NewConsumer> {
-  const name = consumer ?? (flags.ephemeral ? undefined : await askName())
   const settled = {...flags, defaults: flags.defaults || !shouldAsk('optional')}
   const open = listOpenQuestions(settled, given)
   const assumesDefaults = listOpenQuestions(flags, given).length > open.length
   const asks = open.length > 0
+  const asksName = consumer === undefined && !flags.ephemeral
+  if (asks || asksName) writeError(KEYS_NOTICE)
+
+  const name = asksName ? await askName() : consumer
   const options = asks ? await askConsumer(name, settled, given, place, reporter) : flags
 
   const now = new Date()
   const unnamed = buildConsumer(reporter, newConsumer(options), options, now)
   const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
-  const hasPrompted = asks || name !== consumer
-  if (!place || !hasPrompted) return {config, assumesDefaults}
+  if (!place || !(asks || asksName)) return {config, assumesDefaults}
 
   const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
   const words = ['consumer', 'add', place.stream]

@@ -20,6 +20,7 @@ import {
   askText,
   askYes,
   checkWith,
+  KEYS_NOTICE,
   needAnswers,
 } from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -191,7 +192,7 @@ export async function askStream(
 
   const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
   const asked = open.length > 0 || name === undefined || asksOrigins
-  if (asked) writeError('Press ENTER for the default, ? for help\n')
+  if (asked) writeError(KEYS_NOTICE)
 
   const stream =
     name ??
@@ -248,7 +249,7 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
   const name = isMirror ? kind : `"${source.name}"`
   const title = isMirror ? kind : `${kind} ${name}`
   const ask = (question: string, check?: AnswerCheck, initial?: string) =>
-    askText(question, flag, initial, check)
+    askText(question, flag, initial, check, helpOn(kind))
 
   if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag)) {
     source.consumer = {

@@ -256,3 +256,21 @@ test('with NATS_COMPAT=go, a wide title widens all rows of a long table', () => 
   const lines = String(table).split('\n')
   expect(new Set(lines.map(({length}) => length))).toEqual(new Set([30]))
 })
+
+describe('the key column', () => {
+  const render = (...names: string[]) => {
+    const rows = names.map((name) => [name, '2027-01-01 10:00:00'])
+    return on(30, renderTable('', ['Name', 'Time'], rows, {key: 'Name', drop: ['Time']}))
+  }
+  const long = 'x'.repeat(30)
+
+  test('stays whole if omitting other columns is enough', () => {
+    expect(render('a', 'b')).toContain('2027')
+    expect(render('twenty-characters-ab', 'b')).toMatch(/│ twenty-characters-ab │\n/)
+  })
+
+  test('is shortened only if its cells still differ', () => {
+    expect(render(`a${long}`, `b${long}`)).toMatch(/│ ax+… │\n│ bx+… │/)
+    expect(render(`${long}a`, `${long}b`)).toMatch(/xa\n.*xb\n/s)
+  })
+})
