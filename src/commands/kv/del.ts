@@ -13,6 +13,8 @@ import {inspectKey} from '#topics/kv/removal.ts'
 import {checkRevision, deleteKey} from '#topics/kv/write.ts'
 import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
+const PATTERN_HINT = 'give one key; `nats kv purge` takes wildcards, but also removes the history'
+
 export default class KvDel extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete a key or a bucket'
@@ -44,7 +46,7 @@ export default class KvDel extends NatsCommand {
       return deleteBucket(api, KV, name, flags, {changes, reporter, composeQuestion})
     }
 
-    const key = checkKey(args.key)
+    const key = checkKey(args.key, PATTERN_HINT)
     // With --revision, the error says that a key is missing.
     const reporter = flags.revision ? SILENT : this.reporter
     const options = {isDryRun: flags['dry-run'], reporter}

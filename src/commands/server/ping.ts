@@ -11,7 +11,7 @@ import {plot} from '#core/output/live/plot.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {columns, rows} from '#core/output/terminal.ts'
 import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {collectAnswers, requireAllServers} from '#core/system-api/servers.ts'
+import {collectAnswers, NoSystemAccountError, requireAllServers} from '#core/system-api/servers.ts'
 
 const ROUND_MS = 1000
 const NAME_WIDTH = 60
@@ -73,7 +73,7 @@ export default class ServerPing extends NatsCommand {
     const interrupt = rounds > 1 ? this.interrupt : undefined
 
     // Exclude the first response: parsing it takes longer before V8 has compiled the code.
-    await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
+    await servers.ask({kind: 'STATSZ', expect: 1}, () => {}).catch(suggestRtt)
     const known = new Map<string, Pinged>()
     const rtts: number[] = []
     let missing: AnswerFault[] = []
@@ -109,6 +109,13 @@ export default class ServerPing extends NatsCommand {
     const pinged = [...known.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     return {pinged, rtts, faults: missing}
   }
+}
+
+function suggestRtt(error: unknown): never {
+  if (error instanceof NoSystemAccountError) {
+    error.hint = `\`nats rtt\` measures the round trip with any user; to ping all servers, ${error.hint}`
+  }
+  throw error
 }
 
 type Pinged = {

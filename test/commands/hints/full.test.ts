@@ -29,12 +29,12 @@ test.each([
 ])('%s %s names the limit of a full bucket', async (topic, verb, rest, code) => {
   await nats(`${topic} add ${verb} --max-bucket-size 4KiB`)
   const line = verb === 'sync' ? `object sync ${rest} sync` : `${topic} ${verb} ${verb} ${rest}`
-  const edit = `${topic} edit ${verb} --max-bucket-size 8KiB`
+  const edit = `${topic} edit ${verb} --max-bucket-size`
   expect(await readHint(nats, line, code)).toBe(
-    `bucket ${verb} is limited to 4.0 KiB: raise that with nats ${edit}`,
+    `bucket ${verb} is limited to 4.0 KiB: raise that by more than the size of the new data, with nats ${edit} SIZE`,
   )
 
-  expect(await nats(edit)).toMatchObject({code: 0})
+  expect(await nats(`${edit} 10KiB`)).toMatchObject({code: 0})
   expect(await nats(line)).toMatchObject({code: 0})
 })
 
@@ -45,7 +45,8 @@ test.each([
 ])('a full stream names its limit: %s', async (name, limit, higher) => {
   const line = `pub -J ${name} ${value.slice(2000)}`
   await nats.each([`stream add ${name} --subjects ${name} --discard new ${limit} --defaults`, line])
-  expect(await readHint(nats, line)).toContain(`nats stream edit ${name} ${higher}`)
+  const advice = higher.replace('8KiB', 'SIZE')
+  expect(await readHint(nats, line)).toContain(`nats stream edit ${name} ${advice}`)
 
   await nats(`stream edit ${name} ${higher} --force`)
   expect(await nats(line)).toMatchObject({code: 0})

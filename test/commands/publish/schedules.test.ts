@@ -71,6 +71,12 @@ test('a user who may not read gets a warning', async () => {
   expect(code).toBe(0)
 })
 
+test('--minimal-requests is named as the reason for not looking', async () => {
+  await client.storeNumbers('s.minimal', 2)
+  const {stderr} = await nats(schedule('s.minimal', '--minimal-requests'))
+  expect(stderr).toContain('and --minimal-requests does not check whether there are any')
+})
+
 test.each([
   ['s.expected', (seq: number) => `-H Nats-Expected-Last-Subject-Sequence:${seq}`],
   ['s.typed', () => "-H 'Nats-Schedule:@every 1h'"],

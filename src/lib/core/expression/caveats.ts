@@ -7,13 +7,13 @@ import {hasFormat} from './types.ts'
 const LIMIT = /\bconfig\.(max_\w+|inactive_threshold|subject_delete_marker_ttl|rate_limit_bps)$/
 const ZERO_TIME = '0001-01-01'
 
-/** Notes a number that is compared with a duration. */
+/** Notes a number that is compared with a duration, or added to one. */
 export function noteBareNumber(context: CheckContext, operand: Checked, duration: Checked): void {
   const value = readConstant(operand)
   const isBare = isNumeric(value) && Number(value) > 0 && !hasFormat(operand.type, 'duration')
   if (!isBare || !hasFormat(duration.type, 'duration')) return
 
-  const text = `${value} is read as nanoseconds when compared with ${formatTree(duration.tree)}; write a unit, such as "${value}s"`
+  const text = `${value} is read as nanoseconds, because ${formatTree(duration.tree)} is a duration; write a unit, such as "${value}s"`
   context.caveats.push({text, at: operand.tree.at})
 }
 

@@ -1,6 +1,14 @@
 import {InvalidLiteralSubject, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 
+type SubjectRules = {
+  wildcards?: boolean
+  /** The hint for a wildcard, where the user does not publish to the subject. */
+  patternHint?: string
+}
+
+const PUBLISHED_WILDCARD = 'has a wildcard: messages cannot be published to wildcards'
+
 /** The server's default for max_control_line, which contains the subject. */
 export const MAX_SUBJECT_LENGTH = 4096
 
@@ -12,8 +20,15 @@ export const MAX_SUBJECT_LENGTH = 4096
  * @param what names the text in an error: `subject`, `--reply`
  * @throws UsageError
  */
-export function checkSubject(subject: string, what = 'subject', {wildcards = false} = {}): string {
+export function checkSubject(
+  subject: string,
+  what = 'subject',
+  {wildcards = false, patternHint}: SubjectRules = {},
+): string {
   const wrong = problem(subject, wildcards)
+  if (wrong === PUBLISHED_WILDCARD && patternHint) {
+    throw new InvalidLiteralSubject(`${what} ${quote(subject)} has a wildcard`, patternHint)
+  }
   if (wrong) {
     const Refusal = wildcards ? UsageError : InvalidLiteralSubject
     throw new Refusal(`${what} ${quote(subject)} ${wrong}`, suggestSubject(subject, wildcards))
@@ -39,9 +54,7 @@ function problem(subject: string, wildcards: boolean): string | undefined {
   }
   if (/[\s\0]/.test(subject)) return 'contains whitespace'
   if (/^\.|\.\.|\.$/.test(subject)) return 'has an empty token: add the token, or remove the dot'
-  if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) {
-    return 'has a wildcard: messages cannot be published to wildcards'
-  }
+  if (!wildcards && /(^|\.)[*>](\.|$)/.test(subject)) return PUBLISHED_WILDCARD
   if (/(^|\.)>\./.test(subject)) return 'has > before its end: > must be the last token'
   return undefined
 }

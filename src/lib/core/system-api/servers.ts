@@ -176,8 +176,10 @@ export function noUsableAnswer(faults: AnswerFault[]): CliError {
   })
 }
 
+export class NoSystemAccountError extends CliError {}
+
 export const noSystemAccount = (): CliError =>
-  new CliError('this command needs a system account user', {
+  new NoSystemAccountError('this command needs a system account user', {
     exitCode: ExitCode.Auth,
     hint: 'log in as a system account user (--context, --creds, --user). `nats top` and `nats server list`, `info`, `report` and `doctor` also work with the HTTP monitoring port (--monitor URL)',
   })

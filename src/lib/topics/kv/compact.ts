@@ -26,7 +26,7 @@ export async function compact(
   {age, reporter}: {age: number; reporter: Reporter},
   announcement?: Announcement,
 ) {
-  refuseMirror(bucket)
+  refuseMirror(bucket, 'compact')
   const {api, stream, name} = bucket
   const {end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 

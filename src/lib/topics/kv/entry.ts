@@ -33,10 +33,11 @@ export function checkNewKey(key: string): string {
  * Checks a key to be read or deleted. Other clients may have stored keys that `checkNewKey` refuses
  * (`a~b`).
  *
+ * @param patternHint the hint for a key with a wildcard
  * @throws UsageError
  */
-export const checkKey = (key: string): string =>
-  checkSubject(refusePartialWildcards(key, 'key'), 'key')
+export const checkKey = (key: string, patternHint = 'give one key'): string =>
+  checkSubject(refusePartialWildcards(key, 'key'), 'key', {patternHint})
 
 /** Checks a key that may exist. `checkWritableKey` decides on one like `user:42` later. */
 const checkPossibleKey = (key: string): string =>

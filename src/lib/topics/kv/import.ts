@@ -6,7 +6,6 @@ import {ApiError} from '#core/jetstream/api/api.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {getMessageId, PublishCondition} from '#core/jetstream/publish/in-flight.ts'
-import {UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import {MessageTooLarge, type Outgoing} from '#core/message/outgoing.ts'
@@ -303,8 +302,7 @@ export class BucketImport {
     const exitCode = isInvalidInput ? ExitCode.Usage : error.exitCode
     throw new CliError(`line ${number(line)}: ${error.message}`, {
       exitCode: isPartial ? ExitCode.Partial : exitCode,
-      // The hint of an unknown outcome suggests message IDs, which are used here.
-      hint: error instanceof UnknownOutcomeError ? undefined : error.hint,
+      hint: error.hint,
       cause: error,
       result,
     })

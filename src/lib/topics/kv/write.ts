@@ -206,15 +206,16 @@ export async function purgeMatching(
   return purged!
 }
 
-/** @throws CliError for a mirror, where nothing can be removed */
-export function refuseMirror({info, name}: Bucket): void {
+/**
+ * @param remedy what to do with the origin instead
+ * @throws CliError for a mirror, where nothing can be removed
+ */
+export function refuseMirror({info, name}: Bucket, remedy = 'remove its keys from'): void {
   const mirror = info?.config.mirror
   if (!mirror) return
   const origin = toBucketName(KV, mirror.name) ?? mirror.name
   const where = mirror.external?.api ? ` (API ${mirror.external.api})` : ''
-  throw new CliError(
-    `bucket ${name} is a mirror: remove its keys from its origin, bucket ${origin}${where}`,
-  )
+  throw new CliError(`bucket ${name} is a mirror: ${remedy} its origin, bucket ${origin}${where}`)
 }
 
 /**

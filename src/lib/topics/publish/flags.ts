@@ -257,7 +257,7 @@ export function checkPublish(args: {subject?: string; body?: string}, flags: Pub
   if (flags.atomic && !severalBodies) {
     throw new UsageError(
       'atomic batch publishing requires JetStream and STDIN with --send-on=newline',
-      'pipe the messages to stdin instead of giving a body, with --send-on newline or --ndjson',
+      `pipe the messages to stdin${args.body === undefined ? '' : ' instead of giving a body'}, with --send-on newline or --ndjson`,
     )
   }
   if (flags.count === Infinity && severalBodies) {

@@ -89,8 +89,8 @@ type Outcome = {
   incomplete: IncompleteAnswer[]
   /** The number of replies for which --translate has failed. */
   untranslated: number
-  /** Says that a stream has answered, and not a service. */
-  streamNotice?: string
+  /** Whether a notice is still due if a stream answers, and not a service. */
+  notesStream: boolean
 }
 
 export type ExchangeOptions = RequestOptions & {
@@ -157,7 +157,9 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const {subject, wait = true} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
-    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: []}
+    // With several replies, that of a service is not missed.
+    const notesStream = !requests.isForStream && options.replies === 1 && !raw
+    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: [], notesStream}
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
@@ -198,7 +200,12 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     let wrong: IncompleteAnswer | undefined
 
     for await (const reply of replies) {
-      outcome.streamNotice ??= describeAcknowledgement(reply.message)
+      // The notice comes first, because scripts take the last line of `2>&1` for the reply.
+      const streamNotice = outcome.notesStream && describeAcknowledgement(reply.message)
+      if (streamNotice) {
+        this.notice(streamNotice)
+        outcome.notesStream = false
+      }
       if (translation && !(await this.translated(reply, translation))) outcome.untranslated++
       decoder?.apply(reply.message)
       this.show(reply, requests, isExact)
@@ -209,11 +216,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   }
 
   private checkOutcome(outcome: Outcome, requests: Requests, options: ExchangeOptions): void {
-    const {sent, incomplete, untranslated, streamNotice} = outcome
-    // With several replies, that of a service is not missed.
-    const mayHideService = !requests.isForStream && options.replies === 1
-    if (streamNotice && mayHideService && !requests.raw) this.notice(streamNotice)
-
+    const {sent, incomplete, untranslated} = outcome
     refuseIncomplete(incomplete, sent, options)
     requests.decoder?.finish()
     if (untranslated > 0) {

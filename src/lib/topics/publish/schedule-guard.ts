@@ -111,9 +111,10 @@ export class ScheduleGuard {
       if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
     })
     if (!found) {
+      const unchecked = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
       this.warnOnce(
         'denied',
-        `the schedule replaces all messages on "${subject}", and this user cannot check whether there are any`,
+        `the schedule replaces all messages on "${subject}", and ${unchecked} check whether there are any`,
       )
       return true
     }

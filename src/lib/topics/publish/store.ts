@@ -4,7 +4,8 @@ import {delay, untilAborted} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import type {PubAck} from '#core/jetstream/publish/outcome.ts'
+import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
+import {type PubAck, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
 import {announceStdin} from '#core/message/body-notes.ts'
 import type {Composer, NumberedOutgoing} from '#core/message/composer.ts'
@@ -27,6 +28,9 @@ import {
 import {publishNeeds} from './needs.ts'
 import {Refusals, type Unit} from './refusals.ts'
 import {ScheduleGuard} from './schedule-guard.ts'
+
+const ID_HINT =
+  'with an ID (-H "Nats-Msg-Id:{{ID}}"), this command repeats such messages itself; a second run has new IDs, and can store them twice'
 
 /** The JSON of a message: its acknowledgement, or why it is not stored. */
 export type PublishRecord = Partial<PubAck> & {
@@ -233,6 +237,7 @@ class StoreRun {
     const {subject, number: at} = item
     const {refusals, unit, flags} = this
     this.schedules?.end(item)
+    if (error instanceof UnknownOutcomeError && !getMessageId(item)) error.hint ??= ID_HINT
     refusals.add(at, error)
     const {cause = error} = error
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}

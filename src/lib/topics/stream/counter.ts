@@ -158,7 +158,10 @@ export function renderCounter({subject, value, increment, sources}: Counter): st
 export const subjectArg = Args.string({
   required: true,
   description: 'Subject of the counter',
-  parse: async (text) => checkSubject(refusePartialWildcards(text, 'subject')),
+  parse: async (text) =>
+    checkSubject(refusePartialWildcards(text, 'subject'), 'subject', {
+      patternHint: 'give the subject of one counter; `nats counter ls` takes wildcards',
+    }),
 })
 export const valueArg = Args.string({required: true, description: 'Whole number of any size'})
 export const counterStreamFlag = optionalTextFlag(

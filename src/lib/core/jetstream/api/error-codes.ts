@@ -50,6 +50,7 @@ export const ErrorCode = {
   ConsumerFilterNotSubset: 10093,
   ConsumerInvalidPolicy: 10094,
   ConsumerWQRequiresExplicitAck: 10098,
+  ConsumerWQMultipleUnfiltered: 10099,
   ConsumerWQConsumerNotUnique: 10100,
   ConsumerWQConsumerNotDeliverAll: 10101,
   ConsumerExistingActive: 10105,

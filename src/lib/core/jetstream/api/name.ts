@@ -1,10 +1,11 @@
 import {InvalidArgument, UsageError} from '#core/base/errors.ts'
-import {quote} from '#core/base/text.ts'
+import {quote, shellLine} from '#core/base/text.ts'
 
 /** Names are tokens of subjects and names of folders. */
 const INVALID = /[\s.*>/\\\u0000-\u001f\u007f]/
 
 const MAX_LENGTH = 255
+const LIKE_SUBJECT = /^[\w$*-]+(\.[\w*>-]+)+$/
 
 /** Whether a stream or consumer can have this name (ADR-6). */
 export const isName = (name: string) =>
@@ -17,10 +18,12 @@ export function checkName(
 ): void {
   if (isName(name)) return
   const Refusal = kind === 'stream' ? InvalidArgument : UsageError
-  throw new Refusal(
-    `${quote(name)} is not a valid ${kind} name`,
-    `a name must not contain spaces, dots, slashes, * or >, and must be at most ${MAX_LENGTH} bytes`,
-  )
+  const rules = `a name must not contain spaces, dots, slashes, * or >, and must be at most ${MAX_LENGTH} bytes`
+  const search =
+    kind === 'stream' && LIKE_SUBJECT.test(name)
+      ? `; to find the stream that stores a subject: ${shellLine`nats stream ls --subject ${name}`}`
+      : ''
+  throw new Refusal(`${quote(name)} is not a valid ${kind} name`, rules + search)
 }
 
 /** Whether a stream belongs to another feature. Such streams are only listed on request. */

@@ -223,8 +223,7 @@ export function toReplacement(
   return {
     title: `the existing Consumer ${stream} > ${name}`,
     settings,
-    hint:
-      describeFixed(api, 'consumer', found, config) ??
-      `To change individual settings: ${formatEdit(stream, name)}`,
+    hint: `To change individual settings: ${formatEdit(stream, name)}`,
+    obstacle: describeFixed(api, 'consumer', found, config),
   }
 }

@@ -5,6 +5,7 @@ import {goDuration, number} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
+import {describeHigherLimit} from '../health/advice.ts'
 import {consumerProblems} from '../health/consumer.ts'
 import {SHORT_TOKENS} from '../read/protocol/delivery.ts'
 
@@ -109,7 +110,11 @@ export function lateError({received, count, time, info}: Late): CliError {
     received > 0
       ? `received only ${number(received)} of ${number(count)} messages, then none for ${time}`
       : `no message received within ${time}`
-  return new CliError(message, {exitCode: ExitCode.Timeout, hint: explainDelay(info)})
+  // Scripts for the Go client recognize an empty fetch by the last word.
+  return new CliError(`${message} (timeout)`, {
+    exitCode: ExitCode.Timeout,
+    hint: explainDelay(info),
+  })
 }
 
 function explainDelay(info: Late['info']): string {
@@ -118,7 +123,10 @@ function explainDelay(info: Late['info']): string {
 
   // Ignore the missing client: that is this program, which has stopped waiting.
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
-  if (problem) return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}`
+  if (problem) {
+    const remedy = isAtMaxAckPending(info) ? `; ${suggestUnblocking(info)}` : ''
+    return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}${remedy}`
+  }
   if ((info.num_pending ?? 0) === 0) {
     return 'the consumer has no new messages; raise --timeout to wait longer'
   }
@@ -129,6 +137,11 @@ function explainDelay(info: Late['info']): string {
   }
 
   return 'raise --timeout to wait longer'
+}
+
+function suggestUnblocking({stream_name: stream, name, config}: ConsumerInfo): string {
+  const edit = shellLine`nats consumer edit ${stream} ${name} --max-pending`
+  return `acknowledge its messages when they are redelivered after the ack wait, or raise the limit with \`${edit} LIMIT\`; ${describeHigherLimit(config)}`
 }
 
 function suggestUnpin({stream_name: stream, name, config}: ConsumerInfo): string {

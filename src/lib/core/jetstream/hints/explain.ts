@@ -7,12 +7,20 @@ import {SEE_LIMITS} from '../api/account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest, isOffline} from '../api/api.ts'
 import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
+import {AckTimeoutError} from '../publish/outcome.ts'
 import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
+import {explainInvalidStream, explainWorkQueue} from './configuration.ts'
 import {type Failure, ifSuccessful, inTime, type RunningCommand} from './failure.ts'
 import {explainConsumerLimit, explainFull, explainTier, suggestLimit} from './limits.ts'
 import {explainOverlap, findOverlap, suggestConsumer, suggestStream} from './names.ts'
-import {explainPlacement, explainResources, SERVER_IS_FULL} from './placement.ts'
+import {
+  explainPlacement,
+  explainResources,
+  explainSingleServer,
+  SERVER_IS_FULL,
+} from './placement.ts'
 import {explainSize} from './size.ts'
+import {explainMissingAck} from './subjects.ts'
 
 type FindHint = (failure: Failure) => string | undefined | Promise<string | undefined>
 
@@ -21,13 +29,17 @@ const HINTS: Record<number, FindHint> = {
   [ErrorCode.ClusterNoPeers]: explainPlacement,
   [ErrorCode.ClusterNotAvail]: findOutage,
   [ErrorCode.ConsumerNotFound]: suggestConsumer,
+  [ErrorCode.ConsumerWQMultipleUnfiltered]: explainWorkQueue,
+  [ErrorCode.ConsumerWQConsumerNotUnique]: explainWorkQueue,
   [ErrorCode.InsufficientResources]: explainResources,
   [ErrorCode.MaximumConsumersLimit]: explainConsumerLimit,
   [ErrorCode.MaximumStreamsLimit]: () =>
     `delete a stream or bucket, or raise the limit; ${SEE_LIMITS}`,
   [ErrorCode.MemoryResourcesExceeded]: explainSize,
   [ErrorCode.StorageResourcesExceeded]: explainSize,
+  [ErrorCode.StreamInvalidConfig]: explainInvalidStream,
   [ErrorCode.StreamNotFound]: suggestStream,
+  [ErrorCode.StreamReplicasNotSupported]: explainSingleServer,
   [ErrorCode.StreamMaxBytesRequired]: explainSize,
   [ErrorCode.StreamStoreFailed]: explainFull,
   [ErrorCode.StreamOffline]: () => START_SERVERS,
@@ -110,6 +122,11 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
   const description = error instanceof ApiError ? error.description : ''
   const failure = {api, command, subject, action, payload, stream, consumer, description}
   if (error instanceof ApiError) return explainRefusal(error, failure)
+
+  if (error instanceof AckTimeoutError) {
+    error.hint = (await explainMissingAck(api, subject)) ?? error.hint
+    return
+  }
 
   // The caller may have replaced the hint with one that it knows to be right.
   if (error.hint !== request.hint) return

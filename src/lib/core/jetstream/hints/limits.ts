@@ -1,6 +1,5 @@
 import {allInOrder} from '#core/base/concurrent.ts'
 import {shellLine} from '#core/base/text.ts'
-import {formatBytes} from '#core/base/units.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import {findTier, SEE_LIMITS} from '../api/account-limits.ts'
 import {accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
@@ -49,9 +48,11 @@ export async function explainFull({api, stream, description}: Failure) {
   const limit = Number((await inTime(streamInfo(api, stream)))?.config[field])
   if (!(limit > 0)) return `${what} is full: raise its limit with ${edit} LIMIT`
 
-  const higher = isSize ? formatBytes(2 * limit) : 2 * limit
-  const shown = isSize ? bytes(limit) : `${counted(limit, 'message')} (${field})`
-  return `${what} is limited to ${shown}: raise that with ${edit} ${higher}`
+  // The size of what was refused is unknown here.
+  if (isSize) {
+    return `${what} is limited to ${bytes(limit)}: raise that by more than the size of the new data, with ${edit} SIZE`
+  }
+  return `${what} is limited to ${counted(limit, 'message')} (${field}): raise that with ${edit} ${2 * limit}`
 }
 
 const ANY_CONSUMER_LIMIT =

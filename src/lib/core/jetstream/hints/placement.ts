@@ -97,3 +97,9 @@ export async function explainResources(failure: Failure): Promise<string | undef
   const outage = await findOutage({...failure, consumer: ''})
   return outage ?? `too many servers of stream ${failure.stream} are down, or ${tooMany}`
 }
+
+/** Explains error 10074. */
+export function explainSingleServer(failure: Failure): string {
+  const one = suggestValue(failure, 'num_replicas', 1) ?? 'use one replica'
+  return `a single server can hold only one replica: ${one}, or connect to a cluster`
+}

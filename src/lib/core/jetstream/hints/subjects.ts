@@ -1,10 +1,24 @@
+import {CliError} from '#core/base/errors.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {covers} from '#core/message/subject.ts'
 import {shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isName} from '../api/name.ts'
 import {streamInfo, streamNames} from '../api/streams.ts'
+import {findStreamBySubject} from '../publish/outcome.ts'
 import {inTime} from './failure.ts'
+
+/** Why a message got no acknowledgement, if the streams of the account explain it. */
+export async function explainMissingAck(api: JetStreamApi, subject: string) {
+  const stream = await findStreamBySubject(api, subject, true)
+  if (stream instanceof CliError) {
+    return `no stream of this account stores "${subject}", but a subscriber has received the message; ${stream.hint}`
+  }
+  if (!stream?.config?.no_ack) return undefined
+
+  const {name} = stream.config
+  return `stream ${name} stores messages, but never acknowledges them; to change that: ${shellLine`nats stream edit ${name} --ack`}`
+}
 
 // Hints for a command that has failed because it got the name of a stream in place of a subject.
 

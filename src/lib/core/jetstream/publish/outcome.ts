@@ -81,7 +81,7 @@ export class UnclearAnswerError extends CliError {}
 export class UnknownOutcomeError extends CliError {
   readonly why: string
 
-  constructor(why: string, exitCode: number, hint = ID_HINT) {
+  constructor(why: string, exitCode: number, hint?: string) {
     super(`${why}; it may or may not be stored`, {exitCode, hint})
     this.why = why
   }
@@ -103,9 +103,6 @@ function describeTimeout(api: JetStreamApi, start: number): string {
   return `no acknowledgement within ${waitedTime(api.timeout, start)}${from}`
 }
 
-const ID_HINT =
-  'give the messages an ID (-H "Nats-Msg-Id:{{ID}}"), so that they can be sent again without duplicates'
-
 export const SUPERSEDED_HINT =
   'the stream leader changed; `nats publish --keep-going` retries the failed messages, but out of order'
 
@@ -123,14 +120,15 @@ const createNoResponseError = (reason: string, hint: string): CliError =>
   new CliError(`no response from stream: ${reason}`, {exitCode: ExitCode.NoResponders, hint})
 
 function createNoStreamError(api: JetStreamApi, subject: string): CliError {
-  const create = 'create one with `nats stream add`, or publish without --jetstream'
+  const remedy =
+    'check the subject with `nats stream ls` and `nats stream info STREAM`, or create a stream with `nats stream add`'
   // Messages also reach the streams of other domains, but only while those are connected.
   const own = api.isForeign ? undefined : getOwnDomain(api)
   return createNoResponseError(
     withDomain(`no stream stores "${subject}"`, api.prefix),
     own
-      ? `if its stream is outside the domain ${own}, check the leaf node connection; otherwise ${create}`
-      : create,
+      ? `if its stream is outside the domain ${own}, check the leaf node connection; otherwise ${remedy}`
+      : remedy,
   )
 }
 
@@ -140,11 +138,15 @@ export function createSilentStreamError(api: JetStreamApi, subject: string): Cli
     exitCode: ExitCode.NoResponders,
     hint: 'it may be electing a leader; raise --timeout to wait longer, and check `nats stream info`',
   })
-  return withRequest(error, {...resolveSubject(api, subject), isMessage: true})
+  return withSubject(error, api, subject)
 }
 
+/** Remembers the subject of the message that caused an error, for the search for a hint. */
+export const withSubject = (error: CliError, api: JetStreamApi, subject: string): CliError =>
+  withRequest(error, {...resolveSubject(api, subject), isMessage: true})
+
 /** The stream that stores a subject, with the milliseconds for which it remembers message ids. */
-export type SubjectStream = {duplicateWindow: number; subjects?: string[]}
+export type SubjectStream = {duplicateWindow: number; config?: StreamConfig}
 
 /** `missing` names the streams that did not answer. */
 type StreamPage = {streams?: {config?: StreamConfig}[] | null; missing?: string[] | null}
@@ -171,7 +173,7 @@ export async function findStreamBySubject(own: JetStreamApi, target: string, exi
     const config = streams?.[0]?.config
     if (!config && missing?.length) return undefined
     return config
-      ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6, subjects: config.subjects}
+      ? {duplicateWindow: Number(config.duplicate_window ?? 0) / 1e6, config}
       : createNoStreamError(api, subject)
   } catch (error) {
     const {exitCode} = error as CliError
@@ -211,7 +213,7 @@ export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLoo
 
   /** A search for each of many subjects would take a round trip each. */
   const findAmongKnown = (subject: string) =>
-    found.find(({subjects = []}) => subjects.some((pattern) => covers(pattern, subject)))
+    found.find(({config}) => config?.subjects?.some((pattern) => covers(pattern, subject)))
 
   const search = async (subject: string, exists: boolean) => {
     const stream = await findStreamBySubject(api, subject, exists)

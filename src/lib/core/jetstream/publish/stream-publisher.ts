@@ -22,6 +22,7 @@ import {
   type SubjectStream,
   streamLookup,
   UnknownOutcomeError,
+  withSubject,
 } from './outcome.ts'
 import {createRecovery} from './recovery.ts'
 
@@ -286,7 +287,9 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       stream instanceof CliError
         ? stream
         : (error ?? createSilentStreamError(this.api, item.subject))
-    this.options.onRefused(item, why ?? unknown ?? notStored)
+    const reason = why ?? unknown ?? notStored
+    if (reason instanceof AckTimeoutError) withSubject(reason, this.api, item.subject)
+    this.options.onRefused(item, reason)
   }
 
   private denied(denial: Error & {operation?: string; subject?: string}): void {

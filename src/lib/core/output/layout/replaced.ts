@@ -16,6 +16,8 @@ export type Replacement = {
   settings: ReplacedSetting[]
   /** How to keep the settings. */
   hint?: string
+  /** Why the change will be refused, and what to do. It is shown in place of the hint. */
+  obstacle?: string
 }
 
 /** `max_deliver: 5 → -1`, without secrets. */
@@ -31,8 +33,9 @@ export const hasUnnamed = ({settings}: Replacement): boolean =>
   settings.some(({isNamed}) => !isNamed)
 
 export function describeReplacement(replacement: Replacement): string {
-  const {title, settings, hint} = replacement
+  const {title, settings, hint, obstacle} = replacement
   const lines = settings.map(describeSetting)
-  if (hint && hasUnnamed(replacement)) lines.push(hint)
+  if (obstacle) lines.push(obstacle)
+  else if (hint && hasUnnamed(replacement)) lines.push(hint)
   return [`this replaces settings of ${title}:`, ...lines].join('\n  ')
 }

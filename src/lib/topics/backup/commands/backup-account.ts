@@ -10,7 +10,7 @@ import {bytes, number} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
-import {listEntries, refuseDash} from '../folder.ts'
+import {backupFolders, refuseDash} from '../folder.ts'
 import {describeRedelivering} from '../omissions.ts'
 import {type ArchiveNaming, renderSaved, saveStream, UnsupportedError} from '../save.ts'
 
@@ -89,7 +89,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
 
     // Without any backup, there may be no folder.
     if (outcome.done.length > 0) {
-      this.warnOfOtherFiles(target, [
+      this.warnOfOtherFolders(target, [
         ...items.map(({config}) => config.name),
         ...lost.map(([name]) => name),
       ])
@@ -109,18 +109,12 @@ export abstract class BackupAccountCommand extends NatsCommand {
     this.changes.showOnStdout(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
   }
 
-  /**
-   * Warns of streams from an earlier backup in the folder, because a restore would restore
-   * them, too.
-   */
-  private warnOfOtherFiles(target: string, streams: string[]): void {
-    const others = listEntries(target)
-      .map(({name}) => name)
-      .sort()
-      .filter((name) => !streams.includes(name))
+  /** A restore takes every subfolder for a backup, such as that of a deleted stream. */
+  private warnOfOtherFolders(target: string, streams: string[]): void {
+    const others = backupFolders(target).filter((name) => !streams.includes(name))
     if (others.length > 0) {
       this.warn(
-        `${target} also contains backups of streams that are no longer in the account: ${others.join(', ')}`,
+        `${target} also contains folders that are not part of this backup, which a restore would read too: ${others.join(', ')}`,
       )
     }
   }

@@ -106,7 +106,7 @@ export const kv = defineCheck({
   prepare(options) {
     const {bucket: name, key} = options
     checkBucket(name)
-    if (key !== undefined) checkSubject(key, '--key')
+    if (key !== undefined) checkSubject(key, '--key', {patternHint: 'give one key'})
     const valueLimits = orientLimits(readLimits(options, 'values-warn', 'values-critical', {}))
 
     return ready(name, async (target) => {

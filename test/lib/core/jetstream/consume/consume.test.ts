@@ -137,7 +137,7 @@ describe('lateError', () => {
     [{num_pending: 9}, 'raise --timeout to wait longer'],
     [
       {stream_name: 'S', name: 'C', config: {max_ack_pending: 2}, num_ack_pending: 2},
-      'consumer S > C is blocked: max ack pending (2) reached',
+      'consumer S > C is blocked: max ack pending (2) reached; acknowledge its messages when they are redelivered after the ack wait, or raise the limit with `nats consumer edit S C --max-pending LIMIT`; with a higher limit, clients that buffer can miss the ack wait',
     ],
     [
       {stream_name: 'S', name: 'C', cluster: {name: 'c', replicas: null}},
@@ -145,14 +145,14 @@ describe('lateError', () => {
     ],
   ])('explains the reason: %j', (info, hint) => {
     expect(late(info)).toMatchObject({
-      message: 'no message received within 5s',
+      message: 'no message received within 5s (timeout)',
       exitCode: 6,
       hint: hint,
     })
   })
 
   test('reports how many messages arrived', () => {
-    expect(late({}, 3).message).toBe('received only 3 of 5 messages, then none for 5s')
+    expect(late({}, 3).message).toBe('received only 3 of 5 messages, then none for 5s (timeout)')
   })
 })
 
