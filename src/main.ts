@@ -67,66 +67,75 @@ async function runLine(argv: string[], session?: ShellSession): Promise<Ending |
     const request = await findRequest(argv, index)
     if ('id' in request) await warnOfHiddenPlugin(request.id, index)
 
-    switch (request.kind) {
-      case 'version':
-        return await showVersion(argv)
-      case 'run': {
-        if (session && SEPARATE.test(request.id)) {
-          return {exitCode: await session.runApart(argv), kind: 'passed on'}
-        }
-
-        const {default: command} = await load(`commands/${request.id.replaceAll(':', '/')}`)
-        return await command.execute(request.id, request.argv, {
-          commands: index.root,
-          readFile: readBuildFile,
-          run: main,
-          complete: completions,
-          session,
-          command: EXECUTABLE ? [process.execPath] : [process.execPath, process.argv[1]!],
-        })
-      }
-      case 'old bench': {
-        const {translateOldForm} = await load('old-form')
-        const {argv: line, notes} = translateOldForm(
-          request.leading,
-          request.argv,
-          index.globalFlags,
-        )
-        for (const note of notes) await printOnStderr(`nats: ${note}\n`)
-        return runLine(line)
-      }
-      case 'plugin': {
-        const {runPlugin} = await load('plugins')
-        const ending = await runPlugin(request.argv, request.leading, index.root)
-        if (ending) return ending
-        const [name, ...flags] = request.argv
-        if (name === 'version' && flags.every(isJson)) return await showVersion(argv)
-        throw request.unknown
-      }
-      case 'guide': {
-        const {renderGuide} = await load('guide')
-        return await print(
-          await renderGuide(request.name, readBuildFile(`guides/${request.name}.md`)),
-        )
-      }
-      case 'help as JSON': {
-        const {describeProgram} = await load('help-json')
-        return await print(
-          `${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`,
-        )
-      }
-      case 'help as Markdown': {
-        const {renderMarkdownHelp} = await load('help-llm')
-        return await print(renderMarkdownHelp(request.id, index, readBuildFile))
-      }
-      default:
-        return await showHelp(request, index)
-    }
+    return await perform(request, argv, index, session)
   } catch (error) {
     // Plugins have had their turn by now.
     const meant = await replaceSynonym(argv, error).catch(() => undefined)
     return meant ? runLine(meant, session) : reportError(error)
   }
+}
+
+async function perform(
+  request: Request,
+  argv: string[],
+  index: Index,
+  session?: ShellSession,
+): Promise<Ending | number> {
+  switch (request.kind) {
+    case 'version':
+      return showVersion(argv)
+    case 'run':
+      if (session && SEPARATE.test(request.id)) {
+        return {exitCode: await session.runApart(argv), kind: 'passed on'}
+      }
+      return runCommand(request, index, session)
+    case 'old bench': {
+      const {translateOldForm} = await load('old-form')
+      const {argv: line, notes} = translateOldForm(request.leading, request.argv, index.globalFlags)
+      for (const note of notes) await printOnStderr(`nats: ${note}\n`)
+      return runLine(line)
+    }
+    case 'plugin': {
+      const {runPlugin} = await load('plugins')
+      const ending = await runPlugin(request.argv, request.leading, index.root)
+      if (ending) return ending
+      const [name, ...flags] = request.argv
+      if (name === 'version' && flags.every(isJson)) return showVersion(argv)
+      throw request.unknown
+    }
+    case 'guide': {
+      const {renderGuide} = await load('guide')
+      return print(await renderGuide(request.name, readBuildFile(`guides/${request.name}.md`)))
+    }
+    case 'help as JSON': {
+      const {describeProgram} = await load('help-json')
+      return print(
+        `${JSON.stringify(describeProgram(request.id, index, readBuildFile), null, 2)}\n`,
+      )
+    }
+    case 'help as Markdown': {
+      const {renderMarkdownHelp} = await load('help-llm')
+      return print(renderMarkdownHelp(request.id, index, readBuildFile))
+    }
+    default:
+      return showHelp(request, index)
+  }
+}
+
+async function runCommand(
+  {id, argv}: Request & {kind: 'run'},
+  index: Index,
+  session?: ShellSession,
+): Promise<Ending> {
+  const {default: command} = await load(`commands/${id.replaceAll(':', '/')}`)
+  return command.execute(id, argv, {
+    commands: index.root,
+    readFile: readBuildFile,
+    run: main,
+    complete: completions,
+    session,
+    command: EXECUTABLE ? [process.execPath] : [process.execPath, process.argv[1]!],
+  })
 }
 
 async function replaceSynonym(argv: string[], error: unknown): Promise<string[] | undefined> {
