@@ -121,13 +121,7 @@ export function interpret(argv: string[], index: Index): Request {
     !continuesSecret(start) &&
     tokens.some((token) => token.kind === 'unknown' && OLD_BENCH.includes(token.written))
 
-  if (word !== undefined && !node.id && !isOldBench) {
-    const [first] = tokens
-    if (first && 'written' in first) throw new UnknownLeadingFlag(first.written, id)
-    const unknown = new UnknownCommand(word, start)
-    if (id) throw unknown
-    return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
-  }
+  if (word !== undefined && !node.id && !isOldBench) return interpretUnknown(word, start, tokens)
 
   // The words after the name of a plugin are passed on, also --help.
   if (node.id === RUN_PLUGIN && !help && /^[^-]/.test(word ?? '')) {
@@ -135,18 +129,37 @@ export function interpret(argv: string[], index: Index): Request {
   }
 
   if (help || tokens.some((token) => asksForHelp(token, rest))) {
-    if (wantsJson([...leading, ...rest])) return {kind: 'help as JSON', id}
-    const asked = argv
-      .flatMap((word) => readBuiltIn([word]))
-      .flatMap(({written, isOn}) => (isOn ? written : []))
-    if (asked.includes(HELP_LLM)) return {kind: 'help as Markdown', id}
-    const isComplete = help === 'help' || asked.includes('--help')
-    return {kind: isComplete ? 'help' : 'short help', id}
+    return {kind: chooseHelp(argv, start), id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
   if (argv.length > leading.length) return {kind: 'incomplete', id}
   return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
+}
+
+/**
+ * A word that is no command may name a plugin, unless it follows a topic.
+ *
+ * @throws UsageError if it cannot
+ */
+function interpretUnknown(word: string, start: Start, [first]: Token[]): Request {
+  const {id, leading, help, rest} = start
+  if (first && 'written' in first) throw new UnknownLeadingFlag(first.written, id)
+
+  const unknown = new UnknownCommand(word, start)
+  if (id) throw unknown
+  return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
+}
+
+/** The form of help that a command line asks for. */
+function chooseHelp(argv: string[], {leading, help, rest}: Start) {
+  if (wantsJson([...leading, ...rest])) return 'help as JSON'
+
+  const asked = argv
+    .flatMap((word) => readBuiltIn([word]))
+    .flatMap(({written, isOn}) => (isOn ? written : []))
+  if (asked.includes(HELP_LLM)) return 'help as Markdown'
+  return help === 'help' || asked.includes('--help') ? 'help' : 'short help'
 }
 
 /** Whether help that nobody asked for must fit the screen. */
