@@ -164,21 +164,24 @@ const FILE_PROBLEMS: Record<string, string> = {
   EROFS: 'cannot be written: the file system is read-only',
 }
 
-/**
- * Describes expected errors. Those of nats.js are identified by name, so that the client library
- * need not be loaded.
- */
 function describeExpected(error: Thrown): ErrorDescription | undefined {
-  const {name, message, cause, code, path, syscall, subject = ''} = error
-  const {Auth, Failed, NoResponders, Timeout, Unreachable, Usage} = ExitCode
-
   // main.cjs has its own copy of the class.
-  if (name === 'UsageError') {
+  if (error.name === 'UsageError') {
     const {detail, hint, exitCode} = error as UsageError
     return {message: detail, hint, exitCode}
   }
 
-  if (error instanceof CliError) return {message, hint: error.hint, exitCode: error.exitCode}
+  if (error instanceof CliError) {
+    return {message: error.message, hint: error.hint, exitCode: error.exitCode}
+  }
+  return describeLibraryError(error) ?? describeSystemError(error)
+}
+
+/** The errors of nats.js and inquirer are identified by name, so that these need not be loaded. */
+function describeLibraryError(error: Thrown): ErrorDescription | undefined {
+  const {name, message, cause} = error
+  const {Auth, Failed, NoResponders, Timeout, Unreachable, Usage} = ExitCode
+
   if (name === 'RequestError') {
     if (cause instanceof Error) return describeError(cause)
     const isLost = message === 'connection disconnected'
@@ -204,18 +207,8 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
     case 'ExitPromptError':
     case 'AbortPromptError':
       return {message: 'interrupted', exitCode: 130}
-    case 'PermissionViolationError': {
-      const isSubscription = error.operation === 'subscription'
-      const hint =
-        isSubscription && INBOX.test(subject)
-          ? 'replies arrive on this inbox; use --inbox-prefix or the context to set a prefix that you may subscribe to'
-          : PERMISSION_HINT
-      const action = isSubscription ? 'subscribe to' : 'publish to'
-      // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
-      const sentence = message.replace(/^'|'$/g, '')
-      const denied = subject && `not permitted to ${action} "${subject}": `
-      return {message: denied + sentence, hint, exitCode: Auth}
-    }
+    case 'PermissionViolationError':
+      return describeDenial(error)
     case 'AuthorizationError':
     case 'UserAuthenticationExpiredError': {
       const hint =
@@ -232,7 +225,27 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
     case 'ClosedConnectionError':
     case 'DrainingConnectionError':
       return {message, exitCode: Unreachable}
+    default:
+      return undefined
   }
+}
+
+function describeDenial({message, operation, subject = ''}: Thrown): ErrorDescription {
+  const isSubscription = operation === 'subscription'
+  const hint =
+    isSubscription && INBOX.test(subject)
+      ? 'replies arrive on this inbox; use --inbox-prefix or the context to set a prefix that you may subscribe to'
+      : PERMISSION_HINT
+  const action = isSubscription ? 'subscribe to' : 'publish to'
+  // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
+  const sentence = message.replace(/^'|'$/g, '')
+  const denied = subject && `not permitted to ${action} "${subject}": `
+  return {message: denied + sentence, hint, exitCode: ExitCode.Auth}
+}
+
+function describeSystemError(error: Thrown): ErrorDescription | undefined {
+  const {message, code, path, syscall} = error
+  const {Failed} = ExitCode
 
   if (isOutOfFiles(error)) {
     const hint = 'raise the limit (ulimit -n), or use fewer connections or files at once'
