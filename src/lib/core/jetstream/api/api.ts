@@ -197,20 +197,23 @@ export class JetStreamApi {
     canRepeat: CanRepeat = IDEMPOTENT.test(subject),
   ): Promise<T> {
     const end = performance.now() + timeout
+    const mayTryAgain = () =>
+      (canRepeat || REPEATABLE.test(subject)) && performance.now() + PAUSE_MS < end
+
     let temporary: unknown
     for (let left = timeout; ; left = end - performance.now()) {
       try {
         const reply = await this.ask(subject, payload, left, canRepeat)
         return read(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
-        if (error instanceof ApiError) withRequest(error, {api: this, subject, payload})
+        // The temporary error says more than the timeout of the last attempt.
+        if (!(error instanceof ApiError)) throw temporary ?? error
+
+        withRequest(error, {api: this, subject, payload})
         // An earlier attempt may have succeeded: a server without contact to the leader can report
         // an error although the leader deletes the stream or consumer.
         if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
-        if (!isTemporary(error)) throw temporary && !(error instanceof ApiError) ? temporary : error
-        if (!(canRepeat || REPEATABLE.test(subject)) || performance.now() + PAUSE_MS >= end) {
-          throw error
-        }
+        if (!isTemporary(error) || !mayTryAgain()) throw error
 
         temporary = error
         await delay(PAUSE_MS)
