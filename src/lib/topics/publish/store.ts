@@ -171,30 +171,41 @@ class StoreRun {
   }
 
   private async send(): Promise<void> {
-    const {composer, flags, publisher, progress, schedules} = this
+    const {composer, flags} = this
     const ended = AbortSignal.any([this.signal, this.stop.signal])
-    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
     const getDelay = createPacer(flags)
     const skip = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
     for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
-      for (const message of composer.messages(bodies, flags.count, skip)) {
-        const wait = getDelay(message)
-        if (wait > 0) await delay(wait, ended)
-        if (schedules) await this.waitForSchedules(message.subject)
-        if (publisher.full) await publisher.ready()
-        if (outputBusy()) await waitForOutput(ended)
-        if (ended.aborted) return
-
-        const isGuarded = schedules && ScheduleGuard.applies(message.headers)
-        message.headers = withSchedule(message.headers, flags, Date.now())
-        if (isGuarded) schedules.begin(message)
-        publisher.send(message)
-        if (isOneByOne) await this.waitForSchedules().then(() => publisher.answeredAll())
-        progress?.update(this.acknowledged)
-      }
+      await this.sendMessages(composer.messages(bodies, flags.count, skip), getDelay, ended)
       if (ended.aborted) return
+    }
+  }
+
+  /** Waits only if necessary, because messages that are sent without a pause leave in one write. */
+  private async sendMessages(
+    messages: Iterable<NumberedOutgoing>,
+    getDelay: ReturnType<typeof createPacer>,
+    ended: AbortSignal,
+  ): Promise<void> {
+    const {composer, flags, publisher, progress, schedules} = this
+    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
+
+    for (const message of messages) {
+      const wait = getDelay(message)
+      if (wait > 0) await delay(wait, ended)
+      if (schedules) await this.waitForSchedules(message.subject)
+      if (publisher.full) await publisher.ready()
+      if (outputBusy()) await waitForOutput(ended)
+      if (ended.aborted) return
+
+      const isGuarded = schedules && ScheduleGuard.applies(message.headers)
+      message.headers = withSchedule(message.headers, flags, Date.now())
+      if (isGuarded) schedules.begin(message)
+      publisher.send(message)
+      if (isOneByOne) await this.waitForSchedules().then(() => publisher.answeredAll())
+      progress?.update(this.acknowledged)
     }
   }
 
