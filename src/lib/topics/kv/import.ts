@@ -139,27 +139,33 @@ export class BucketImport {
     const {publisher, condition, pendingKeys} = this
     for await (const lines of readEntries(this.bucket, input, this.options.reporter)) {
       for (const bytes of lines) {
-        this.line++
-        if (this.line >= this.options.fromLine && !isBlank(bytes)) {
-          const entry = readEntryLine(bytes)
-          const {key} = entry
-          if (this.existing.has(key) && !pendingKeys.has(key) && !this.own.get(key)) {
-            this.skipped++
-          } else {
-            // Wait only if necessary, because messages that are sent without a pause leave in one
-            // write.
-            if (pendingKeys.has(key)) {
-              await condition.until(() => !pendingKeys.has(key) || ended.aborted)
-            }
-            if (publisher.full) await publisher.ready()
-            if (!ended.aborted) this.sendEntry(entry)
-          }
+        const entry = this.readNextLine(bytes)
+        // Wait only if necessary, because messages that are sent without a pause leave in one write.
+        if (entry && pendingKeys.has(entry.key)) {
+          await condition.until(() => !pendingKeys.has(entry.key) || ended.aborted)
         }
+        if (entry && publisher.full) await publisher.ready()
+        if (entry && !ended.aborted) this.sendEntry(entry)
 
         if (ended.aborted) return
         this.lastDone = this.line
       }
     }
+  }
+
+  /** Returns the entry of a line, unless that is skipped. */
+  private readNextLine(bytes: Buffer): NewEntry | undefined {
+    this.line++
+    if (this.line < this.options.fromLine || isBlank(bytes)) return undefined
+
+    const entry = readEntryLine(bytes)
+    const {key} = entry
+    const isOfOtherClient =
+      this.existing.has(key) && !this.pendingKeys.has(key) && !this.own.get(key)
+    if (!isOfOtherClient) return entry
+
+    this.skipped++
+    return undefined
   }
 
   private sendEntry(entry: NewEntry): void {
