@@ -24,32 +24,10 @@ export function createPlan(
   options: BenchOptions,
   payloadSize?: number,
 ): BenchmarkPlan {
-  const {subscribers, hasWildcards: wildcards, minSize, receives, settings} = kinds[kind]
+  const {subscribers, settings} = kinds[kind]
   const {subject, multisubject, sleep, throughput} = options
-  if (subject !== undefined) {
-    checkSubject(subject, 'subject', {wildcards})
-    if (wildcards && multisubject) checkSubject(`${subject}.*`, 'subject', {wildcards})
-  }
-
-  encodeHeaders(parseHeaders(options.header))
-  if (payloadSize !== undefined) checkPayload(options)
-  if (options['idle-timeout'] === 0) {
-    throw new UsageError('--idle-timeout must be more than 0, for example 30s')
-  }
-  if (throughput && sleep) throw new UsageError('--throughput and --sleep cannot be combined')
-
-  const least = minSize?.(options) ?? 0
-  const size = payloadSize ?? options.size ?? (receives ? 0 : SIZE)
-  if (size < least) {
-    throw new UsageError(
-      `--size must be at least ${least} bytes, because each message must contain a sequence number`,
-    )
-  }
-  if (least > 0 && payloadSize !== undefined) {
-    throw new UsageError(
-      '--payload cannot be used, because each message must contain a sequence number; use --size',
-    )
-  }
+  checkOptions(kind, options, payloadSize)
+  const size = chooseSize(kind, options, payloadSize)
 
   const plan: BenchmarkPlan = {
     kind,
@@ -76,6 +54,40 @@ export function createPlan(
   const given = BUCKET_FLAGS.filter((flag) => options[flag] !== undefined)
   if (plan.bucket && given.length > 0) plan.bucket.given = given
   return {...plan, ...planSearch(kind, options), assertions: checkAssertions(options)}
+}
+
+function checkOptions(kind: BenchKindName, options: BenchOptions, payloadSize?: number): void {
+  const {hasWildcards: wildcards} = kinds[kind]
+  const {subject, multisubject, sleep, throughput} = options
+  if (subject !== undefined) {
+    checkSubject(subject, 'subject', {wildcards})
+    if (wildcards && multisubject) checkSubject(`${subject}.*`, 'subject', {wildcards})
+  }
+
+  encodeHeaders(parseHeaders(options.header))
+  if (payloadSize !== undefined) checkPayload(options)
+  if (options['idle-timeout'] === 0) {
+    throw new UsageError('--idle-timeout must be more than 0, for example 30s')
+  }
+  if (throughput && sleep) throw new UsageError('--throughput and --sleep cannot be combined')
+}
+
+/** The size of a body in bytes. Some kinds need room for a sequence number in it. */
+function chooseSize(kind: BenchKindName, options: BenchOptions, payloadSize?: number): number {
+  const {minSize, receives} = kinds[kind]
+  const least = minSize?.(options) ?? 0
+  const size = payloadSize ?? options.size ?? (receives ? 0 : SIZE)
+  if (size < least) {
+    throw new UsageError(
+      `--size must be at least ${least} bytes, because each message must contain a sequence number`,
+    )
+  }
+  if (least > 0 && payloadSize !== undefined) {
+    throw new UsageError(
+      '--payload cannot be used, because each message must contain a sequence number; use --size',
+    )
+  }
+  return size
 }
 
 function planSearch(kind: BenchKindName, options: BenchOptions): Partial<BenchmarkPlan> {
