@@ -1,25 +1,21 @@
-import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
 import {within} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
-import {covers} from '#core/message/subject.ts'
-import {SILENT} from '#core/output/reporter.ts'
 import {getLink} from '#core/wire/link.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
-import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
-import {countEachSubject, isFilteredHere, mayEndWithGap, searchNewestSequence} from './last.ts'
-import {BATCH, type Mode, OrderedConsumer, type OrderedReader} from './ordered.ts'
-import {OversizedMessageError, refuseOversized} from './oversized.ts'
+import {countEachSubject, isFilteredHere, mayEndWithGap} from './last.ts'
+import type {ModeChoice} from './mode-choice.ts'
+import {OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
 import type {Delivery} from './protocol/delivery.ts'
-import {ReadSession} from './session.ts'
+import type {ReadSession} from './session.ts'
 import {isAfterEnd, reachedEnd, type Slice} from './slice.ts'
-import {HEARTBEAT_MS} from './temporary.ts'
+import {type CreatedConsumer, HEARTBEAT_MS} from './temporary.ts'
 
 /**
  * A consumer is lost after this many missed heartbeats. The number doubles for each consumer that
@@ -33,15 +29,11 @@ const MAX_DISAGREEMENTS = 10
 const FIRST_CHECK_MS = 1000
 /** On a slow link, the messages of a pull request can take longer than the usual 5 s. */
 const SLOW_INACTIVE_MS = 120_000
-const MIN_BATCH = 8
 const DISCARD: Receiver = {message() {}}
 
-/** Connections on which an answer to flow control was refused. */
-const withoutFlowControl = new WeakSet<NatsConnection>()
-
 /** What one attempt passes on to the next. */
-type Plan = {
-  mode: Mode
+export type Plan = {
+  mode: ModeChoice
   isWanted: (frame: Frame) => boolean
   /** Maximum messages of a pull request. */
   batch: number
@@ -53,12 +45,6 @@ type Plan = {
   lostEarly: number
   /** Whether the consumer decides where the end is, because the leader may not be asked. */
   trustsConsumer: boolean
-  /**
-   * Whether a pull consumer replaces the push consumer on a slow link. `push`: never. `may pull`:
-   * if necessary. `pulls`: it has. `denied`: this user may not send pull requests. `must pull`:
-   * this user may not answer flow control.
-   */
-  fallback: 'push' | 'may pull' | 'pulls' | 'denied' | 'must pull'
 }
 
 type Outcome =
@@ -72,120 +58,6 @@ type Outcome =
   | {kind: 'failed'; error: unknown}
 
 /**
- * Reads with a temporary consumer. If that is lost, a new one continues after the last message. It
- * uses the faster push consumers, unless the deliver subject does not reach us (the API of another
- * account or domain), a push consumer fell silent, the link is too slow for what it pushes, or the
- * user may not answer flow control.
- */
-export async function readWithConsumers(session: ReadSession, slice: Slice, receiver: Receiver) {
-  const {api} = session
-  const isInterest = session.state?.retention === 'interest'
-  const plan: Plan = {
-    mode: api.isForeign || slice.batch ? 'pull' : 'push',
-    isWanted: createFilter(session, slice),
-    batch: slice.batch ?? BATCH,
-    start: slice.start,
-    left: Infinity,
-    lostEarly: 0,
-    trustsConsumer:
-      slice.end === 'pending' || (api.isMinimal && isCountRight(session, slice.start)),
-    // An interest stream deletes messages between two consumers.
-    fallback: isInterest ? 'push' : 'may pull',
-  }
-
-  const startAtNewest = async (state: SequenceRange) => {
-    plan.start = {sequence: await session.begin(() => searchNewestSequence(api, slice, state))}
-    // The sequence means nothing in a stream that replaces this one, so that must be checked.
-    session.hasBegun = true
-  }
-  if ('last' in plan.start && isFilteredHere(api, slice, session.state)) {
-    await startAtNewest(session.state!)
-  }
-
-  for (let keepsInterest = false; ; ) {
-    // The stream may limit the number of its consumers.
-    if (!keepsInterest) await session.removeConsumers()
-    session.signal.throwIfAborted()
-
-    if (plan.mode === 'push' && plan.fallback === 'may pull' && prefersPull(session)) {
-      plan.mode = 'pull'
-      plan.fallback = 'pulls'
-    }
-
-    const {position} = session
-    const attempt = new Attempt(session, slice, receiver, plan)
-    const outcome = await attempt.run()
-    if (outcome.kind === 'done') return session.noteProgress()
-    keepsInterest = isInterest && outcome.kind === 'again'
-    if (outcome.kind === 'no last') {
-      await session.removeConsumers()
-      await startAtNewest(outcome.state)
-    }
-    if (outcome.kind === 'lost') {
-      reduceBatch(plan)
-      await session.recover(outcome.error)
-      const isStuck = attempt.isOpen && session.position === position
-      if (isStuck) await checkNextMessage(session, {...slice, start: plan.start})
-    }
-    if (outcome.kind !== 'failed') continue
-    // A CliError is about a request of the API, which pushing needs too.
-    const {error} = outcome
-    if (plan.fallback !== 'pulls' || !isDenied(error) || error instanceof CliError) throw error
-
-    plan.mode = 'push'
-    plan.fallback = 'denied'
-  }
-}
-
-/**
- * Requests fewer messages after a loss. Requests for the last message of each subject have no limit
- * in bytes, so many large messages may have made the server drop the connection.
- */
-function reduceBatch(plan: Plan): void {
-  const isUnlimited = 'lastPerSubject' in plan.start && plan.mode === 'pull'
-  if (isUnlimited) plan.batch = Math.min(plan.batch, Math.max(MIN_BATCH, plan.batch >> 2))
-}
-
-/**
- * To be called if an attempt got no message. Through a leaf node, reads the headers of the next
- * message to see whether it is too large to arrive.
- *
- * @throws OversizedMessageError
- */
-export async function checkNextMessage(session: ReadSession, slice: Slice): Promise<void> {
-  const {api, stream, state, position, signal: interrupt} = session
-  // With other retention policies, a consumer can delete messages.
-  const allowsConsumer = state ? state.retention === 'limits' : isBucket(stream)
-  if (slice.headersOnly || !allowsConsumer || !mayCrossLeaf(api, state)) return
-
-  const message: Receiver['message'] = (frame, {sequence}) => {
-    refuseOversized(api, stream, frame, sequence)
-    return true
-  }
-  const headers = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
-  const options = {stream, state, interrupt, isFollowing: false, reporter: SILENT}
-  try {
-    await session.removeConsumers()
-    await ReadSession.run(api, options, (other) => {
-      other.position = position
-      return readWithConsumers(other, headers, {message})
-    })
-  } catch (error) {
-    // The reader itself deals with all other problems.
-    if (error instanceof OversizedMessageError) throw error
-  }
-}
-
-/** Without the state of the stream, it is not known whether the server ignores several filters. */
-function createFilter({api, state}: ReadSession, slice: Slice): Plan['isWanted'] {
-  const {subjects} = slice
-  if (subjects.length <= 1 || (state && !isFilteredHere(api, slice, state))) {
-    return () => true
-  }
-  return ({subject}) => subjects.some((filter) => covers(filter, subject))
-}
-
-/**
  * A consumer without the filters counts other subjects as pending. Counting each filter also lets
  * the server refuse an invalid one. Server 2.9 can do neither.
  */
@@ -193,7 +65,7 @@ const needsOwnCount = ({api, state}: ReadSession, slice: Slice): boolean =>
   isFilteredHere(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
 
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
-function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
+export function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
   if ('lastPerSubject' in start || (position === 0 && !('time' in start))) return true
   return state !== undefined && streamServerHas(api, state, 'countsPendingFromMiddle')
 }
@@ -205,17 +77,22 @@ function hasUnread({stream, state, position}: ReadSession, {subjects, start}: Sl
   return subjects.every(isAll) && position < state.lastSequence
 }
 
-/** With --minimal-requests, streams are pulled and buckets are pushed, as in the Go client. */
-const prefersPull = ({api, stream}: ReadSession): boolean =>
-  getLink(api.connection).isSlow ||
-  withoutFlowControl.has(api.connection) ||
-  (api.isMinimal && !isBucket(stream))
-
 /**
  * Reads with one consumer. After its end, its requests fail and its consumer passes on nothing, so
  * that it cannot change the plan or the session.
+ *
+ * A read is done at the end of its slice, or when the receiver wants no more. That last message may
+ * have been deleted, so `checkEnd` also runs when a count reaches 0:
+ *
+ * - `pending` is the server's current count. It ends a read alone only with `plan.trustsConsumer`.
+ * - `plan.left` counts down from the first consumer's count, for a slice that ends at `pending`. It
+ *   ends a read with `plan.trustsConsumer`, also if new messages keep `pending` above 0.
+ * - `outstanding` counts down from this consumer's first count, if the leader gave that. If it is 0
+ *   together with `pending`, nothing was missed.
+ *
+ * In all other cases, the leader is asked.
  */
-class Attempt implements OrderedReader {
+export class Attempt implements OrderedReader {
   private readonly session: ReadSession
   private readonly slice: Slice
   private readonly receiver: Receiver
@@ -248,13 +125,13 @@ class Attempt implements OrderedReader {
     const continues = session.position > 0 && !('lastPerSubject' in plan.start)
     const start = continues ? {sequence: plus(session.position, 1)} : plan.start
     this.start = start
-    const mayStay = plan.mode !== 'push' && session.state?.limitsInactivity === false
+    const mayStay = !plan.mode.isPush && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
     const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
     const isUnfiltered = isFilteredHere(this.api, slice, session.state)
     const filters = isUnfiltered ? {subjects: [], isList: true} : {}
     const options = {...slice, ...filters, start, batch: plan.batch, inactiveThreshold}
-    this.consumer = new OrderedConsumer(this.api, options, plan.mode, this)
+    this.consumer = new OrderedConsumer(this.api, options, plan.mode.current, this)
     session.consumers.add(this.consumer)
   }
 
@@ -300,7 +177,8 @@ class Attempt implements OrderedReader {
     const firstCheck = session.isFollowing && !session.hasBegun && session.checkStream(api)
     // An error of the consumer comes first.
     if (firstCheck) firstCheck.catch(() => {})
-    const {pending, after, isUnused, bound, leader} = await creating
+    const created = await creating
+    const {pending, isUnused} = created
     const {state} = session
     const missesLast = 'last' in plan.start && session.position === 0 && isUnused && pending !== 1
     if (missesLast && state && mayEndWithGap(state)) {
@@ -315,12 +193,22 @@ class Attempt implements OrderedReader {
     this.ended.signal.throwIfAborted()
 
     // Our subscription cannot reach the server of the consumer, or has not reached it yet.
-    if (plan.mode === 'push' && !bound && plan.fallback !== 'denied' && !api.isMinimal) {
-      plan.mode = 'pull'
-      plan.fallback = 'pulls'
+    if (plan.mode.isPush && !created.bound && !plan.mode.isPullDenied && !api.isMinimal) {
+      plan.mode.fallBackToPull()
       return this.end({kind: 'again'})
     }
 
+    this.noteStart(created)
+    session.hasBegun = true
+    this.isOpen = true
+    this.receiver.ready?.()
+    consumer.start()
+    if (consumer.pending() === 0) this.idle()
+  }
+
+  /** Notes where the new consumer starts, and how far its count of messages can be trusted. */
+  private noteStart({pending, after, isUnused, leader}: CreatedConsumer): void {
+    const {session, slice, plan} = this
     // Remember the position: for a later consumer, "new" and "last" would mean another message.
     if ('new' in plan.start || ('last' in plan.start && isUnused)) {
       plan.start = {sequence: plus(after, 1)}
@@ -330,12 +218,6 @@ class Attempt implements OrderedReader {
     if (isOnLeader && isUnused && isCountRight(session, plan.start)) this.outstanding = pending
     // A follower that is catching up reports too few pending messages.
     if (!isOnLeader && hasUnread(session, slice)) plan.trustsConsumer = false
-
-    session.hasBegun = true
-    this.isOpen = true
-    this.receiver.ready?.()
-    consumer.start()
-    if (consumer.pending() === 0) this.idle()
   }
 
   /**
@@ -383,7 +265,7 @@ class Attempt implements OrderedReader {
   private get expectsMore(): boolean {
     const {plan, outstanding} = this
     const isCounted = outstanding > 0 && outstanding < Infinity
-    return 'lastPerSubject' in plan.start && plan.mode === 'push' && isCounted
+    return 'lastPerSubject' in plan.start && plan.mode.isPush && isCounted
   }
 
   chunk(): void {
@@ -405,7 +287,7 @@ class Attempt implements OrderedReader {
   }
 
   get canPull(): boolean {
-    return this.plan.fallback === 'may pull'
+    return this.plan.mode.mayFallBack
   }
 
   slowed(): void {
@@ -413,15 +295,13 @@ class Attempt implements OrderedReader {
   }
 
   flowRefused(error: Error): void {
-    const {api, plan} = this
-    if (plan.fallback === 'denied') {
+    const {mode} = this.plan
+    if (mode.isPullDenied) {
       this.error(error)
       return
     }
 
-    withoutFlowControl.add(api.connection)
-    plan.mode = 'pull'
-    plan.fallback = 'must pull'
+    mode.noteFlowControlDenied()
     // An interest stream has deleted the messages that are on their way, so they must arrive first.
     if (this.session.state?.retention !== 'interest') this.slowed()
   }
@@ -484,8 +364,7 @@ class Attempt implements OrderedReader {
     if (!consumer.beat(allowed)) return
 
     plan.lostEarly++
-    if (plan.mode === 'push') plan.mode = 'pull'
-    else if (consumer.isCutShort()) plan.mode = 'single'
+    plan.mode.noteSilence(consumer)
     this.lost('the consumer has stopped responding')
   }
 }

@@ -1,0 +1,83 @@
+import type {NatsConnection} from '@nats-io/nats-core'
+import {getLink} from '#core/wire/link.ts'
+import {isBucket} from '../api/stream-state.ts'
+import type {Mode, OrderedConsumer} from './ordered.ts'
+import type {ReadSession} from './session.ts'
+import type {Slice} from './slice.ts'
+
+/** Whether a pull consumer can replace a push consumer, or why not. */
+type Fallback = 'never' | 'possible' | 'taken' | 'pull denied' | 'flow control denied'
+
+/** Connections on which an answer to flow control was refused. */
+const withoutFlowControl = new WeakSet<NatsConnection>()
+
+/**
+ * Whether the next consumer of a read pushes, or is pulled. Pushing is faster, and is used unless the
+ * deliver subject does not reach us (the API of another account or domain), a push consumer fell
+ * silent, the link is too slow for what it pushes, or the user may not answer flow control.
+ */
+export class ModeChoice {
+  private readonly session: ReadSession
+  private mode: Mode
+  private fallback: Fallback
+
+  constructor(session: ReadSession, slice: Slice) {
+    this.session = session
+    this.mode = session.api.isForeign || slice.batch ? 'pull' : 'push'
+    // An interest stream deletes messages between two consumers.
+    this.fallback = session.state?.retention === 'interest' ? 'never' : 'possible'
+  }
+
+  get current(): Mode {
+    return this.mode
+  }
+
+  get isPush(): boolean {
+    return this.mode === 'push'
+  }
+
+  get mayFallBack(): boolean {
+    return this.fallback === 'possible'
+  }
+
+  get hasFallenBack(): boolean {
+    return this.fallback === 'taken'
+  }
+
+  get isPullDenied(): boolean {
+    return this.fallback === 'pull denied'
+  }
+
+  /** To be called before each attempt, because the link and what is known about the user change. */
+  reconsider(): void {
+    if (this.isPush && this.mayFallBack && prefersPull(this.session)) this.fallBackToPull()
+  }
+
+  fallBackToPull(): void {
+    this.mode = 'pull'
+    this.fallback = 'taken'
+  }
+
+  notePullDenied(): void {
+    this.mode = 'push'
+    this.fallback = 'pull denied'
+  }
+
+  noteFlowControlDenied(): void {
+    withoutFlowControl.add(this.session.api.connection)
+    this.mode = 'pull'
+    this.fallback = 'flow control denied'
+  }
+
+  /** After missed heartbeats, the next consumer uses a mode that needs less from the network. */
+  noteSilence(consumer: OrderedConsumer): void {
+    if (this.isPush) this.mode = 'pull'
+    else if (consumer.isCutShort()) this.mode = 'single'
+  }
+}
+
+/** With --minimal-requests, streams are pulled and buckets are pushed, as in the Go client. */
+const prefersPull = ({api, stream}: ReadSession): boolean =>
+  getLink(api.connection).isSlow ||
+  withoutFlowControl.has(api.connection) ||
+  (api.isMinimal && !isBucket(stream))
