@@ -43,7 +43,7 @@ export type Acknowledging = (context: Context) => {
 }
 
 export const inBatches: Acknowledging = ({api, reporter}) => {
-  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', counted: true})
+  const acknowledger = new Acknowledger(api.connection, {kind: '+ACK', isRequested: true})
   return {
     send: (reply) =>
       acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0}),

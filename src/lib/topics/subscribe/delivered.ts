@@ -102,7 +102,7 @@ class Printer implements Receiver {
     this.writer = openWriter(printing, output)
     this.acknowledger =
       acknowledge &&
-      new Acknowledger(connection, {kind: acknowledge, counted: !isPush(info.config)})
+      new Acknowledger(connection, {kind: acknowledge, isRequested: !isPush(info.config)})
     this.acknowledger?.prepare(output)
     this.origin = {stream: info.stream_name, consumer: info.name}
     this.output = output

@@ -160,5 +160,5 @@ async function openAcknowledger(
   const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
   const needsNone = createPolicyLookup(api)
-  return new Acknowledger(api.connection, {kind: '+ACK', counted: Boolean(count), needsNone})
+  return new Acknowledger(api.connection, {kind: '+ACK', isRequested: Boolean(count), needsNone})
 }

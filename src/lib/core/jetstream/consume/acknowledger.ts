@@ -46,7 +46,7 @@ export type AcknowledgerOptions = {
    * The user asked for exactly these messages, with --count: they are acknowledged once they are
    * written.
    */
-  counted: boolean
+  isRequested: boolean
   /**
    * For messages of unknown consumers: whether the consumer of a reply subject never confirms an
    * acknowledgement, because it needs none.
@@ -75,7 +75,7 @@ export class Acknowledger {
   private readonly retries: NodeJS.Timeout
   private unconfirmed: Batch[] = []
   private readonly reader = new PipeReader()
-  private readonly counted: boolean
+  private readonly isRequested: boolean
   private readonly needsNone: AcknowledgerOptions['needsNone']
   /**
    * Blocks that may still be in the pipe: the output position of their ends, and what to call when
@@ -90,10 +90,10 @@ export class Acknowledger {
   /** Rejects with a PermissionViolationError if this user may not acknowledge. */
   private readonly refused: Promise<never>
 
-  constructor(connection: NatsConnection, {kind, counted, needsNone}: AcknowledgerOptions) {
+  constructor(connection: NatsConnection, {kind, isRequested, needsNone}: AcknowledgerOptions) {
     this.connection = connection
     this.kind = kind
-    this.counted = counted
+    this.isRequested = isRequested
     this.needsNone = needsNone
     this.inbox = createInbox(inboxPrefix(connection))
 
@@ -116,7 +116,7 @@ export class Acknowledger {
 
   /** To be called before anything is written to the output. */
   prepare(output: OutputStream): void {
-    if (!this.counted && this.reader.needsProbe) output.probeReader()
+    if (!this.isRequested && this.reader.needsProbe) output.probeReader()
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
@@ -139,7 +139,7 @@ export class Acknowledger {
   private async read({replies, taken, end, pending}: AckBlock): Promise<void> {
     if (taken) await taken
     while (this.unread[0] && this.unread[0].end <= end - PIPE_BYTES) this.unread.shift()!.release()
-    if (this.counted || replies.length < 2 || !this.reader.isWatched) return
+    if (this.isRequested || replies.length < 2 || !this.reader.isWatched) return
     const passed = new Promise<void>((release) => this.unread.push({end, release}))
     await Promise.race([passed, this.reader.stays(pending > 0 ? SHORT_EXIT_MS : EXIT_MS)])
   }

@@ -33,7 +33,7 @@ test('a batch that is confirmed twice does not end the wait for the next one', a
   })
   await nc.flush()
 
-  const acknowledger = new Acknowledger(connection, {kind: '+ACK', counted: true})
+  const acknowledger = new Acknowledger(connection, {kind: '+ACK', isRequested: true})
   for (const reply of ['first', 'second']) {
     acknowledger.sendWhenRead({replies: [reply], taken: undefined, end: 0, pending: 0})
   }
@@ -55,7 +55,7 @@ test('"no responders" confirms nothing', async () => {
   })
   onTestFinished(() => closeConnection(connection))
 
-  const acknowledger = new Acknowledger(connection, {kind: '+ACK', counted: true})
+  const acknowledger = new Acknowledger(connection, {kind: '+ACK', isRequested: true})
   acknowledger.sendWhenRead({replies: ['nobody'], taken: undefined, end: 0, pending: 0})
   // The response arrives before the second PONG.
   const answered = connection.flush().then(() => connection.flush())
