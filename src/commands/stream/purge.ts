@@ -1,7 +1,7 @@
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {confirmation, examples, sequence, textFlag} from '#core/flags/flags.ts'
+import {confirmation, examples, type FlagValues, sequence, textFlag} from '#core/flags/flags.ts'
 import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
@@ -14,7 +14,7 @@ import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {positionFlag} from '#core/jetstream/read/position.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
-import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
+import {BulkCommand} from '#topics/stream/bulk/command.ts'
 import {
   matchAll,
   PATTERNS,
@@ -29,7 +29,9 @@ import {renderSelected} from '#topics/stream/selected.ts'
 /** A time that another machine has just printed may be this far ahead. */
 const CLOCK_MS = 60_000
 
-type Options = PurgeSelection & {force?: boolean}
+type Options = FlagValues<typeof StreamPurge.flags>
+/** `count` is the number of selected messages, or 0 if they were not counted. */
+type Plan = {info: StreamInfo; selection: PurgeSelection; count: Integer}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
 export default class StreamPurge extends BulkCommand {
@@ -64,57 +66,82 @@ export default class StreamPurge extends BulkCommand {
     refuseAll(words, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
-    const {subject: filter, before, keep, force} = flags
+    const {before} = flags
 
     if (before && 'time' in before && before.time > Date.now() + CLOCK_MS) {
       this.warn('--before is in the future, so even the newest messages are deleted')
     }
 
     const isBulk = await selectsMultipleStreams(api, words)
-    const plan = async (info: StreamInfo, isCounted = true) => {
-      if (isCounted) checkDeletable([info.config], 'deny_purge')
-      const end = {stream: info.config.name, last: info.state.last_seq}
-      const seq = before
-        ? await findSequence(api, info.config.name, before, this.reporter)
-        : flags.seq
-      if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.reporter)
-      const selection = {filter, seq, keep}
-      this.warnOfJump(end, selection)
-      const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
-      const corrected = await correctSelection(api, info, selection)
-      return {count, step: this.purge(api, info, count, {...corrected, force}, isBulk)}
-    }
+    return isBulk ? this.purgeSeveral(api, words, flags) : this.purgeOne(api, words[0], flags)
+  }
 
-    if (isBulk) {
-      const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
-      const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) => plan(info))
-      const counts = plans.map(({count}) => count)
-      const total = counts.reduce(plus, 0)
-      const effect = `purge ${counted(total, 'message')} from ${counted(streams.length, 'stream')}`
-      const steps = plans.map(({step}) => step)
-      const table = renderSelected(streams, counts)
-      return this.changeSeveral(
-        {table, effect, streams: steps.map(({name}) => name), isChange: total > 0, steps},
-        flags,
-      )
-    }
-
-    const info = await streamInfo(api, await pickStream(api, words[0], pickOptions(flags)))
+  private async purgeOne(api: JetStreamApi, given: string | undefined, flags: Options) {
+    const info = await streamInfo(api, await pickStream(api, given, pickOptions(flags)))
+    const {name} = info.config
     // Counting can take long, and --force does not show the number.
-    const {count: expected, step} = await plan(info, !force || flags['dry-run'] === true)
-    const effect = `purge ${counted(expected, 'message')} from ${info.config.name}`
+    const isCounted = !flags.force || flags['dry-run'] === true
+    const plan = await this.plan(api, info, flags, {isCounted})
 
     const run = async (announcement: Announcement) => {
-      const result = await step.run(announcement)
+      const purged = await purge(api, plan, flags, announcement)
+      this.changes.concludeDeletion(describePurged(name, purged))
+      const result = {...(await streamInfo(api, name)), purged}
       this.log(`\n${renderStreamState(result)}`)
       return result
     }
 
-    return this.changeOne(
-      {effect, streams: [step.name], isChange: expected > 0},
-      {...step, run},
+    const effect = `purge ${counted(plan.count, 'message')} from ${name}`
+    return this.changeOne<Purged>(
+      {effect, streams: [name], isChange: plan.count > 0},
+      {name, expected: {...info, purged: plan.count}, run},
       flags,
     )
+  }
+
+  private async purgeSeveral(api: JetStreamApi, words: string[], flags: Options) {
+    const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
+    const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
+      this.plan(api, info, flags, {isCounted: true}),
+    )
+
+    const steps = plans.map((plan) => {
+      const {name} = plan.info.config
+      const run = async (announcement: Announcement) => {
+        const purged = await purge(api, plan, flags, announcement)
+        this.changes.logDeletion(describePurged(name, purged))
+        return {...(await streamInfo(api, name)), purged}
+      }
+      return {name, expected: {...plan.info, purged: plan.count}, run}
+    })
+
+    const counts = plans.map(({count}) => count)
+    const total = counts.reduce(plus, 0)
+    const effect = `purge ${counted(total, 'message')} from ${counted(streams.length, 'stream')}`
+    const table = renderSelected(streams, counts)
+    return this.changeSeveral<Purged>(
+      {table, effect, streams: steps.map(({name}) => name), isChange: total > 0, steps},
+      flags,
+    )
+  }
+
+  /** Finds out which messages of a stream the flags select, and warns of surprises. */
+  private async plan(
+    api: JetStreamApi,
+    info: StreamInfo,
+    flags: Options,
+    {isCounted}: {isCounted: boolean},
+  ): Promise<Plan> {
+    const {subject: filter, before, keep} = flags
+    if (isCounted) checkDeletable([info.config], 'deny_purge')
+    const end = {stream: info.config.name, last: info.state.last_seq}
+    const seq = before ? await findSequence(api, end.stream, before, this.reporter) : flags.seq
+    if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.reporter)
+
+    const selection = {filter, seq, keep}
+    this.warnOfJump(end, selection)
+    const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
+    return {info, selection: await correctSelection(api, info, selection), count}
   }
 
   private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {
@@ -124,29 +151,19 @@ export default class StreamPurge extends BulkCommand {
       `this deletes all messages in ${stream}, and the next message will have sequence ${seq}`,
     )
   }
-
-  private purge(
-    api: JetStreamApi,
-    info: StreamInfo,
-    expected: Integer,
-    {force, ...selection}: Options,
-    isBulk: boolean,
-  ): BulkStep<Purged> {
-    const {name} = info.config
-    return {
-      name,
-      expected: {...info, purged: expected},
-      run: async (announcement) => {
-        if (!force) checkAsShown(info, await streamInfo(api, name))
-        const purged = await withErrorPrefix(
-          'could not purge Stream',
-          purgeStream(api, name, selection, announcement),
-        )
-        const outcome = `Purged ${counted(purged, 'message')} from ${name}`
-        if (isBulk) this.changes.logDeletion(outcome)
-        else this.changes.concludeDeletion(outcome)
-        return {...(await streamInfo(api, name)), purged}
-      },
-    }
-  }
 }
+
+/** Returns the number of deleted messages. */
+async function purge(
+  api: JetStreamApi,
+  {info, selection}: Plan,
+  {force}: Options,
+  announcement: Announcement,
+): Promise<Integer> {
+  const {name} = info.config
+  if (!force) checkAsShown(info, await streamInfo(api, name))
+  return withErrorPrefix('could not purge Stream', purgeStream(api, name, selection, announcement))
+}
+
+const describePurged = (stream: string, count: Integer): string =>
+  `Purged ${counted(count, 'message')} from ${stream}`
