@@ -28,24 +28,23 @@ export type NewConsumer = {
 /**
  * The configuration of a new consumer, from its flags and from prompts for what is missing.
  *
- * @param given the flags on the command line
+ * @param givenFlags the names of the flags on the command line
  */
 export async function fromFlags(
   consumer: string | undefined,
   flags: ConsumerOptions & {defaults?: boolean},
-  given: Set<string>,
+  givenFlags: Set<string>,
   place: Place | undefined,
   reporter: Reporter,
 ): Promise<NewConsumer> {
-  const settled = {...flags, defaults: flags.defaults || !shouldAsk('optional')}
-  const open = listOpenQuestions(settled, given)
-  const assumesDefaults = listOpenQuestions(flags, given).length > open.length
-  const asks = open.length > 0
+  const hasOpenQuestions = listOpenQuestions(flags, givenFlags).length > 0
+  const asks = hasOpenQuestions && shouldAsk('optional')
+  const assumesDefaults = hasOpenQuestions && !asks
   const asksName = consumer === undefined && !flags.ephemeral
   if (asks || asksName) writeError(KEYS_NOTICE)
 
   const name = asksName ? await askName() : consumer
-  const options = asks ? await askConsumer(name, settled, given, place, reporter) : flags
+  const options = asks ? await askConsumer(name, flags, givenFlags, place, reporter) : flags
 
   const now = new Date()
   const unnamed = buildConsumer(reporter, newConsumer(options), options, now)
@@ -65,12 +64,12 @@ export async function fromFlags(
 /** The name is that of the argument, or else in the configuration, or else beside it. */
 export function fromFile(
   file: ConfigFile,
-  given: string | undefined,
+  consumer: string | undefined,
   flags: ConsumerOptions,
   reporter: Reporter,
 ): NewConsumer {
   const {config} = file
-  const name = given || (config.name || config.durable_name ? undefined : file.name)
+  const name = consumer || (config.name || config.durable_name ? undefined : file.name)
   return {
     config: buildConsumer(reporter, name ? withName(config, name, flags.ephemeral) : config, flags),
   }
@@ -79,21 +78,21 @@ export function fromFile(
 /**
  * Checks the start of a new consumer, and notes which of its fields the user gave.
  *
- * @param given the flags on the command line
+ * @param givenFlags the names of the flags on the command line
  * @throws as checkStart
  */
 export async function toWantedConsumer(
   {api, stream}: Place,
   {config, assumesDefaults}: NewConsumer,
   flags: ConsumerOptions,
-  given: Set<string>,
+  givenFlags: Set<string>,
   file: Json = {},
 ): Promise<WantedConsumer> {
   if (flags.deliver) await checkStart(api, stream, config, api.reporter)
   const isNamed = (field: string) =>
     field in file ||
     [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])].some((flag = '') =>
-      given.has(flag),
+      givenFlags.has(flag),
     )
 
   const relative: WantedConsumer['relative'] = []
