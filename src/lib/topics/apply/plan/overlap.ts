@@ -12,7 +12,7 @@ import {createReleaseFinder, gainedSubjects, releasedSubjects} from './relations
  * Adds a problem to changes with a subject that another stream stores: the server would refuse
  * them.
  */
-export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promise<void> {
+export async function markOverlaps(api: JetStreamApi, changes: Change[]): Promise<void> {
   const streams = changes.filter(isStreamChange)
   const byName = new Map(streams.map((change) => [change.stream, change]))
   const gained = streams.flatMap((change) =>
@@ -38,7 +38,7 @@ export async function findOverlaps(api: JetStreamApi, changes: Change[]): Promis
     if (owner !== undefined) change.problem ??= `${subject} is already stored by stream ${owner}`
     else if (other) change.problem ??= `${subject} is also a subject of stream ${other.stream}`
   })
-  findMoves(streams)
+  markMoves(streams)
 }
 
 function findOtherChange(
@@ -50,10 +50,10 @@ function findOtherChange(
 }
 
 /**
- * Finds subjects that move from one stream to another. Adds a problem to streams that exchange
- * subjects, because the server cannot change them at the same time.
+ * Sets the `previousOwners` of changes that take subjects from another stream. Adds a problem to
+ * streams that exchange subjects, because the server cannot change them at the same time.
  */
-function findMoves(streams: StreamChange[]): void {
+function markMoves(streams: StreamChange[]): void {
   const releasing = createReleaseFinder(streams)
   for (const change of streams) {
     const owners = releasing(change)

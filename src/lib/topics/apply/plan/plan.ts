@@ -28,7 +28,7 @@ import type {Protection} from '../read/values.ts'
 import {type Change, inNameOrder} from './change.ts'
 import {completeStreams} from './complete.ts'
 import {findLeftovers} from './leftovers.ts'
-import {findOverlaps} from './overlap.ts'
+import {markOverlaps} from './overlap.ts'
 import {planKeys} from './plan-keys.ts'
 import {forbiddenBy, protectAffected, withMarks} from './protection.ts'
 import {findObsolete} from './prune.ts'
@@ -105,7 +105,7 @@ export async function planChanges(
   )
   if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
   await protectAffected(api, changes, wanted, streams)
-  await findOverlaps(api, changes)
+  await markOverlaps(api, changes)
   changes.push(...(await planKeys(api, wanted, streams, changes, reporter)))
   return inNameOrder(changes)
 }
