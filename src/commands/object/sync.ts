@@ -4,6 +4,7 @@ import {CliError, describeError, Exit, ExitCode, UsageError} from '#core/base/er
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force, repeatable} from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {LossFlags, LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
@@ -12,7 +13,7 @@ import {refuseStdout} from '#core/os/files.ts'
 import {isAbandoned} from '#core/os/partial-file.ts'
 import {bytes, counted, shortList} from '#core/output/human.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
-import {forDeletion, readContents, refuseBroken} from '#topics/object/contents.ts'
+import {type Contents, forDeletion, readContents, refuseBroken} from '#topics/object/contents.ts'
 import {compileExcludes} from '#topics/object/exclude.ts'
 import {
   carryOut,
@@ -73,54 +74,20 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
     const contents = await readContents(flags.delete ? forDeletion(api) : api, bucket, reporter)
     if (!down) refuseBroken(bucket, contents, undefined)
 
-    // Any file could belong to an object whose metadata cannot be read.
-    const deleting = flags.delete && contents.broken.length === 0
-    if (flags.delete && !deleting) {
-      reporter.inform('Skipping --delete, because some objects cannot be read')
-    }
-
-    const objects = new Map(
-      [...contents.deleted, ...contents.live]
-        .filter(({meta}) => !isExcluded(meta.name))
-        .map((stored) => [stored.meta.name, stored]),
-    )
-    const onPartial = (path: string) => {
-      if (down && !isDry && isAbandoned(path)) rmSync(path, {force: true})
-    }
-    const files = isFolder(folder)
-      ? await listFiles(folder, reporter, isExcluded, onPartial)
-      : new Map()
-    const plan = down
-      ? await planDownload(api, folder, files, objects, {deleting})
-      : await planUpload(files, objects, {deleting})
-
+    const plan = await this.compare(api, contents, {folder, isExcluded}, flags)
     const noun = down ? 'file' : 'object'
     const place = down ? folder : `bucket ${bucket}`
 
     const done: SyncAction[] = []
     const errors: unknown[] = []
     const report = (action: SyncAction, error?: unknown) => {
-      const problem = error === undefined ? undefined : describeError(error).message
-      const {action: what, name, size} = action
-      this.emit({action: what, name, size, dry_run: isDry || undefined, error: problem})
-
-      if (problem === undefined) {
-        done.push(action)
-        this.log(`${isDry ? 'would ' : ''}${what} ${name} (${bytes(size)})`)
-      } else {
-        errors.push(error)
-        this.inform(`${isDry ? 'Would fail' : 'Failed'}: ${what} ${name}: ${problem}`)
-        if (error instanceof RefusedName) {
-          this.inform(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
-        }
-      }
+      if (error === undefined) done.push(action)
+      else errors.push(error)
+      this.reportAction(action, error, {bucket, isDry})
     }
 
     if (isDry) {
-      const refused = down ? undefined : await findRefused(api, bucket, plan.actions)
-      for (const action of plan.actions) {
-        report(action, 'problem' in action ? action.problem : refused?.get(action))
-      }
+      await predict(api, bucket, plan.actions, {down, report})
     } else {
       const question = this.listDeletions(plan, noun, place, flags)
       const change = {
@@ -152,6 +119,54 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       })
     }
     if (isDry && plan.actions.length > 0) throw new Exit(ExitCode.Different)
+  }
+
+  /** Compares the folder with the bucket. A real download also removes abandoned partial files. */
+  private async compare(
+    api: JetStreamApi,
+    contents: Contents,
+    {folder, isExcluded}: {folder: string; isExcluded: ReturnType<typeof compileExcludes>},
+    flags: {down?: boolean; delete?: boolean; 'dry-run'?: boolean},
+  ): Promise<SyncPlan> {
+    const {reporter} = this
+    // Any file could belong to an object whose metadata cannot be read.
+    const deleting = Boolean(flags.delete) && contents.broken.length === 0
+    if (flags.delete && !deleting) {
+      reporter.inform('Skipping --delete, because some objects cannot be read')
+    }
+
+    const objects = new Map(
+      [...contents.deleted, ...contents.live]
+        .filter(({meta}) => !isExcluded(meta.name))
+        .map((stored) => [stored.meta.name, stored]),
+    )
+    const onPartial = (path: string) => {
+      if (flags.down && !flags['dry-run'] && isAbandoned(path)) rmSync(path, {force: true})
+    }
+    const files = isFolder(folder)
+      ? await listFiles(folder, reporter, isExcluded, onPartial)
+      : new Map()
+    return flags.down
+      ? planDownload(api, folder, files, objects, {deleting})
+      : planUpload(files, objects, {deleting})
+  }
+
+  private reportAction(
+    {action, name, size}: SyncAction,
+    error: unknown,
+    {bucket, isDry}: {bucket: string; isDry?: boolean},
+  ): void {
+    const problem = error === undefined ? undefined : describeError(error).message
+    this.emit({action, name, size, dry_run: isDry || undefined, error: problem})
+    if (problem === undefined) {
+      this.log(`${isDry ? 'would ' : ''}${action} ${name} (${bytes(size)})`)
+      return
+    }
+
+    this.inform(`${isDry ? 'Would fail' : 'Failed'}: ${action} ${name}: ${problem}`)
+    if (error instanceof RefusedName) {
+      this.inform(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
+    }
   }
 
   /**
@@ -186,5 +201,18 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       question: `Delete ${counted(deletions.length, noun)} in ${place}?`,
       asks,
     }
+  }
+}
+
+/** Reports each action of a dry run, with the error that it would have. */
+async function predict(
+  api: JetStreamApi,
+  bucket: string,
+  actions: SyncAction[],
+  {down, report}: {down?: boolean; report(action: SyncAction, error?: unknown): void},
+): Promise<void> {
+  const refused = down ? undefined : await findRefused(api, bucket, actions)
+  for (const action of actions) {
+    report(action, 'problem' in action ? action.problem : refused?.get(action))
   }
 }
