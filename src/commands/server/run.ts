@@ -132,11 +132,7 @@ export default class ServerRun extends LaunchCommand<
       if (interrupt.aborted) return
 
       if (target) files.follow(target, (line) => this.notice(line))
-      const how = await Promise.race([
-        ...servers.supervisors.map(({ended}) => ended),
-        once(interrupt, 'abort').then(() => undefined),
-      ])
-      if (how) throw new CliError(how)
+      await untilInterrupted(servers, interrupt)
     } finally {
       isRunning = false
       if (saved) await removeTemporaryContexts(Object.values(saved), selection)
@@ -145,6 +141,17 @@ export default class ServerRun extends LaunchCommand<
       await servers.stop()
     }
   }
+}
+
+type Launched = Awaited<ReturnType<typeof launch>>
+
+/** @throws CliError if a server ends first, and is not restarted */
+async function untilInterrupted({supervisors}: Launched, interrupt: AbortSignal): Promise<void> {
+  const failure = await Promise.race([
+    ...supervisors.map(({ended}) => ended),
+    once(interrupt, 'abort').then(() => undefined),
+  ])
+  if (failure) throw new CliError(failure)
 }
 
 const findOperator = async (reporter: Reporter, name: string) =>
@@ -166,12 +173,6 @@ async function createOperatorConfig(operator: Operator): Promise<string> {
   return file
 }
 
-function serverRecord({
-  name,
-  url,
-  port,
-  httpUrl,
-  pid,
-}: Awaited<ReturnType<typeof launch>>['servers'][number]) {
+function serverRecord({name, url, port, httpUrl, pid}: Launched['servers'][number]) {
   return {name, url, port, http_url: httpUrl, pid}
 }
