@@ -10,6 +10,7 @@ import {
   optionalTextFlag,
   sequence,
 } from '#core/flags/flags.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
 import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
 import type {Position} from '#core/jetstream/read/position.ts'
@@ -67,7 +68,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       this.notice(`Page size is limited to ${MAX_PAGE}, setting to ${MAX_PAGE}...`)
     }
 
-    const size = Math.min(Math.max(args.size, 1), MAX_PAGE)
+    const size = isPaged ? Math.min(Math.max(args.size, 1), MAX_PAGE) : undefined
     const printing = await this.codecs.printing(
       flags.translate === undefined ? flags : {...flags, decode: 'none'},
       'stored',
@@ -84,32 +85,10 @@ export default class StreamView extends NatsCommand<StoredRecord> {
         ? {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
         : await findUnfinished(api, stream, flags.consumer, this.reporter)
     for (;;) {
-      const page: StreamMessage[] = []
-      let bytes = 0
-      const isFull = () =>
-        isPaged ? page.length === size : page.length === MAX_BATCH || bytes > MAX_BATCH_BYTES
-      const message: Receiver['message'] = (frame, delivery) => {
-        const stored = toStored(frame, delivery)
-        stored.message.data = Buffer.from(stored.message.data)
-        page.push(stored)
-        bytes += stored.message.data.length
-        return isFull()
-      }
-
-      const slice = await resolveSlice(api, stream, {subject, from}, this.reporter)
-      if (slice) await readSlice(api, slice, {message}, {reporter: this.reporter})
-
-      for (const stored of page) {
-        const {message} = stored
-        if (flags.translate !== undefined) {
-          message.data = await new Translation(flags.translate).bodyOf(message)
-        }
-        writer.write(stored)
-      }
-
-      await writer.output.end()
+      const {page, isFull} = await this.readPage(api, stream, {subject, from}, size)
+      await writePage(writer, page, flags.translate)
       const last = page.at(-1)
-      if (!last || !isFull()) break
+      if (!last || !isFull) break
       if (isPaged && !(await askYes('Next Page?', '--raw', true))) return
       from = {sequence: plus(last.sequence, 1)}
     }
@@ -117,4 +96,37 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     if (isPaged) this.notice('Reached apparent end of data')
     printing.decoder?.finish()
   }
+
+  /** @param size the number of messages; without it, as many as fit well into memory */
+  private async readPage(
+    api: JetStreamApi,
+    stream: string,
+    range: {subject: string[]; from: Position},
+    size: number | undefined,
+  ) {
+    const page: StreamMessage[] = []
+    let bytes = 0
+    const isFull = () =>
+      size ? page.length === size : page.length === MAX_BATCH || bytes > MAX_BATCH_BYTES
+    const message: Receiver['message'] = (frame, delivery) => {
+      const stored = toStored(frame, delivery)
+      stored.message.data = Buffer.from(stored.message.data)
+      page.push(stored)
+      bytes += stored.message.data.length
+      return isFull()
+    }
+
+    const slice = await resolveSlice(api, stream, range, this.reporter)
+    if (slice) await readSlice(api, slice, {message}, {reporter: this.reporter})
+    return {page, isFull: isFull()}
+  }
+}
+
+async function writePage(writer: MessageWriter, page: StreamMessage[], translate?: string) {
+  for (const stored of page) {
+    const {message} = stored
+    if (translate !== undefined) message.data = await new Translation(translate).bodyOf(message)
+    writer.write(stored)
+  }
+  await writer.output.end()
 }
