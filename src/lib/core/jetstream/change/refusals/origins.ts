@@ -19,9 +19,8 @@ export async function checkOrigins(
   const visited = new Set<string>()
   for (const stream of streams) {
     visited.add(stream.name)
-    for (const {name, external, filter_subject: filter} of listOrigins(stream)) {
-      if (external) continue
-
+    const localOrigins = listOrigins(stream).filter(({external}) => !external)
+    for (const {name, filter_subject: filter} of localOrigins) {
       const isOwnSubject = !filter || stream.subjects?.some((subject) => overlap(subject, filter))
       if (visited.has(name) && (stream.mirror || isOwnSubject)) {
         throw toRefusal(INVALID_STREAM, 'detected cycle')
@@ -29,15 +28,15 @@ export async function checkOrigins(
 
       const origin = visited.has(name) ? undefined : await findStream(name)
       if (origin) streams.push(origin)
-      if (stream === config && exceeds(origin?.max_msg_size, config.max_msg_size)) {
-        const description = `stream must have max message size >= that of ${name}`
-        throw toRefusal(
-          config.mirror
-            ? ErrorCode.MirrorMaxMessageSizeTooBig
-            : ErrorCode.SourceMaxMessageSizeTooBig,
-          description,
-        )
-      }
+      if (origin && stream === config) checkMessageSize(config, origin)
     }
   }
+}
+
+function checkMessageSize(config: StreamConfig, origin: StreamConfig): void {
+  if (!exceeds(origin.max_msg_size, config.max_msg_size)) return
+  throw toRefusal(
+    config.mirror ? ErrorCode.MirrorMaxMessageSizeTooBig : ErrorCode.SourceMaxMessageSizeTooBig,
+    `stream must have max message size >= that of ${origin.name}`,
+  )
 }
