@@ -47,16 +47,7 @@ export async function addStream(
   const existing = await findExisting(api, given.config, isDry, isReported)
   // Clusters before 2.15 do not respond if a stream with sources is created again.
   const isKept = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
-  if (isKept) {
-    const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
-    const comparing = checkSameStream(api, given, existing.config)
-    await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
-  }
-  if (isKept && isDry) {
-    api.reporter.inform(`${title} exists with this configuration, and would not change`)
-    // Scripts rely on the exit code 10 of `stream add`.
-    if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
-  }
+  if (isKept) await checkKept(api, given, existing, isDry)
 
   // Read the account first only if necessary. Otherwise we try the creation, and choose a size or
   // replicas after the server has refused it.
@@ -85,6 +76,23 @@ export async function addStream(
   const isNew = !existing && !isExisting
   // Servers without a cluster omit their name after a change.
   return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
+}
+
+/**
+ * Compares a stream that is not sent to the server again.
+ *
+ * @throws as checkSameStream; Exit (0) in the dry run of a bucket
+ */
+async function checkKept(api: JetStreamApi, given: WantedStream, kept: StreamInfo, isDry = false) {
+  const title = formatTitle(given)
+  const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
+  const comparing = checkSameStream(api, given, kept.config)
+  await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
+  if (!isDry) return
+
+  api.reporter.inform(`${title} exists with this configuration, and would not change`)
+  // Scripts rely on the exit code 10 of `stream add`.
+  if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
 }
 
 /**
