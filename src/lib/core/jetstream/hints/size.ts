@@ -104,7 +104,7 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
   const wanted = Math.max(0, Number(config.max_bytes ?? 0))
   if (room?.reservable === undefined) return explainUnknown(failure, isShort, wanted)
 
-  const {account, perStream, reservable, current, stored} = room
+  const {account, reservable, stored} = room
   const storage = config.storage ?? 'file'
   if (findTier(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
     const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
@@ -113,7 +113,13 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
   if (isShort && reservable >= Math.max(wanted, stored, 1)) {
     return explainUsage(failure, config, room)
   }
+  return suggestSize(failure, config, {...room, reservable})
+}
 
+/** Names a size limit that the account allows, or how to make room for one. */
+function suggestSize(failure: Failure, config: StreamConfig, room: Required<Room>): string {
+  const {perStream, reservable, current, stored} = room
+  const storage = config.storage ?? 'file'
   const largest = Math.min(perStream, reservable)
   const makeRoom =
     perStream <= reservable
@@ -124,7 +130,8 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
   }
 
   const least = Math.max(stored, current + 1)
-  if (wanted === 0 && largest >= least) {
+  const hasLimit = Number(config.max_bytes) > 0
+  if (!hasLimit && largest >= least) {
     // Never suggest all of the free storage: other streams cannot use what this one reserves.
     const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
     const size = Math.floor(modest > least ? modest : Math.min(2 * least, (least + largest) / 2))
