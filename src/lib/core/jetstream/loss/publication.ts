@@ -154,8 +154,7 @@ async function estimateEffect(
   if (config.discard === 'new') {
     const replaces = !config.discard_new_per_subject
     const [refusesAt] = replaces ? streamLimits : [...streamLimits, ...subjectLimit]
-    const forBytes =
-      excessBytes > 0 && (await overfills(api)) ? await countOldest(api, stream, excessBytes) : 0
+    const forBytes = await countOverfilled(api, stream, excessBytes)
     const deleted = Math.min(existing.messages, (replaces ? bySubject.deleted : 0) + forBytes)
     const limits = replaces ? subjectLimit : []
     if (forBytes > 0) limits.push('max_bytes')
@@ -184,8 +183,9 @@ async function estimateEffect(
  * Old servers accept a message if its body fits below max_bytes, and then delete older ones for its
  * overhead.
  */
-async function overfills(api: JetStreamApi): Promise<boolean> {
-  return !(await jetstreamHas(api, 'keepsWithDiscardNew'))
+async function countOverfilled(api: JetStreamApi, stream: StreamInfo, excessBytes: number) {
+  if (excessBytes <= 0 || (await jetstreamHas(api, 'keepsWithDiscardNew'))) return 0
+  return countOldest(api, stream, excessBytes)
 }
 
 function toLoss(messages: number, isExact: boolean): Loss {
