@@ -68,6 +68,16 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
   ]
 }
 
+/** The full widths of the columns that are not empty, by their position. */
+function measureUsedColumns(head: string[], rows: string[][]): Map<number, number> {
+  const widths = new Map<number, number>()
+  for (const [column, title] of head.entries()) {
+    const widest = rows.reduce((most, row) => Math.max(most, textWidth(row[column] ?? '')), 0)
+    if (widest > 0 || rows.length === 0) widths.set(column, Math.max(textWidth(title), widest))
+  }
+  return widths
+}
+
 /** The widths of the visible columns, by their position. */
 function fitWidths(
   head: string[],
@@ -79,12 +89,7 @@ function fitWidths(
   const shorten = findColumns(head, layout.shorten)
   const drop = findColumns(head, layout.drop)
 
-  const natural = new Map<number, number>()
-  for (const [column, title] of head.entries()) {
-    const widest = rows.reduce((most, row) => Math.max(most, textWidth(row[column] ?? '')), 0)
-    if (widest > 0 || rows.length === 0) natural.set(column, Math.max(textWidth(title), widest))
-  }
-
+  const natural = measureUsedColumns(head, rows)
   const wanted = Math.min(natural.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
   const shortest = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
   for (let dropped = 0; ; dropped++) {
