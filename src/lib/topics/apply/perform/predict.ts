@@ -24,8 +24,7 @@ export async function predictProblems(
     change.problem = failed && `it needs ${formatAssetTitle(failed)}`
     if (failed) return 'postponed'
     try {
-      if (change.kind === 'stream') await checkStream(dryRun, change)
-      if (change.kind === 'consumer') await checkConsumer(dryRun, change)
+      await checkChange(dryRun, change)
       return 'finished'
     } catch (error) {
       if (!(error instanceof CliError) || api.connection.isClosed()) throw error
@@ -35,6 +34,11 @@ export async function predictProblems(
     }
   }
   await tryInOrder(changes, check, 1)
+}
+
+async function checkChange(dryRun: DryRun, change: Change): Promise<void> {
+  if (change.kind === 'stream') await checkStream(dryRun, change)
+  if (change.kind === 'consumer') await checkConsumer(dryRun, change)
 }
 
 async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> {
