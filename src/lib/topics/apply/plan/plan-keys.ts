@@ -13,7 +13,7 @@ import {scanKeys} from '#topics/kv/scan.ts'
 import {revisionHeader} from '#topics/kv/write.ts'
 import type {Keys} from '../read/keys.ts'
 import type {Wanted} from '../read/read.ts'
-import {type Change, isStreamChange, type KeyChange} from './change.ts'
+import {type Change, isStreamChange, type KeyChange, type StreamChange} from './change.ts'
 
 /**
  * If the bucket has more than this many times as many keys as the files, only the wanted keys are
@@ -36,35 +36,55 @@ export async function planKeys(
   changes: Change[],
   reporter: Reporter,
 ): Promise<KeyChange[]> {
-  const found: KeyChange[] = []
+  const byBucket: KeyChange[][] = []
   for (const [stream, {keys, preventUpdate}] of wanted) {
     if (!keys?.size) continue
 
     const info = streams.get(stream)
     const change = changes.filter(isStreamChange).find((one) => one.stream === stream)
-    const config = change?.after ?? info!.config
-    const isDeleted = change?.action === 'recreate' && !change.forbidden
-    const hasKeys = info && !isDeleted && !config.mirror
+    const bucket = {stream, keys, preventUpdate, info, change}
+    byBucket.push(await planBucketKeys(api, bucket, reporter))
+  }
+  return byBucket.flat()
+}
 
-    const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, reporter) : undefined
-    for (const [key, data] of keys) {
-      const revision = current?.get(key)
-      if (revision === 'same') continue
+/** `info` is undefined for a new bucket, and `change` for an unchanged one. */
+type WantedKeys = {
+  stream: string
+  keys: Keys
+  preventUpdate?: boolean
+  info?: StreamInfo
+  change?: StreamChange
+}
 
-      const action = revision === undefined ? 'create' : 'update'
-      found.push({
-        kind: 'key',
-        stream,
-        key,
-        action: isDeleted ? 'recreate' : action,
-        value: {data, revision},
-        differences: [],
-        fixed: [],
-        ...NO_LOSS,
-        forbidden: info && preventUpdate ? 'prevent_update' : undefined,
-        problem: findKeyProblem(api, config, {data, revision}),
-      })
-    }
+async function planBucketKeys(
+  api: JetStreamApi,
+  {stream, keys, preventUpdate, info, change}: WantedKeys,
+  reporter: Reporter,
+): Promise<KeyChange[]> {
+  const config = change?.after ?? info!.config
+  const isDeleted = change?.action === 'recreate' && !change.forbidden
+  const hasKeys = info && !isDeleted && !config.mirror
+  const current = hasKeys ? await compareKeys(Bucket.of(api, info), keys, reporter) : undefined
+
+  const found: KeyChange[] = []
+  for (const [key, data] of keys) {
+    const revision = current?.get(key)
+    if (revision === 'same') continue
+
+    const action = revision === undefined ? 'create' : 'update'
+    found.push({
+      kind: 'key',
+      stream,
+      key,
+      action: isDeleted ? 'recreate' : action,
+      value: {data, revision},
+      differences: [],
+      fixed: [],
+      ...NO_LOSS,
+      forbidden: info && preventUpdate ? 'prevent_update' : undefined,
+      problem: findKeyProblem(api, config, {data, revision}),
+    })
   }
   return found
 }
