@@ -3,7 +3,7 @@ import {covers} from '#core/message/subject.ts'
 import {statIfExists} from '#core/os/files.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {duration} from '#core/output/human.ts'
-import type {Finding, Severity} from '#core/output/layout/findings.ts'
+import type {Finding} from '#core/output/layout/findings.ts'
 import {checkNumbers} from './account/limits.ts'
 import {hasPermissions, splitSubjects} from './account/user-limits.ts'
 import {checkCallout} from './callout/settings.ts'
@@ -25,8 +25,10 @@ import {
   listRoles,
   listUserSigners,
   listUsers,
+  type Operator,
   operators,
   revokedUntil,
+  type User,
 } from './store/store.ts'
 import {describeCopies} from './store/two-stores.ts'
 
@@ -59,113 +61,119 @@ export const CHECKS = {
  * @param expiry milliseconds: JWTs that expire within this time are reported
  */
 export function checkStore(only: string | undefined, expiry: number) {
-  const findings: Finding[] = []
-  const find = (
-    check: keyof typeof CHECKS,
-    severity: Severity,
-    object: string,
-    evidence: string,
-    command?: string,
-  ) => void findings.push({check, severity, object, evidence, command})
-
-  const onBroken = ({message}: Error) => find('damaged', 'critical', 'store', message)
-  const checkMode = (object: string, file: string) => {
-    if (isOpen(file)) find('readable', 'critical', object, file, `chmod 600 ${file}`)
-  }
-
-  const checkCommon = (object: string, {nbf = 0, exp, sub, nats}: Claims) => {
-    const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
-    if (tags.length > 0) find('tags', 'warning', object, tags.join(', '))
-
-    const left = exp === undefined ? Infinity : Number(exp) * 1000 - Date.now()
-    if (left <= 0) find('expired', 'critical', object, `expired ${duration(-left)} ago`)
-    else if (left < expiry) find('expired', 'warning', object, `expires in ${duration(left)}`)
-
-    const wait = Number(nbf) * 1000 - Date.now()
-    if (wait > 0) {
-      find('rejected', 'warning', object, `not valid yet: becomes valid in ${duration(wait)}`)
-    }
-
-    if (hasKey(sub)) checkMode(object, keyFile(sub))
-    else find('keys', 'warning', object, keyFile(sub))
-  }
-
-  const checkCommas = (object: string, {pub, sub}: Permissions = {}) => {
-    for (const kind of ['allow', 'deny'] as const) {
-      for (const subject of new Set([...(pub?.[kind] ?? []), ...(sub?.[kind] ?? [])])) {
-        if (splitSubjects(subject).length === 1) continue
-        find(
-          'commas',
-          kind === 'deny' ? 'critical' : 'warning',
-          object,
-          `${kind} ${quote(subject)}`,
-        )
-      }
-    }
-  }
-
+  const damaged: Finding[] = []
+  const onBroken = ({message}: Error) => damaged.push(critical('damaged', 'store', message))
   const all = operators(onBroken).filter(({name}) => only === undefined || name === only)
   const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
   const users = accounts.flatMap((account) => listUsers(account, onBroken))
-  for (const {name, claims} of all) {
-    checkCommon(`operator ${name}`, claims)
-    const copies = describeCopies(name)
-    if (copies) find('copies', 'warning', `operator ${name}`, copies)
-  }
 
-  for (const account of accounts) {
-    const object = `account ${account.name}`
-    checkCommon(object, account.claims)
-    checkCommas(object, account.claims.nats.default_permissions)
-    for (const {role, template} of listRoles(account)) {
-      checkCommas(`role ${role} of ${account.name}`, template)
-    }
-    if (!isTrusted(account)) find('signers', 'critical', object, `signed by ${account.claims.iss}`)
-    for (const evidence of rejectedSettings(account)) find('rejected', 'critical', object, evidence)
-    for (const evidence of lostImports(account, accounts)) {
-      find('imports', 'critical', object, evidence)
-    }
-    for (const {severity, evidence} of checkCallout(account, accounts)) {
-      find('callout', severity, object, evidence)
-    }
-  }
-
-  for (const user of users) {
-    const object = `user ${user.name} of ${user.account.name}`
-    checkCommon(object, user.claims)
-    checkCommas(object, user.claims.nats)
-    if (!listUserSigners(user.account).includes(user.claims.iss)) {
-      find('signers', 'critical', object, `signed by ${user.claims.iss}`)
-    }
-
-    const role = findUserRole(user)
-    if (role && hasOwnSettings(user.claims.nats)) {
-      const evidence = `it has limits or permissions, but its signing key is now the role ${role.role}; add it again with that role or another key`
-      find('signers', 'critical', object, evidence)
-    }
-
-    if (isBearerRefused(user)) {
-      find('rejected', 'critical', object, 'its account does not allow bearer users')
-    }
-
-    if (isRevoked(user)) {
-      find(
-        'revoked',
-        'warning',
-        object,
-        'create new ones: nats auth user edit, then nats auth user credential',
-      )
-    }
-
-    const own = role?.template ?? user.claims.nats
-    if (!hasPermissions(own) && !hasPermissions(user.account.claims.nats.default_permissions)) {
-      find('permissions', 'warning', object, 'no permissions set')
-    }
-
-    checkMode(object, credsFile(user.account.operator.name, user.account.name, user.name))
-  }
-
+  const findings = [
+    ...damaged,
+    ...all.flatMap((operator) => [...checkOperator(operator, expiry)]),
+    ...accounts.flatMap((account) => [...checkAccount(account, accounts, expiry)]),
+    ...users.flatMap((user) => [...checkUser(user, expiry)]),
+  ]
   return {findings, counts: {operators: all.length, accounts: accounts.length, users: users.length}}
+}
+
+type Check = keyof typeof CHECKS
+
+const critical = (check: Check, object: string, evidence: string): Finding => ({
+  check,
+  severity: 'critical',
+  object,
+  evidence,
+})
+const warning = (check: Check, object: string, evidence: string): Finding => ({
+  check,
+  severity: 'warning',
+  object,
+  evidence,
+})
+
+function* checkOperator({name, claims}: Operator, expiry: number): Iterable<Finding> {
+  const object = `operator ${name}`
+  yield* checkClaims(object, claims, expiry)
+  const copies = describeCopies(name)
+  if (copies) yield warning('copies', object, copies)
+}
+
+function* checkAccount(account: Account, accounts: Account[], expiry: number): Iterable<Finding> {
+  const object = `account ${account.name}`
+  yield* checkClaims(object, account.claims, expiry)
+  yield* checkCommas(object, account.claims.nats.default_permissions)
+  for (const {role, template} of listRoles(account)) {
+    yield* checkCommas(`role ${role} of ${account.name}`, template)
+  }
+
+  if (!isTrusted(account)) yield critical('signers', object, `signed by ${account.claims.iss}`)
+  for (const evidence of rejectedSettings(account)) yield critical('rejected', object, evidence)
+  for (const evidence of lostImports(account, accounts)) yield critical('imports', object, evidence)
+  for (const {severity, evidence} of checkCallout(account, accounts)) {
+    yield {check: 'callout', severity, object, evidence}
+  }
+}
+
+function* checkUser(user: User, expiry: number): Iterable<Finding> {
+  const {account, claims} = user
+  const object = `user ${user.name} of ${account.name}`
+  yield* checkClaims(object, claims, expiry)
+  yield* checkCommas(object, claims.nats)
+  if (!listUserSigners(account).includes(claims.iss)) {
+    yield critical('signers', object, `signed by ${claims.iss}`)
+  }
+
+  const role = findUserRole(user)
+  if (role && hasOwnSettings(claims.nats)) {
+    const evidence = `it has limits or permissions, but its signing key is now the role ${role.role}; add it again with that role or another key`
+    yield critical('signers', object, evidence)
+  }
+  if (isBearerRefused(user)) {
+    yield critical('rejected', object, 'its account does not allow bearer users')
+  }
+  if (isRevoked(user)) {
+    const remedy = 'create new ones: nats auth user edit, then nats auth user credential'
+    yield warning('revoked', object, remedy)
+  }
+
+  const own = role?.template ?? claims.nats
+  if (!hasPermissions(own) && !hasPermissions(account.claims.nats.default_permissions)) {
+    yield warning('permissions', object, 'no permissions set')
+  }
+  yield* checkMode(object, credsFile(account.operator.name, account.name, user.name))
+}
+
+/** What operators, accounts and users have in common. */
+function* checkClaims(object: string, claims: Claims, expiry: number): Iterable<Finding> {
+  const {nbf = 0, exp, sub, nats} = claims
+  const tags = nats.tags?.filter((tag) => tag !== cleanTag(tag)) ?? []
+  if (tags.length > 0) yield warning('tags', object, tags.join(', '))
+
+  const left = exp === undefined ? Infinity : Number(exp) * 1000 - Date.now()
+  if (left <= 0) yield critical('expired', object, `expired ${duration(-left)} ago`)
+  else if (left < expiry) yield warning('expired', object, `expires in ${duration(left)}`)
+
+  const wait = Number(nbf) * 1000 - Date.now()
+  if (wait > 0) {
+    yield warning('rejected', object, `not valid yet: becomes valid in ${duration(wait)}`)
+  }
+
+  if (hasKey(sub)) yield* checkMode(object, keyFile(sub))
+  else yield warning('keys', object, keyFile(sub))
+}
+
+function* checkMode(object: string, file: string): Iterable<Finding> {
+  if (isOpen(file)) yield {...critical('readable', object, file), command: `chmod 600 ${file}`}
+}
+
+function* checkCommas(object: string, {pub, sub}: Permissions = {}): Iterable<Finding> {
+  for (const kind of ['allow', 'deny'] as const) {
+    const toFinding = kind === 'deny' ? critical : warning
+    for (const subject of new Set([...(pub?.[kind] ?? []), ...(sub?.[kind] ?? [])])) {
+      const isOneSubject = splitSubjects(subject).length === 1
+      if (!isOneSubject) yield toFinding('commas', object, `${kind} ${quote(subject)}`)
+    }
+  }
 }
 
 /** Servers accept a user of a role only without any. */
