@@ -134,35 +134,26 @@ export async function planRestore(
   await readContents(contents, {...file, isNew}, backup, options)
 
   const {consumers, notes: aboutConsumers} = contents.chooseConsumers()
-  const {saved, state, dropped} = contents
+  const {state, dropped} = contents
   const notices = describeExternalSources(config)
-  if (state) {
-    const mirror = findMirrorAhead(backup, options.saved ?? [])
-    if (mirror) {
-      notices.push(describeRaised(backup, mirror))
-      backup.state = raiseEnd(backup.state, mirror.state.last_seq)
-    }
-
-    const sent = mirror ? raiseEnd(state, mirror.state.last_seq) : state
-    const isChanged = sent !== state || saved.some((consumer) => !consumers.includes(consumer))
-    file.start = {bytes: encodeStart(sent, consumers), entries: 1 + saved.length, isChanged}
-    if (isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
+  const mirror = state && findMirrorAhead(backup, options.saved ?? [])
+  if (mirror) {
+    notices.push(describeRaised(backup, mirror))
+    backup.state = raiseEnd(backup.state, mirror.state.last_seq)
   }
+  if (state) file.start = encodeSentStart(state, contents.saved, consumers, mirror)
+  if (file.start?.isChanged) backup.state = {...backup.state, consumer_count: consumers.length}
 
   const old = isNew ? undefined : await readOldContents(file.path)
   if (old?.error) notes.push(`the backup is incomplete, because its server reported: ${old.error}`)
 
   const known = isNew ? contents : undefined
   const {loss, descriptions} = await findLoss(api, backup, savedConfig, known)
-  const unchecked = [
-    streams ? [] : 'which streams copy from it',
-    !isNew && config.allow_msg_ttl ? 'which messages have outlived their Nats-TTL' : [],
-  ].flat()
   const {warnings, doubles} = await describeFollowers(api, backup, streams ?? [], isNew)
   const own: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
-    loss: {...loss, unchecked: unchecked.join(', and ') || undefined},
+    loss: {...loss, unchecked: describeUnchecked(config, streams, known)},
     descriptions: [...descriptions, ...notes, ...aboutConsumers, ...warnings],
   }
 
@@ -185,6 +176,36 @@ export async function planRestore(
     forecasts: [own, await forecastNewStream(api, own.title, config)],
     refusal: dropped.failed > 0 ? refuseLosingFailed(backup, dropped.failed) : undefined,
   }
+}
+
+/**
+ * The start of the archive that is sent, with the stream's state and the chosen consumers.
+ *
+ * @param mirror a saved mirror that is ahead of the stream
+ */
+function encodeSentStart(
+  state: NonNullable<RestoredContents['state']>,
+  saved: RestoredContents['saved'],
+  chosen: RestoredContents['saved'],
+  mirror: BackupDescription | undefined,
+): CheckedFile['start'] {
+  const sent = mirror ? raiseEnd(state, mirror.state.last_seq) : state
+  const isChanged = sent !== state || saved.some((consumer) => !chosen.includes(consumer))
+  return {bytes: encodeStart(sent, chosen), entries: 1 + saved.length, isChanged}
+}
+
+/** @param contents undefined for the older format */
+function describeUnchecked(
+  config: StreamConfig,
+  streams: StreamInfo[] | undefined,
+  contents: RestoredContents | undefined,
+): string | undefined {
+  const unchecked: string[] = []
+  if (!streams) unchecked.push('which streams copy from it')
+  if (!contents && config.allow_msg_ttl) {
+    unchecked.push('which messages have outlived their Nats-TTL')
+  }
+  return unchecked.join(', and ') || undefined
 }
 
 const describeExternalSources = ({sources}: StreamConfig): string[] =>
