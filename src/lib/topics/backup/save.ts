@@ -103,40 +103,12 @@ export async function saveStream(
     for (let attempt = 1; ; attempt++) {
       try {
         const windowSize = await chooseWindow()
-        const {description, chunks, meter} = await takeSnapshot(
+        return await saveOnce(
           api,
-          stream,
-          backup.partialPath,
+          {stream, folder, backup, started},
           {...options, windowSize},
           hooks,
         )
-        const isNew = await isNewFormat(backup.partialPath)
-        const old = isNew ? undefined : await readOldContents(backup.partialPath)
-        if (old?.error) {
-          const kept = backup.keepApart(description)
-          const message = `the server could save only a part of ${stream}, which is kept in ${kept}`
-          throw new CliError(`${message}: ${old.error}`, {hint: 'check the disk of the server'})
-        }
-
-        const hasNewName = options.naming === 'by-format' && isNew
-        await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.reporter)
-        if (options.consumers) {
-          const {warning, redelivering} = await findOmissions(api, description, old, started)
-          if (warning) hooks.reporter.warn(warning)
-          hooks.redelivering?.(redelivering)
-        }
-
-        const {archive, state} = description
-        const elapsed = Math.round((performance.now() - started) * 1e6)
-        return {
-          stream,
-          folder,
-          messages: state.messages,
-          ...archive,
-          uncompressed: meter.unpacked,
-          chunks,
-          elapsed,
-        }
       } catch (error) {
         if (!(error instanceof TransferError)) throw error
         if (getLink(api.connection).isSlow) error.hint ??= SLOW_HINT
@@ -149,6 +121,52 @@ export async function saveStream(
   } catch (error) {
     backup.abandon()
     throw error
+  }
+}
+
+/** `started` is the `performance.now()` of the first attempt. */
+type Saving = {stream: string; folder: string; backup: PendingBackup; started: number}
+
+/** @throws TransferError if another attempt can succeed */
+async function saveOnce(
+  api: JetStreamApi,
+  {stream, folder, backup, started}: Saving,
+  options: SaveOptions,
+  hooks: SaveHooks,
+): Promise<Saved> {
+  const {description, chunks, meter} = await takeSnapshot(
+    api,
+    stream,
+    backup.partialPath,
+    options,
+    hooks,
+  )
+  const isNew = await isNewFormat(backup.partialPath)
+  const old = isNew ? undefined : await readOldContents(backup.partialPath)
+  if (old?.error) {
+    const kept = backup.keepApart(description)
+    const message = `the server could save only a part of ${stream}, which is kept in ${kept}`
+    throw new CliError(`${message}: ${old.error}`, {hint: 'check the disk of the server'})
+  }
+
+  const hasNewName = options.naming === 'by-format' && isNew
+  await backup.complete(description, hasNewName ? NEW_ARCHIVE : ARCHIVE, hooks.reporter)
+  if (options.consumers) {
+    const {warning, redelivering} = await findOmissions(api, description, old, started)
+    if (warning) hooks.reporter.warn(warning)
+    hooks.redelivering?.(redelivering)
+  }
+
+  const {archive, state} = description
+  const elapsed = Math.round((performance.now() - started) * 1e6)
+  return {
+    stream,
+    folder,
+    messages: state.messages,
+    ...archive,
+    uncompressed: meter.unpacked,
+    chunks,
+    elapsed,
   }
 }
 
