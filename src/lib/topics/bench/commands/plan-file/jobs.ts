@@ -87,6 +87,25 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
   const kind = kindField && document.oneOf(kindField, 'kind', KINDS)
   if (!kind) return undefined
 
+  const {options, given, isValid} = await readJobValues(document, kind, fields)
+  if ('subject' in kinds[kind].args && !fields.has('subject')) {
+    document.fault(at, `a job of kind ${kind} needs a subject`)
+  }
+
+  if (!isValid) return undefined
+  return validFields(document, fields, at, () => ({
+    plan: createPlan(kind, options, readPayload(options)?.length),
+    words: toAgentWords(kind, given),
+    readPayload: () => readPayload(options),
+  }))
+}
+
+/** Reads the fields of a job as options for its plan, and as flags for agents. */
+async function readJobValues(
+  document: YamlDocument,
+  kind: BenchKindName,
+  fields: Map<string, JobField>,
+) {
   const flags = getJobFields(kind)
   const {args} = kinds[kind]
 
@@ -101,11 +120,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     if (!flag && !(name in args)) {
       if (optional) continue
 
-      const others = KINDS.filter((other) => listFieldNames(other).includes(name))
-      document.fault(
-        keyAt,
-        `${kind} has no field ${key}; ${joinWithAnd(others)} ${others.length > 1 ? 'have' : 'has'} it`,
-      )
+      document.fault(keyAt, describeForeignField(kind, name, key))
       isValid = false
       continue
     }
@@ -120,16 +135,13 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     given.push(...readGivenValues(document, field, flag && name, value))
   }
 
-  if ('subject' in args && !fields.has('subject')) {
-    document.fault(at, `a job of kind ${kind} needs a subject`)
-  }
+  return {options, given, isValid}
+}
 
-  if (!isValid) return undefined
-  return validFields(document, fields, at, () => ({
-    plan: createPlan(kind, options, readPayload(options)?.length),
-    words: toAgentWords(kind, given),
-    readPayload: () => readPayload(options),
-  }))
+/** @param key the name as it is written, which may be an alias */
+function describeForeignField(kind: BenchKindName, name: string, key: string): string {
+  const others = KINDS.filter((other) => listFieldNames(other).includes(name))
+  return `${kind} has no field ${key}; ${joinWithAnd(others)} ${others.length > 1 ? 'have' : 'has'} it`
 }
 
 /**
