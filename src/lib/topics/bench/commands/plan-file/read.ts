@@ -183,28 +183,23 @@ async function resolve(
 ): Promise<PlanStage[]> {
   const usedAxes = new Set<MatrixAxis>()
   const names = jobNames(document, drafts)
+  const defaultFields = [...defaults].map(([name, entry]): [string, JobField] => [
+    name,
+    {...entry, optional: true, use: () => used.add(name)},
+  ])
   const stages: PlanStage[] = []
 
   for (const {values, label} of combinations(sweeps, names)) {
     const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
-      const fields = new Map<string, JobField>()
-      for (const [name, entry] of defaults) {
-        fields.set(name, {...entry, optional: true, use: () => used.add(name)})
-      }
-
-      // Values of the job's own sweep come last, and replace those of the stage's sweep.
-      for (const {axis, value} of values) {
-        if (axis.job === i || axis.job === undefined) {
-          fields.set(axis.name, {
-            ...value,
-            optional: axis.job === undefined,
-            use: () => usedAxes.add(axis),
-          })
-        }
-      }
-
-      for (const [name, entry] of draft.fields) fields.set(name, entry)
+      const swept = values
+        .filter(({axis}) => axis.job === i || axis.job === undefined)
+        .map(({axis, value}): [string, JobField] => [
+          axis.name,
+          {...value, optional: axis.job === undefined, use: () => usedAxes.add(axis)},
+        ])
+      // Later entries replace earlier ones. The job's own sweep comes after that of the stage.
+      const fields = new Map<string, JobField>([...defaultFields, ...swept, ...draft.fields])
       // A default that a job replaces counts as used.
       for (const [name, {keyAt}] of defaults) if (fields.get(name)!.keyAt !== keyAt) used.add(name)
       fields.delete('name')
