@@ -112,12 +112,7 @@ async function runStage(
       )
 
       const isStopped = result.runs.at(-1)?.interrupted && !host.signal.aborted
-      if (isStopped) {
-        const stopped = {result: {...(isEndless(job) ? completed(result) : result), name}}
-        if (signal.reason !== DONE) return stopped
-        const judged = await judge(stopped)
-        return {...judged, failure: judged.failure && named(name, judged.failure)}
-      }
+      if (isStopped) return await concludeStopped(job, {...result, name}, signal.reason)
 
       if (result.incomplete) stop.abort(STOPPED)
       else if ([...searching].some((other) => other !== job)) result.warnings.push(ENDED_EARLY)
@@ -141,6 +136,19 @@ async function runStage(
   }
 
   return Promise.all(outcomes)
+}
+
+/** The assertions of a stopped job count only if it was stopped because the others were done. */
+async function concludeStopped(
+  job: PlanJob,
+  result: BenchmarkResult & {name: string},
+  reason: unknown,
+): Promise<Partial<BenchmarkOutcome>> {
+  const stopped = {result: isEndless(job) ? completed(result) : result}
+  if (reason !== DONE) return stopped
+
+  const judged = await judge(stopped)
+  return {...judged, failure: judged.failure && named(result.name, judged.failure)}
 }
 
 const completed = (result: BenchmarkResult): BenchmarkResult => ({
