@@ -76,7 +76,10 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
       return got.bytes
     }
 
-    const {status, description} = got
+    return judgeStatus(got, isEndless)
+  }
+
+  function judgeStatus({status, description}: Status, isEndless: boolean): ReplyVerdict {
     if (status !== 404) return new Error(`the stream returned an error: ${description} (${status})`)
     if (hasGaps && !isEndless) return new Error('the stream has no more messages')
 
@@ -107,7 +110,8 @@ const RETRY_MS = 250
  * The end of a batch: the sequence where the next batch starts, and the number of remaining
  * messages.
  */
-type End = {next: number; left: number} | 'again'
+type BatchEnd = {next: number; left: number}
+type End = BatchEnd | 'again'
 
 /**
  * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
@@ -178,7 +182,20 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     })
   }
 
-  async function getAll({share, tally, signal}: ClientRun): Promise<void> {
+  /** Returns the sequence at which the next batch starts. */
+  function countBatch({share, tally}: ClientRun, {next, left}: BatchEnd, since: number): number {
+    tally.did(messages, bytes)
+    // A batch can have fewer messages than were requested.
+    tally.sent = tally.messages
+    if (messages > 0) tally.latencies.record(clock() - since)
+
+    if (left !== 0 || tally.messages >= share.count) return next
+    if (share.count < Infinity) throw new CliError('the stream has no more messages')
+    return first
+  }
+
+  async function getAll(run: ClientRun): Promise<void> {
+    const {share, tally, signal} = run
     let next = first + (share.first % available)
     while (tally.messages < share.count && !signal.aborted) {
       const since = clock()
@@ -193,17 +210,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
         continue
       }
 
-      next = how.next
-      tally.did(messages, bytes)
-      // A batch can have fewer messages than were requested.
-      tally.sent = tally.messages
-      if (messages > 0) tally.latencies.record(clock() - since)
-
-      if (how.left === 0 && tally.messages < share.count) {
-        if (share.count < Infinity) throw new CliError(`the stream has no more messages`)
-        next = first
-      }
-
+      next = countBatch(run, how, since)
       if (plan.sleep) await pause(plan.sleep, signal)
     }
   }
@@ -227,7 +234,8 @@ const VERSION = 'NATS/1.0'
 const ORIGIN = Buffer.from('\r\nNats-Stream: ')
 const BLOCK_END = 4
 
-export type Got = {bytes: number; message?: StoredMessage} | {status: number; description: string}
+type Status = {status: number; description: string}
+export type Got = {bytes: number; message?: StoredMessage} | Status
 
 /**
  * Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the
