@@ -214,12 +214,12 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
     )
   }
 
+  const isCurrent = (current: ClientRun) => client.run === current && !connection.isClosed()
+
   /** Messages that are due without a connection are lost, as they would be for an application. */
   async function send(current: ClientRun): Promise<void> {
     const {share, pace, tally} = current
-    const isCurrent = () => client.run === current && !connection.isClosed()
-    const isMissing = () => tally.messages < tally.sent && isCurrent()
-    while (tally.sent < share.count && !current.isOver && isCurrent()) {
+    while (tally.sent < share.count && !current.isOver && isCurrent(current)) {
       const {sent} = tally
       await pace!.exactly(sent)
       if (current.isOver) break
@@ -233,7 +233,12 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
       else tally.lost += count
       tally.sent += count
     }
+  }
 
+  /** Waits for the messages in flight, and counts those that do not arrive. */
+  async function countLost(current: ClientRun): Promise<void> {
+    const {tally} = current
+    const isMissing = () => tally.messages < tally.sent && isCurrent(current)
     // Messages arrive before the PONG, or were lost with the connection.
     while (isMissing()) {
       const isConfirmed = await connection.flush().then(
@@ -247,7 +252,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
     if (receiver) await waitForLate(receiver, current, isMissing)
 
     // What an interrupted run has stopped waiting for may still arrive.
-    if (isCurrent() && !current.isExpired) tally.lost = tally.sent - tally.messages
+    if (isCurrent(current) && !current.isExpired) tally.lost = tally.sent - tally.messages
   }
 
   if (receiver) await untilReached(receiver)
@@ -256,7 +261,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
       run = runNumber(id, number)
       received = new ReceivedNumbers()
     },
-    work: (current) => current.settle(send(current)),
+    work: (current) => current.settle(send(current).then(() => countLost(current))),
     close: async () => receiver?.close(),
   }
 }
