@@ -167,6 +167,12 @@ export class Browser {
 
     const needsData = view.press(key, this.size)
     if (needsData !== undefined) return needsData ? this.request() : true
+    return this.runShortcut(key)
+  }
+
+  /** Handles a key that the view does not know. Returns as `press`. */
+  private runShortcut(key: string): boolean {
+    const {view} = this.page
     if (key === 'escape') return this.goBack()
     if (this.target.sections[Number(key) - 1]) return this.show(Number(key) - 1)
 
