@@ -97,6 +97,7 @@ export function parseExpression(source: string): Tree {
     return {type: 'choice', test, yes, no: choice(), at}
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one rule of the grammar
   function binary(least: number): Tree {
     let left = unary()
     for (;;) {
@@ -125,6 +126,7 @@ export function parseExpression(source: string): Tree {
     return postfix(primary())
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one rule of the grammar
   function primary(): Tree {
     const token = next()
     const {at, text} = token

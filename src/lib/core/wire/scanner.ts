@@ -171,6 +171,7 @@ export class Scanner {
    * `MSG subject sid [reply] size` or `HMSG subject sid [reply] headers-size size`, followed by the
    * bytes.
    */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every message
   private message(chunk: Buffer, at: number, from: number, headers: 0 | 1): number {
     const {tokens} = this
     // With `| 0`, the executable is compiled for integers.

@@ -50,6 +50,7 @@ export async function scanKeys(
   let highest: Integer = 0
   let isLagging = false
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every key
   const inner = intercept(receiver, (frame, delivered) => {
     const {chunk, subjectStart, subjectEnd} = frame
     const isNewer = delivered.sequence > highest

@@ -185,6 +185,7 @@ export class Shell implements ShellSession {
     return code
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: the steps share their exit codes
   private async runSteps(steps: PipelineStep[]): Promise<number | 'exit'> {
     // Run nothing if a part of the line cannot run.
     const unknown = steps

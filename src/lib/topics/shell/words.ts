@@ -26,6 +26,7 @@ const VARIABLE = /\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/y
  *
  * @throws UsageError for what only a shell can replace, such as `$(date)`
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a parser, with a branch for each token
 export function unquote(written: string, platform = SYSTEM): Word {
   const word: Word = []
   let text = ''

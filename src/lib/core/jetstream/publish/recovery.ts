@@ -95,6 +95,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: the order of these steps is the rule
   async function resendAll(): Promise<void> {
     for (let pause = MIN_PAUSE_MS; inFlight.size > 0; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
       await condition.until(isConnected, deadline - performance.now())
@@ -155,6 +156,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   }
 
   /** Refuses what must not be sent again, or everything when there is no time left. */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
   async function refuseUnsafe(): Promise<void> {
     const inTime = isInTime()
     // One error for all, so that they are reported as one range. It includes the time of the recovery.

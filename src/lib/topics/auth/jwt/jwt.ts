@@ -28,6 +28,7 @@ const KEYS: {[type in Type]: {signer: string[]; subject?: string}} = {
  * @param where the name of the text in errors
  * @param type the required type of JWT
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: each check relies on the earlier ones
 export function readJwt<T>(
   text: string,
   where: string,

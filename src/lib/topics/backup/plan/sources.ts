@@ -40,6 +40,7 @@ const describeUnknown = ({source, header}: SourcePosition, reason: string): stri
  * @param plans in the order of the restore
  * @returns a warning
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
 export async function planSource(
   api: JetStreamApi,
   position: SourcePosition,

@@ -207,6 +207,7 @@ class FastPublisher {
   }
 
   /** Sends messages until the batch ends. Returns the number of finished messages. */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a call would be measured too
   private async send(batch: Batch): Promise<number> {
     const {plan, client} = this
     const {run} = batch
