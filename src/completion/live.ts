@@ -18,7 +18,7 @@ import {streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {bucketNames, KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
-import {listUnlessHarmful} from '#core/jetstream/read/subjects.ts'
+import {listSubjectsIfSafe} from '#core/jetstream/read/subjects.ts'
 import {makeFolder, writeWhole} from '#core/os/files.ts'
 import {ownCache, renameFile} from '#core/os/platform.ts'
 import {SILENT} from '#core/output/reporter.ts'
@@ -154,7 +154,7 @@ const lists: Record<LiveKind, List> = {
     // Listing the subjects of all streams is expensive for the server.
     if (!stream && filter === '>') return
     for (const name of stream ? [stream] : await streamNames(api, filter)) {
-      for (const subject of (await listUnlessHarmful(api, name, filter)) ?? []) add(subject.name)
+      for (const subject of (await listSubjectsIfSafe(api, name, filter)) ?? []) add(subject.name)
     }
   },
   'stream subject': async (api, {stream = ''}, add) =>

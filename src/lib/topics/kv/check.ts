@@ -7,7 +7,7 @@ import {tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
 import {checkWritable, findFreeBytes} from '#core/jetstream/change/refusals/writes.ts'
 import {storedSize} from '#core/jetstream/loss/publication.ts'
 import {checkDeletable} from '#core/jetstream/loss/remove.ts'
-import {findSubjects, MAX_SUBJECTS} from '#core/jetstream/read/subjects.ts'
+import {listSubjectsIfCheap, MAX_SUBJECTS} from '#core/jetstream/read/subjects.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
 import {bytes} from '#core/output/human.ts'
 import type {NewEntry} from './record.ts'
@@ -93,7 +93,7 @@ export class ImportCheck {
 
     const subjects = await tryDryRunRequest(
       'which keys exist',
-      findSubjects(api, info),
+      listSubjectsIfCheap(api, info),
       api.reporter,
     )
     if (!subjects) return stored

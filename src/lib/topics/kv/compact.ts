@@ -6,7 +6,7 @@ import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
-import {readSubjects} from '#core/jetstream/read/subjects.ts'
+import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {frameEntry} from './entry.ts'
@@ -65,7 +65,7 @@ async function countRevisions(
   const filter = bucket.subject('>')
   const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, filter)
   // The same permissions were needed to find the deleted keys.
-  const subjects = list.subjects ?? (await readSubjects(bucket.api, list.info, filter))
+  const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, filter))
   if (!subjects) throw new CliError(`cannot count the revisions in bucket ${bucket.name}`)
 
   const counts = new Map(subjects.map(({name, messages}) => [name, messages]))

@@ -9,7 +9,7 @@ import {readNewest} from '#core/jetstream/read/newest.ts'
 import {writeMessages} from '#core/jetstream/read/output.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {ReadContext, Slice} from '#core/jetstream/read/slice.ts'
-import {readSubjects} from '#core/jetstream/read/subjects.ts'
+import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
 import {decodeHeaders, omittedSize} from '#core/message/headers.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -124,7 +124,7 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
 
   // This ends at the last sequence from before the metadata was read.
   const subjects =
-    list.subjects ?? (await readSubjects(api, list.info, filter, {lastPerSubject: true}))
+    list.subjects ?? (await countSubjectsInHeaders(api, list.info, filter, {lastPerSubject: true}))
   if (!subjects) {
     throw new CliError(`not permitted to read the chunks of bucket ${bucket}`, {
       exitCode: ExitCode.Auth,

@@ -1,7 +1,7 @@
 import type {JetStreamApi} from '../api/api.ts'
 import {addLosses, atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamInfo, StreamSource} from '../api/streams.ts'
-import {findSubjects} from '../read/subjects.ts'
+import {listSubjectsIfCheap} from '../read/subjects.ts'
 import {estimatePublication, type Publication} from './publication.ts'
 import {listTransforms, readRoutes, SOURCE_HEADER_BYTES} from './routes.ts'
 import {applyTransform} from './transform.ts'
@@ -26,7 +26,7 @@ export async function estimateCopies(
 
   const {name} = origin.config
   const {messages, bytes} = origin.state
-  const counts = (await findSubjects(originApi, origin)) ?? [{name: '>', messages}]
+  const counts = (await listSubjectsIfCheap(originApi, origin)) ?? [{name: '>', messages}]
   const size = Math.ceil(Number(bytes) / Number(messages)) + SOURCE_HEADER_BYTES
 
   const copies: Publication[] = []

@@ -5,7 +5,7 @@ import {jetstreamHas} from '../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
 import {getMessage} from '../read/get.ts'
-import {findSubjects} from '../read/subjects.ts'
+import {listSubjectsIfCheap} from '../read/subjects.ts'
 import {estimateMove} from './retention.ts'
 import {estimateOldTtls} from './ttl.ts'
 
@@ -99,7 +99,7 @@ async function countAboveLimit(
   if (isInteger(state.num_subjects) && minus(state.messages, subjects) < limit) return 0
   if (limit === 1 && subjects > 0) return minus(state.messages, subjects)
 
-  const counts = await findSubjects(api, info)
+  const counts = await listSubjectsIfCheap(api, info)
   return counts
     ?.filter(({messages}) => messages > limit)
     .reduce<Integer>((sum, {messages}) => plus(sum, minus(messages, limit)), 0)

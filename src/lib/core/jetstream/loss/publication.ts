@@ -9,7 +9,7 @@ import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {readSlice} from '../read/reader.ts'
-import {findSubjects} from '../read/subjects.ts'
+import {listSubjectsIfCheap} from '../read/subjects.ts'
 import type {Routes} from './routes.ts'
 
 /** Some messages on a subject. */
@@ -281,7 +281,7 @@ async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: s
   if (stream.state.messages === 0) return new Map<string, number>()
   const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
   const lists = await mapConcurrently(filters, CONCURRENCY.scans, (filter) =>
-    findSubjects(api, stream, filter),
+    listSubjectsIfCheap(api, stream, filter),
   )
   if (!lists.every((list) => list !== undefined)) return undefined
   return new Map(lists.flat().map(({name, messages}) => [name, Number(messages)]))

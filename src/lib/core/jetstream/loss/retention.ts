@@ -5,7 +5,7 @@ import {listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {atMost, type Loss, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {sumMessages} from '../api/subject-list.ts'
-import {findSubjects} from '../read/subjects.ts'
+import {listSubjectsIfCheap} from '../read/subjects.ts'
 
 // Messages that interest streams and work queues keep only until a server checks them again.
 
@@ -19,7 +19,7 @@ export async function countSelected(
   selects: (subject: string) => boolean,
 ): Promise<Integer> {
   const {messages} = info.state
-  const subjects = messages > 0 ? await findSubjects(api, info) : []
+  const subjects = messages > 0 ? await listSubjectsIfCheap(api, info) : []
   return subjects ? sumMessages(subjects.filter(({name}) => selects(name))) : messages
 }
 

@@ -7,7 +7,7 @@ import type {Start} from './position.ts'
 import {readInSession} from './reader.ts'
 import {ReadSession} from './session.ts'
 import {getLastSequence, type ReadContext, type Slice} from './slice.ts'
-import {listUnlessHarmful} from './subjects.ts'
+import {listSubjectsIfSafe} from './subjects.ts'
 
 /** How often to read newly stored messages before missing subjects are fetched one by one. */
 const ROUNDS = 3
@@ -95,7 +95,7 @@ async function fetchMissing(
     if (message) receiver.message(message.frame, message.delivered)
   }
 
-  const subjects = await listUnlessHarmful(api, stream, filter)
+  const subjects = await listSubjectsIfSafe(api, stream, filter)
   if (!subjects) {
     return reporter.inform(
       `${stream} has too many subjects to list through a leaf node: ${MAY_BE_MISSING}`,

@@ -16,7 +16,9 @@ import {
 import {openGetter} from './getter.ts'
 import type {Start} from './position.ts'
 
-// The subjects of a stream, also if their list is too large for a response.
+// The subjects of a stream, also if their list is too large for a response. `request…` asks the
+// server for its list, and `countSubjectsInHeaders` reads the stream. `listSubjects…` choose between
+// these, and differ in when they give up.
 
 /** The maximum number of subjects whose messages are counted for a forecast. */
 export const MAX_SUBJECTS = 100_000
@@ -28,7 +30,7 @@ const MAX_FETCHED = {messages: 100_000, bytes: 64 * 1024 ** 2}
 const isLocal = (api: JetStreamApi, info: StreamInfo) => !mayCrossLeaf(api, toSequenceRange(info))
 
 /** For checks. Returns undefined if counting would cost too much, or is not permitted. */
-export async function findSubjects(
+export async function listSubjectsIfCheap(
   api: JetStreamApi,
   stream: StreamInfo,
   filter = '>',
@@ -37,12 +39,12 @@ export async function findSubjects(
 
   const {info, total, subjects} = await requestSubjects(api, stream, filter)
   if (subjects || total > MAX_SUBJECTS) return subjects
-  if (isCheapToRead(info)) return readSubjects(api, info, filter)
+  if (isCheapToRead(info)) return countSubjectsInHeaders(api, info, filter)
   return isLocal(api, info) ? requestAllSubjects(api, info, filter) : undefined
 }
 
 /** The server's list; undefined if it may disconnect a leaf node. */
-export async function listUnlessHarmful(
+export async function listSubjectsIfSafe(
   api: JetStreamApi,
   stream: ListedStream,
   filter: string,
@@ -63,10 +65,10 @@ export async function listSubjects(
   filter = '>',
 ): Promise<Subject[]> {
   const info = await toInfo(api, stream)
-  const listed = await listUnlessHarmful(api, info, filter)
+  const listed = await listSubjectsIfSafe(api, info, filter)
   if (listed) return listed
 
-  const read = isCheapToRead(info) ? await readSubjects(api, info, filter) : undefined
+  const read = isCheapToRead(info) ? await countSubjectsInHeaders(api, info, filter) : undefined
   return read ?? requestAllSubjects(api, info, filter)
 }
 
@@ -108,7 +110,7 @@ async function countByReading(api: JetStreamApi, info: StreamInfo, filter: strin
     )
   }
 
-  const subjects = isCheapToRead(info) ? await readSubjects(api, info, filter) : undefined
+  const subjects = isCheapToRead(info) ? await countSubjectsInHeaders(api, info, filter) : undefined
   return subjects && sumMessages(subjects)
 }
 
@@ -118,7 +120,7 @@ function isCheapToRead({config, state}: StreamInfo): boolean {
 }
 
 /** Counts the messages of each subject from their headers; undefined if that is not permitted. */
-export async function readSubjects(
+export async function countSubjectsInHeaders(
   api: JetStreamApi,
   info: StreamInfo,
   filter: string,
