@@ -9,8 +9,8 @@ import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
 import {Archive} from '#core/system-api/archive.ts'
 import {describeProblem} from '#core/system-api/archive-format.ts'
-import type {Analysis} from '#topics/diagnosis/audit/analysis.ts'
 import {
+  type Analysis,
   analyze,
   parseAnalysis,
   renderAnalysis,

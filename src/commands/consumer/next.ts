@@ -3,8 +3,12 @@ import {shellLine} from '#core/base/text.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, count, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
-import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
-import {consumerInfoIfPermitted, isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import {
+  type ConsumerConfig,
+  consumerInfoIfPermitted,
+  isPush,
+  pickConsumerInfo,
+} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
 import type {Acknowledgement} from '#core/jetstream/consume/acknowledger.ts'
 import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'

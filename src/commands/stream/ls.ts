@@ -1,5 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
-import {followsGoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoClient} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'

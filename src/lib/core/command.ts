@@ -28,8 +28,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {closeQueues} from '#core/os/pipe-queue.ts'
 import {Interruption} from '#core/os/signals.ts'
 import {type Notice, Reporter} from '#core/output/reporter.ts'
-import type {Text} from '#core/output/sanitize.ts'
-import {styled, useColorScheme} from '#core/output/sanitize.ts'
+import {styled, type Text, useColorScheme} from '#core/output/sanitize.ts'
 import {
   checkOutput,
   finishOutput,

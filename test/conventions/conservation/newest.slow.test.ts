@@ -44,7 +44,7 @@ test('no command deletes a message without saying so, and reading commands chang
     runs.filter(({line, requests}) => findImpact(line) === 'deletes' && requests.length > 0),
   )
   const deleted = names(runs.filter(({lost}) => lost > 0))
-  // cluster.test.ts has these.
+  // cluster.slow.test.ts has these.
   expect(deleting.filter((name) => !deleted.includes(name))).toEqual([
     'server cluster peer-remove',
     'stream cluster peer-remove',

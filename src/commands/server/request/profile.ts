@@ -1,5 +1,6 @@
 import {join} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
+import {NS_PER_SECOND} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, count, examples} from '#core/flags/flags.ts'
 import {makeFolder, writeWhole} from '#core/os/files.ts'
@@ -8,8 +9,6 @@ import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
 import {conform} from '#core/system-api/conform.ts'
 import {requireAllServers} from '#core/system-api/servers.ts'
 import {serverRequestFlags, toServerSelection, warnOfPages} from '#topics/server/request.ts'
-
-const SECOND = 1e9
 
 export default class ServerRequestProfile extends NatsCommand<Written> {
   readonly impact = 'reads'
@@ -41,7 +40,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
     const options = {
       name: args.profile,
       debug: flags.level,
-      ...(args.profile === 'cpu' ? {duration: SECOND} : {}),
+      ...(args.profile === 'cpu' ? {duration: NS_PER_SECOND} : {}),
     }
 
     const servers = await this.servers(flags)

@@ -2,12 +2,13 @@ import {type Integer, toInteger} from './integers.ts'
 
 /** Servers and JSON have durations in nanoseconds, and timers in milliseconds. */
 export const NS_PER_MS = 1e6
+export const NS_PER_SECOND = 1e9
 
 const SECOND = 1_000_000_000n
 const DAY = 86_400n * SECOND
 
 /** The units of Go, and d, w, M and y as in the Go client. */
-const NANOSECONDS = {
+export const NANOSECONDS = {
   ns: 1n,
   us: 1000n,
   µs: 1000n,

@@ -1,13 +1,11 @@
 import {CliError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
+import type {DecodedCheck} from '#core/message/composer.ts'
 import type {Message} from '#core/message/headers.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {Decoder} from './decoder.ts'
 import {readBodyKind} from './kind.ts'
 import type {SchemaOptions} from './schemas.ts'
-
-/** Checks that `decoded` of a record is still the value of its body. */
-export type DecodedCheck = (message: Message, decoded: unknown) => void
 
 /** A record does not say how it was decoded. */
 const DECODINGS = ['auto', 'json', 'msgpack', 'cbor', 'hex', 'protobuf']

@@ -1,5 +1,5 @@
 import {type Integer, toInteger} from '#core/base/integers.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {NANOSECONDS, nanoTime} from '#core/base/units.ts'
 import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
 // The parts of decoded values, in the form that JSON can represent. docs/reference/output.md describes them.
@@ -16,8 +16,6 @@ export const REPEATED_KEY = 'has a duplicate key in a map, and is shown with the
 export const toPlainNumber = (value: number): number | string =>
   Number.isFinite(value) ? value : String(value)
 
-const MILLISECOND = 1_000_000n
-
 /** Dates reach 100,000,000 days from 1970. */
 const MAX_TIME = 8_640_000_000_000_000_000_000n
 
@@ -26,8 +24,8 @@ export const canFormatTime = (nanoseconds: bigint): boolean =>
 
 /** Formats nanoseconds since the epoch as RFC 3339, without a fraction of zeros. */
 export function toTime(nanoseconds: bigint): string {
-  if (nanoseconds % MILLISECOND !== 0n) return nanoTime(nanoseconds).replace(/000Z$/, 'Z')
-  const text = new Date(Number(nanoseconds / MILLISECOND)).toISOString()
+  if (nanoseconds % NANOSECONDS.ms !== 0n) return nanoTime(nanoseconds).replace(/000Z$/, 'Z')
+  const text = new Date(Number(nanoseconds / NANOSECONDS.ms)).toISOString()
   return text.endsWith('.000Z') ? `${text.slice(0, -'.000Z'.length)}Z` : text
 }
 

@@ -2,13 +2,11 @@
 
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {formatNanoseconds} from '#core/base/units.ts'
+import {formatNanoseconds, NANOSECONDS} from '#core/base/units.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
 import type {Syntax} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
-
-const SECOND = 1_000_000_000n
 
 /**
  * Replaces printed values with those that the flags declare.
@@ -112,7 +110,7 @@ function readJsonDuration(
   if (!/^[1-9]\d{6,18}$/.test(value)) return undefined
 
   const number = BigInt(value)
-  const round = isLifetime ? 60n * SECOND : SECOND
+  const round = isLifetime ? 60n * NANOSECONDS.s : NANOSECONDS.s
   if (number % round === 0n) return formatNanoseconds(number)
   throw new UsageError(
     `${written}: ${value} has no unit`,

@@ -51,7 +51,8 @@ const COUNT = /\{\{[^{}]*\b(Count|Cnt)\b/
 const SAME_COUNT =
   '{{Count}} is 1 for every line, because it numbers the copies of --count; {{ID}} is unique'
 
-type DecodedCheck = (message: Message, decoded: unknown) => void
+/** Checks that `decoded` of a record is still the value of its body. */
+export type DecodedCheck = (message: Message, decoded: unknown) => void
 
 /** A body from stdin, the JSON of a record, or undefined for the argument. */
 type Body = Buffer | string | undefined

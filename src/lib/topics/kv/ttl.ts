@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
+import {NS_PER_SECOND} from '#core/base/units.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
@@ -14,10 +15,9 @@ import {createValue, putValue, type WriteOptions} from './write.ts'
 
 /** Maximum number of attempts if others change the key during each one. */
 const MAX_ATTEMPTS = 20
-const SECOND = 1e9
 type ExpiringOptions = WriteOptions & {ttl: Integer}
 
-const roundUp = (ttl: Integer) => Math.ceil(Number(ttl) / SECOND) * SECOND
+const roundUp = (ttl: Integer) => Math.ceil(Number(ttl) / NS_PER_SECOND) * NS_PER_SECOND
 const getMaxAge = ({info}: Bucket) => Number(info?.config.max_age ?? 0) || Infinity
 
 /** After how many nanoseconds the server removes a revision with this TTL, or without one. */
@@ -28,7 +28,7 @@ const getLifetime = (bucket: Bucket, ttl: number | undefined) =>
 async function findNewLifetime(bucket: Bucket, ttl: Integer): Promise<number> {
   const {subject_delete_marker_ttl: markerTtl = 0, max_msgs_per_subject: history = 1} =
     bucket.info?.config ?? {}
-  const least = Math.floor(Number(markerTtl) / SECOND) * SECOND
+  const least = Math.floor(Number(markerTtl) / NS_PER_SECOND) * NS_PER_SECOND
   const isRaised =
     roundUp(ttl) < least && history !== 1 && (await jetstreamHas(bucket.api, 'raisesTtlToMarker'))
   return getLifetime(bucket, isRaised ? least : roundUp(ttl))

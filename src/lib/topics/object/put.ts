@@ -79,7 +79,7 @@ const LOST_CHUNKS = [UnknownOutcomeError, SupersededError, OutOfOrderError, Chun
  * metadata first wins. A failed upload removes its chunks.
  *
  * @throws UsageError as resolveChunkSize; CliError if the bucket is full (1), the name has changed
- *   (8), or chunks of the replaced object remain (9); as Source.read
+ *   (8), or chunks of the replaced object remain (9); as UploadSource.read
  */
 export async function putObject(
   api: JetStreamApi,

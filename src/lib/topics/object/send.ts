@@ -85,7 +85,7 @@ export class ChunkSender {
   /**
    * Sends all chunks. Resolves when they are stored in order.
    *
-   * @throws CliError as soon as a chunk is refused or its outcome is unknown; as Source.read; the
+   * @throws CliError as soon as a chunk is refused or its outcome is unknown; as UploadSource.read; the
    *   reason of the signal
    */
   async send(source: UploadSource): Promise<Sent> {

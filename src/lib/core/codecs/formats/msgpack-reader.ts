@@ -1,8 +1,8 @@
+import {NANOSECONDS} from '#core/base/units.ts'
 import {canFormatTime, type PlainMap, toPlainInteger, toPlainNumber, toTime} from '../plain.ts'
 import {BodyReader} from './body-reader.ts'
 
 const TIMESTAMP = -1
-const SECOND = 1_000_000_000n
 
 /**
  * Reads MessagePack (https://github.com/msgpack/msgpack/blob/master/spec.md). The decoder of the
@@ -100,10 +100,12 @@ const mayBeginTime = (head: number) => head === 0xd6 || head === 0xd7 || head ==
 
 /** Returns nanoseconds since the epoch. */
 function readTimestamp(data: Buffer): bigint {
-  if (data.length === 4) return BigInt(data.readUInt32BE()) * SECOND
-  if (data.length === 12) return data.readBigInt64BE(4) * SECOND + BigInt(data.readUInt32BE())
+  if (data.length === 4) return BigInt(data.readUInt32BE()) * NANOSECONDS.s
+  if (data.length === 12) {
+    return data.readBigInt64BE(4) * NANOSECONDS.s + BigInt(data.readUInt32BE())
+  }
   if (data.length !== 8) throw new Error(`it has a timestamp of ${data.length} bytes`)
 
   const both = data.readBigUInt64BE()
-  return BigInt.asUintN(34, both) * SECOND + (both >> 34n)
+  return BigInt.asUintN(34, both) * NANOSECONDS.s + (both >> 34n)
 }

@@ -3,7 +3,7 @@
 import {nearestName} from '#core/base/flag-words.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {formatNanoseconds} from '#core/base/units.ts'
+import {formatNanoseconds, NS_PER_MS, NS_PER_SECOND} from '#core/base/units.ts'
 import {hasWildcard, overlap} from '#core/message/subject.ts'
 import {describeUnlikelySubject, guessSubjects} from '#core/message/unlikely-subject.ts'
 import {goDuration, shortList} from '#core/output/human.ts'
@@ -136,24 +136,24 @@ function findUnlikelyDurations(config: Json, fields: Fields): UnlikelySetting[] 
     if (!isDuration || typeof value !== 'number' || !hasOtherUnit(value)) return []
 
     const meant = guessDuration(value)
-    const text = `${field} is only ${goDuration(value / MILLISECOND)}, because ${value} is read as nanoseconds; did you mean "${meant}"?`
+    const text = `${field} is only ${goDuration(value / NS_PER_MS)}, because ${value} is read as nanoseconds; did you mean "${meant}"?`
     return [{field, text, correction: flag ? [`--${flag}`, meant] : undefined}]
   })
 }
 
-const MILLISECOND = 1e6
-const SECOND = 1e9
 const DAY_IN_SECONDS = 86_400
 
 /** Whether a number is odd as nanoseconds, but usual as seconds or milliseconds. `500ms` is not. */
 function hasOtherUnit(value: number): boolean {
-  if (!Number.isInteger(value) || value <= 0 || value % (SECOND / 10) === 0) return false
+  if (!Number.isInteger(value) || value <= 0 || value % (NS_PER_SECOND / 10) === 0) return false
   if (value % (DAY_IN_SECONDS * 1000) === 0) return true
-  return value < SECOND && value % MILLISECOND !== 0 && (value < MILLISECOND || value % 100 === 0)
+  return (
+    value < NS_PER_SECOND && value % NS_PER_MS !== 0 && (value < NS_PER_MS || value % 100 === 0)
+  )
 }
 
 function guessDuration(value: number): string {
   const isDaysInSeconds = value % DAY_IN_SECONDS === 0 && value % 60_000 !== 0
   const isSeconds = value % 500 !== 0 || isDaysInSeconds
-  return formatNanoseconds(BigInt(value) * BigInt(isSeconds ? SECOND : MILLISECOND))
+  return formatNanoseconds(BigInt(value) * BigInt(isSeconds ? NS_PER_SECOND : NS_PER_MS))
 }

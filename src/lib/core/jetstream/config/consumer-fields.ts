@@ -1,10 +1,9 @@
 import type {Json} from '#core/base/json.ts'
+import {NS_PER_SECOND} from '#core/base/units.ts'
 import type {ConsumerConfig} from '../api/consumers.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {changeFields} from './exclusions.ts'
 import {type Field, type Fields, isZero} from './fields.ts'
-
-const SECOND = 1_000_000_000
 
 /** The max ack pending of servers, unless a limit changes it. */
 export const DEFAULT_MAX_PENDING = 1000
@@ -54,7 +53,7 @@ export const CONSUMER_FIELDS: Fields = {
   ack_wait: {
     ...duration('wait'),
     unset: (config: Json) =>
-      isRedelivered(config) ? ((config.backoff as number[])?.[0] ?? 30 * SECOND) : undefined,
+      isRedelivered(config) ? ((config.backoff as number[])?.[0] ?? 30 * NS_PER_SECOND) : undefined,
   },
   max_deliver: {...size('max-deliver'), unset: -1},
   backoff: {kind: 'durations', about: 'Waits before each redelivery, in place of ack_wait'},

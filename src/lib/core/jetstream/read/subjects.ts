@@ -4,8 +4,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {toSequenceRange} from '../api/stream-state.ts'
-import type {StreamInfo} from '../api/streams.ts'
-import {streamInfo} from '../api/streams.ts'
+import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {
   type ListedStream,
   requestAllSubjects,

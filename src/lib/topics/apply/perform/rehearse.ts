@@ -7,8 +7,12 @@ import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
-import type {StreamConfig, StreamSource, Transform} from '#core/jetstream/api/streams.ts'
-import {listStoredSubjects} from '#core/jetstream/api/streams.ts'
+import {
+  listStoredSubjects,
+  type StreamConfig,
+  type StreamSource,
+  type Transform,
+} from '#core/jetstream/api/streams.ts'
 import {createStream, putConsumer} from '#core/jetstream/change/send.ts'
 import {DESCRIPTION, TEMPORARY} from '../config/temporary.ts'
 import {remove} from './retry.ts'

@@ -2,6 +2,7 @@ import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {findPipeOrDevice, followLink, statIfExists} from '#core/os/files.ts'
 import {isWrittenInPlace, watchReplacement, writeReport} from '#core/os/output-file.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
@@ -23,14 +24,13 @@ type Report = {
 
 const listResults = (entries: LabelledResult[]): BenchmarkResult[] =>
   entries.map(({result}) => result)
-const MILLISECOND = 1e6
 
 const REPORTS = {
   csv: {title: 'metric data in csv file', render: (entries) => toCsv(listResults(entries))},
   hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(listResults(entries))},
   histogram: {
     title: 'latency distribution in file',
-    render: (entries) => toHgrm(listResults(entries), MILLISECOND),
+    render: (entries) => toHgrm(listResults(entries), NS_PER_MS),
   },
   html: {
     title: 'report in file',

@@ -5,8 +5,7 @@ import {readSlice} from '#core/jetstream/read/reader.ts'
 import {serverClock} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import type {StoredMessages} from '../measure/delivery/records.ts'
-import {SubscriberRecorder} from '../measure/delivery/records.ts'
+import {type StoredMessages, SubscriberRecorder} from '../measure/delivery/records.ts'
 import {isStamp, readIndex, readPublisher} from '../workload/messages.ts'
 
 type Search = {

@@ -1,4 +1,5 @@
 import {createLimiter, mapConcurrently} from '#core/base/concurrent.ts'
+import {groupBy} from '#core/base/group.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound} from '#core/jetstream/api/api.ts'
 import {
@@ -8,7 +9,6 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
-import {groupBy} from '../group.ts'
 import {type Copy, listLetters, originKey} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 

@@ -1,3 +1,4 @@
+import {groupBy} from '#core/base/group.ts'
 import {plus} from '#core/base/integers.ts'
 import {
   estimatePublication,
@@ -6,7 +7,6 @@ import {
   type StreamEffect,
 } from '#core/jetstream/loss/publication.ts'
 import type {Routes} from '#core/jetstream/loss/routes.ts'
-import {groupBy} from '../group.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
 import type {Consumers} from './consumers.ts'

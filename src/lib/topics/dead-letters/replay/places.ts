@@ -1,3 +1,4 @@
+import {groupBy} from '#core/base/group.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type Destination,
@@ -5,7 +6,6 @@ import {
   type Routes,
   readRoutes,
 } from '#core/jetstream/loss/routes.ts'
-import {groupBy} from '../group.ts'
 import {type LetterOrigin, streamKey} from '../origin.ts'
 
 /**

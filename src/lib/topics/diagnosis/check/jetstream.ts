@@ -21,9 +21,10 @@ import {
   REPLICA_SILENCE_MS,
   readSettled,
 } from '../thresholds/replicas.ts'
-import type {CheckLimits, CheckVerdict} from '../thresholds/status.ts'
 import {
   alertFlags,
+  type CheckLimits,
+  type CheckVerdict,
   compareWithLimits,
   criticalUnless,
   formatNames,

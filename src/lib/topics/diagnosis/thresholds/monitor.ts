@@ -9,14 +9,18 @@ import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {counted, duration, isTime, number, serverClock} from '#core/output/human.ts'
 import {checkPeers} from './replicas.ts'
-import type {CheckLimits, CheckStatus, CheckVerdict, Follower, Measure} from './status.ts'
 import {
+  type CheckLimits,
+  type CheckStatus,
+  type CheckVerdict,
   checkFollowers,
   compareWithLimits,
   countLimit,
   criticalUnless,
   expectCount,
+  type Follower,
   formatNames,
+  type Measure,
   merged,
   orientLimits,
   readFollower,

@@ -1,13 +1,8 @@
-import {parseNanoTime} from '#core/base/units.ts'
+import {NANOSECONDS, parseNanoTime} from '#core/base/units.ts'
 import {canFormatTime, toTime} from '../../plain.ts'
 import type {LogicalType} from './types.ts'
 
 type TimeType = LogicalType & {kind: 'int' | 'long'}
-
-/** In nanoseconds. */
-const MICROSECOND = 1000n
-const MILLISECOND = 1_000_000n
-const DAY = 86_400_000n * MILLISECOND
 
 /** The calendar repeats after this many years and days. */
 const CYCLE_YEARS = 400
@@ -23,7 +18,7 @@ function parseInstant(text: string): bigint | undefined {
 
   const cycles = Math.floor((Number(year) - 2000) / CYCLE_YEARS)
   const time = parseNanoTime(`${Number(year) - cycles * CYCLE_YEARS}${rest}`)
-  return time === undefined ? undefined : time + BigInt(cycles) * CYCLE_DAYS * DAY
+  return time === undefined ? undefined : time + BigInt(cycles) * CYCLE_DAYS * NANOSECONDS.d
 }
 
 /** A date and time without a zone. */
@@ -31,7 +26,7 @@ const parseLocal = (text: string) => parseInstant(text.includes(':') ? `${text}Z
 
 function parseTimeOfDay(text: string): bigint | undefined {
   const time = parseNanoTime(`1970-01-01T${text}Z`)
-  return time !== undefined && time < DAY ? time : undefined
+  return time !== undefined && time < NANOSECONDS.d ? time : undefined
 }
 
 /** A type whose numbers count units. It refuses texts that are more precise. */
@@ -61,19 +56,19 @@ function instant(name: string, unit: bigint, example: string): TimeType {
       const nanoseconds = BigInt(Number.isSafeInteger(value) ? Number(value) : String(value)) * unit
       if (!canFormatTime(nanoseconds)) return undefined
       const text = toTime(nanoseconds)
-      return unit === DAY ? text.slice(0, text.indexOf('T')) : text
+      return unit === NANOSECONDS.d ? text.slice(0, text.indexOf('T')) : text
     },
   }
 }
 
 export const TIME_TYPES: TimeType[] = [
-  instant('date', DAY, '2026-01-31'),
-  instant('timestamp-millis', MILLISECOND, '2026-01-31T08:15:00.123Z'),
-  instant('timestamp-micros', MICROSECOND, '2026-01-31T08:15:00.123456Z'),
+  instant('date', NANOSECONDS.d, '2026-01-31'),
+  instant('timestamp-millis', NANOSECONDS.ms, '2026-01-31T08:15:00.123Z'),
+  instant('timestamp-micros', NANOSECONDS.us, '2026-01-31T08:15:00.123456Z'),
   instant('timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789Z'),
-  count('local-timestamp-millis', MILLISECOND, '2026-01-31T08:15:00.123', parseLocal),
-  count('local-timestamp-micros', MICROSECOND, '2026-01-31T08:15:00.123456', parseLocal),
+  count('local-timestamp-millis', NANOSECONDS.ms, '2026-01-31T08:15:00.123', parseLocal),
+  count('local-timestamp-micros', NANOSECONDS.us, '2026-01-31T08:15:00.123456', parseLocal),
   count('local-timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789', parseLocal),
-  count('time-millis', MILLISECOND, '08:15:00.123', parseTimeOfDay),
-  count('time-micros', MICROSECOND, '08:15:00.123456', parseTimeOfDay),
+  count('time-millis', NANOSECONDS.ms, '08:15:00.123', parseTimeOfDay),
+  count('time-micros', NANOSECONDS.us, '08:15:00.123456', parseTimeOfDay),
 ]

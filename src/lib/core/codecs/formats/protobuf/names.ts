@@ -1,4 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
+import {groupBy} from '#core/base/group.ts'
 import {BUILT_IN_FILES} from './built-in.ts'
 import {
   type Declaration,
@@ -154,15 +155,4 @@ function selectLikelyImports(imports: string[], type: string): string[] {
   const fileName = `/${shorten(type).toLowerCase()}.proto`
   const byName = likely.filter((path) => `/${path}`.replaceAll('_', '').endsWith(fileName))
   return byName.length > 0 ? byName : likely
-}
-
-function groupBy<T>(items: T[], getKey: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const key = getKey(item)
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return groups
 }

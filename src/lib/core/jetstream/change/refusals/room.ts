@@ -11,8 +11,7 @@ import type {JetStreamApi} from '../../api/api.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {type AccountInfo, accountInfo, listTiers, type Usage} from '../../api/requirements.ts'
 import {findReservable} from '../../api/reservation.ts'
-import type {StreamConfig} from '../../api/streams.ts'
-import {listReachableStreams} from '../../api/streams.ts'
+import {listReachableStreams, type StreamConfig} from '../../api/streams.ts'
 import {exceeds, toRefusal} from '../refusal.ts'
 
 /** The bytes that a restore needs. */

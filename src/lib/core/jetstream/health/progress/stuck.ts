@@ -4,8 +4,7 @@ import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects} from '../../api/streams.ts'
 import {countExhausted, SILENCE_MS} from '../consumer.ts'
 import {hasOnlyDeadLetters} from '../dead-letters.ts'
-import type {CausedProblem} from '../health.ts'
-import {warning} from '../health.ts'
+import {type CausedProblem, warning} from '../health.ts'
 import {receivesAll} from './backlog.ts'
 import {
   countBacklog,
