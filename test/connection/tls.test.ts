@@ -130,6 +130,7 @@ describe('a server with TLS', () => {
     copyFileSync(authority.ca, join(certs, 'company.pem'))
     expect(await publish()).toBe(0)
     expect(await publish(`--tlsca ${stranger.ca}`)).toBe(5)
+    expect(await publish('--tlsca /dev/null')).toBe(5)
     expect(await publish('', `SSL_CERT_FILE=${stranger.ca}`)).toBe(5)
     expect(await publish('', `SSL_CERT_FILE=${certs}/missing`)).toBe(5)
     expect(await publish('', `SSL_CERT_DIR=${temporaryFolder()}`)).toBe(5)

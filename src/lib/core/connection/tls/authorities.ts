@@ -47,10 +47,12 @@ export class Authorities {
    * The folders would delay every start. On a managed Mac, the keychain can take longer than a
    * server waits for the handshake.
    *
+   * @param given the content of --tlsca. An empty file allows the keychain, but not the folders.
    * @returns whether there are more authorities now
    */
-  addMoreAfter(error: Error): boolean {
+  addMoreAfter(error: Error, given?: string): boolean {
     const {store} = this
+    if (given || (given === '' && store === 'folders')) return false
     if (!store || store === 'store' || this.added || !isUnknownAuthority(error)) return false
     this.added =
       store === 'keychain' ? this.readStore() : readFolders(AUTHORITY_FOLDERS, this.read().ca ?? [])

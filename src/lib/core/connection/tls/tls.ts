@@ -66,7 +66,7 @@ export async function openTls(settings: Settings, reporter: Reporter): Promise<O
     options,
     getClientCertificate: () => loaded?.contents.cert || undefined,
     trustMore(error) {
-      if (loaded?.contents.ca || !authorities?.addMoreAfter(error)) return false
+      if (!authorities?.addMoreAfter(error, loaded?.contents.ca)) return false
       loaded = undefined
       return true
     },
