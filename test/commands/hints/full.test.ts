@@ -31,7 +31,7 @@ test.each([
   const line = verb === 'sync' ? `object sync ${rest} sync` : `${topic} ${verb} ${verb} ${rest}`
   const edit = `${topic} edit ${verb} --max-bucket-size`
   expect(await readHint(nats, line, code)).toBe(
-    `bucket ${verb} is limited to 4.0 KiB: raise that by more than the size of the new data, with nats ${edit} SIZE`,
+    `bucket ${verb} is limited to 4.0 KiB: make room for the new data and its overhead with nats ${edit} SIZE`,
   )
 
   expect(await nats(`${edit} 10KiB`)).toMatchObject({code: 0})

@@ -50,7 +50,7 @@ export async function explainFull({api, stream, description}: Failure) {
 
   // The size of what was refused is unknown here.
   if (isSize) {
-    return `${what} is limited to ${bytes(limit)}: raise that by more than the size of the new data, with ${edit} SIZE`
+    return `${what} is limited to ${bytes(limit)}: make room for the new data and its overhead with ${edit} SIZE`
   }
   return `${what} is limited to ${counted(limit, 'message')} (${field}): raise that with ${edit} ${2 * limit}`
 }
