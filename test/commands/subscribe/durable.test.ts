@@ -1,6 +1,8 @@
 import {describe, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {splitOperations} from '#support/proxies/operations.ts'
+import {startProxy} from '#support/proxies/proxy.ts'
 import {createGate} from '#support/run/gate.ts'
 import {connectTo, numbers, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -282,4 +284,17 @@ test('-T --no-ack ends before a push consumer with a short ack wait redelivers',
   const args = await consumer('short-wait', 'push', {ack_wait: 7e8})
   const {stdout} = await nats(['sub', ...args, '-T', '--no-ack', '--raw'])
   expect(stdout).toBe(numbers(10))
+})
+
+test('-T --no-ack stops at a redelivery that overtakes the last messages', async () => {
+  // The proxy turns the fifth message into a redelivery of the first.
+  const args = await consumer('overtaken', 'push')
+  const {url} = await startProxy(server, (socket, upstream) => {
+    socket.pipe(upstream)
+    splitOperations(upstream, (_line, bytes) => {
+      socket.write(bytes.toString().replace('.overtaken.1.5.5.', '.overtaken.2.1.5.'))
+    })
+  })
+  const {stdout, code} = await nats(['sub', ...args, '-T', '--no-ack', '--raw', '-s', url])
+  expect({stdout, code}).toEqual({stdout: numbers(4), code: 0})
 })

@@ -178,6 +178,8 @@ export async function readDurable(
   {count, untilEmpty, untilBlocked, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
+  // A slow reader of stdout can outlast the ack wait.
+  intake.endsAtRepetition = untilBlocked === true
   if (!isPush(info.config)) {
     const limits = {
       count: count || Infinity,

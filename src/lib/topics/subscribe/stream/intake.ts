@@ -13,6 +13,9 @@ export class Intake implements Receiver {
   readonly signal = this.over.signal
   /** Whether to finish after a message that leaves none pending. */
   endsAtLast = false
+  /** Whether to finish before the redelivery of a message that was new in this read. */
+  endsAtRepetition = false
+  private firstNew: Delivered['sequence'] | undefined
   private readonly limits: ReceptionLimits
   private readonly tally: LimitOptions['tally']
   private readonly subscriptions: ((subject: string) => boolean)[]
@@ -72,6 +75,7 @@ export class Intake implements Receiver {
   }
 
   message(frame: Frame, delivered: Delivered): boolean {
+    if (this.endsAtRepetition && this.isRepetition(delivered)) this.finish()
     if (this.signal.aborted) return true
     if (!this.limits.accept(frame, delivered)) return false
 
@@ -88,6 +92,12 @@ export class Intake implements Receiver {
     this.sink.message(frame, details)
     if (limits.isReached || (this.endsAtLast && delivered.pending === 0)) this.finish()
     return this.signal.aborted
+  }
+
+  private isRepetition({sequence, deliveries}: Delivered): boolean {
+    if (deliveries !== 1) return sequence >= (this.firstNew ?? Infinity)
+    this.firstNew ??= sequence
+    return false
   }
 
   chunk(): void {
