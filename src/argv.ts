@@ -5,12 +5,10 @@ import {
   type FlagTable,
   flagTable,
   isSecretFlag,
-  nearest,
   shownFlag,
   words,
 } from '#core/base/flag-words.ts'
-import {quote, shellLine} from '#core/base/text.ts'
-import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
+import {quote} from '#core/base/text.ts'
 import {
   HELP_FLAGS,
   isFlagToken,
@@ -294,12 +292,6 @@ export function own<T>(table: Record<string, T>, name: string): T | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-/** `bench js pub` is the only topic that people take for a command with a subject. */
-const suggestMode = (id: string, subject = 'SUBJECT') =>
-  id === 'bench:js:pub'
-    ? `name a mode (sync, async, atomic or fast): ${shellLine`nats bench js pub async ${subject} --create`}`
-    : undefined
-
 /** main.ts replaces the hint if it finds a similar command. That code is loaded only then. */
 export class UnknownCommand extends UsageError {
   readonly word: string
@@ -312,8 +304,6 @@ export class UnknownCommand extends UsageError {
   readonly isSecret: boolean
   /** Whether it follows `help`, so that it may be a guide. */
   readonly isHelp: boolean
-  /** A hint that is better than any similar command. */
-  readonly advice?: string
 
   constructor(word: string, {node, id, help, rest, lastFlag = ''}: Start) {
     // The word may be part of a secret that contains a space, and must not be printed.
@@ -327,18 +317,14 @@ export class UnknownCommand extends UsageError {
     this.following = rest.slice(1)
     this.isSecret = secret
     this.isHelp = help === 'help' && id === ''
-    if (TYPOGRAPHIC_DASH.test(word)) {
-      this.advice = ASCII_DASH
-    } else if (!nearest(word, Object.keys(node.children))) {
-      this.advice = suggestMode(id, secret ? undefined : word)
-    }
   }
 }
 
 /** As for an unknown command, main.ts looks for a better hint. */
 export class UnknownLeadingFlag extends UsageError {
   readonly flag: string
-  readonly advice?: string
+  /** The ID of the topic before it; '' for the root. */
+  readonly id: string
 
   constructor(flag: string, topic: string) {
     super(
@@ -346,6 +332,6 @@ export class UnknownLeadingFlag extends UsageError {
       'put the flags of a command after its name',
     )
     this.flag = flag
-    this.advice = suggestMode(topic)
+    this.id = topic
   }
 }

@@ -187,7 +187,7 @@ async function reportError(error: unknown): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
 
     if (index && (error instanceof UnknownCommand || error instanceof UnknownLeadingFlag)) {
-      described.hint = error.advice ?? (await load('help')).suggest(error, index) ?? error.hint
+      described.hint = (await load('help')).suggest(error, index) ?? error.hint
     }
     await printError(described)
     await endOutput()

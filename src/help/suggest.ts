@@ -7,6 +7,8 @@ import {
   hasWord,
   isSameName,
 } from '#core/base/synonyms.ts'
+import {shellLine} from '#core/base/text.ts'
+import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
 import {suggestFlag} from '#core/flags/suggest-flag.ts'
 import type {Index, Node, UnknownCommand, UnknownLeadingFlag} from '../argv.ts'
 import type {Command} from './declarations.ts'
@@ -27,11 +29,30 @@ const KUBECTL_VERBS = new Map([
   ['create kv', 'add'],
 ])
 
+/** `bench js pub` is the only topic that people take for a command with a subject. */
+const suggestMode = (id: string, subject = 'SUBJECT') =>
+  id === 'bench:js:pub'
+    ? `name a mode (sync, async, atomic or fast): ${shellLine`nats bench js pub async ${subject} --create`}`
+    : undefined
+
+/** A hint that is better than any similar command or flag. */
+function findAdvice(error: UnknownCommand | UnknownLeadingFlag): string | undefined {
+  if ('flag' in error) return suggestMode(error.id)
+
+  const {word, topic, id, isSecret} = error
+  if (TYPOGRAPHIC_DASH.test(word)) return ASCII_DASH
+  if (nearest(word, Object.keys(topic.children))) return undefined
+  return suggestMode(id, isSecret ? undefined : word)
+}
+
 /** A hint with the commands or flags that the user may mean; undefined if there is none. */
 export function suggest(
   error: UnknownCommand | UnknownLeadingFlag,
   {root, globalFlags}: Index,
 ): string | undefined {
+  const advice = findAdvice(error)
+  if (advice) return advice
+
   if ('flag' in error) {
     const flags = {
       json: {type: 'boolean'},
