@@ -1,4 +1,4 @@
-import type {Msg, NatsConnection} from '@nats-io/nats-core'
+import type {Msg, NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
@@ -127,6 +127,12 @@ export class JetStreamApi {
   /** Whether this may be the API of another domain or account. */
   get isForeign(): boolean {
     return this.prefix !== '$JS.API'
+  }
+
+  /** What the connected server says about itself, if it seems to be the one that answers the API. */
+  get ownServer(): ServerInfo | undefined {
+    const {info} = this.connection
+    return !this.isForeign && info?.jetstream ? info : undefined
   }
 
   /** Whether --minimal-requests is set. */

@@ -2,6 +2,7 @@ import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
+import {poll} from '#core/base/retry.ts'
 import {isTime} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
@@ -33,20 +34,31 @@ export async function pickConsumerInfo(
 ) {
   const stream = await pickStream(api, args.stream, options)
   const {name: consumer, answer} = await findConsumer(api, stream, args.consumer, options)
-  return {
-    stream,
-    consumer,
-    info: answer ? readConsumer(answer) : await request(api, stream, consumer),
-  }
+  const known = answer && readConsumer(answer)
+  const info = known && !isPlaceholder(api, known) ? known : await request(api, stream, consumer)
+  return {stream, consumer, info}
 }
 
 /** @throws ApiError (3) if the consumer does not exist */
-export const consumerInfo = async (
+export function consumerInfo(
   api: JetStreamApi,
   stream: string,
   name: string,
-  timeout?: number,
-) => readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
+  timeout = api.timeout,
+): Promise<ConsumerInfo> {
+  const read = async () =>
+    readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
+  return poll(read, {timeout, interval: 100, until: (info) => !isPlaceholder(api, info)})
+}
+
+/**
+ * In most versions, a server that is adding or removing its replica responds beside the leader. It
+ * sends no `cluster`, counts of 0, and a configuration that can be outdated.
+ */
+function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
+  const isClustered = Boolean(api.ownServer?.connect_urls?.length)
+  return isClustered && !info.cluster && !info.num_pending && !info.delivered?.stream_seq
+}
 
 /** Like `consumerInfo`, but returns only the names if the user may not request the information. */
 export async function consumerInfoIfPermitted(

@@ -10,14 +10,9 @@ import type {StreamConfig} from '../api/streams.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 
-/** What the connected server says about itself, if it seems to be the one that answers the API. */
-export function findOwnServer({connection, prefix}: JetStreamApi) {
-  return prefix === '$JS.API' && connection.info?.jetstream ? connection.info : undefined
-}
-
 /** A guess, which must not become a refusal. */
 export function seemsSingle(api: JetStreamApi): boolean {
-  const server = findOwnServer(api)
+  const server = api.ownServer
   if (!server || server.connect_urls?.length) return false
   // A single leaf node uses its own name as that of its cluster.
   return !server.cluster || server.cluster === server.server_name
@@ -48,7 +43,7 @@ export async function checkReplicasPossible(api: JetStreamApi, config: StreamCon
     return isSingle === false ? undefined : `${problem} the server does not seem to be clustered`
   }
 
-  const announced = findOwnServer(api)?.connect_urls?.length ?? Infinity
+  const announced = api.ownServer?.connect_urls?.length ?? Infinity
   if (announced >= replicas || placement?.cluster) return undefined
   return `${problem} the cluster reports ${counted(announced, 'server')}`
 }
@@ -67,7 +62,7 @@ export async function checkReplicaChange(
 ): Promise<void> {
   if (replicas <= 1 || replicas === before.num_replicas) return
 
-  const server = findOwnServer(api)
+  const server = api.ownServer
   if (server?.connect_urls?.length) return
   if (server && serverHas(server.version, 'refusesReplicasWithoutCluster')) return
   // Only a cluster names itself after an update. This one changes nothing, and is always permitted.

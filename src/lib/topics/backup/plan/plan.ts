@@ -12,7 +12,6 @@ import {
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
 import type {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
 import type {RestoredSize} from '#core/jetstream/change/refusals/room.ts'
-import {findOwnServer} from '#core/jetstream/change/single-server.ts'
 import type {OpenField} from '#core/jetstream/change/wanted.ts'
 import {forecastNewStream} from '#core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '#core/jetstream/loss/limits.ts'
@@ -124,7 +123,7 @@ export async function planRestore(
   notes.push(...(await checkServerCount(api, config)))
   await checkSubjects(api, config)
 
-  const maxPayload = findOwnServer(api)?.max_payload
+  const maxPayload = api.ownServer?.max_payload
   const contents = new RestoredContents(config, {withConsumers, isCopy}, maxPayload)
   const savedConfig = readDescription(folder).config
   for (const source of config.sources?.filter(({external}) => !external?.api) ?? []) {

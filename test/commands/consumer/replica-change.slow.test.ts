@@ -1,0 +1,56 @@
+import {expect, test} from 'vitest'
+import {startVersionProxy} from '#support/proxies/version.ts'
+import {connectTo} from '#support/servers/client.ts'
+import {startCluster} from '#support/servers/server.ts'
+
+const cluster = await startCluster(3)
+const {api, createStream, storeNumbers} = await connectTo(cluster.url)
+await createStream('ORDERS', {subjects: ['orders'], num_replicas: 3})
+await createStream('EMPTY', {subjects: ['empty']})
+await storeNumbers('orders', 7)
+for (const stream of ['ORDERS', 'EMPTY']) {
+  const config = {durable_name: 'C', ack_policy: 'explicit', description: 'new'}
+  await api(`CONSUMER.CREATE.${stream}.C`, {stream_name: stream, config})
+}
+
+/** Runs a line. The first responses are those of a server that is removing its replica. */
+async function runWithPlaceholders(count: number, line: string, stdin?: string) {
+  let left = count
+  const replace = (text: string) => {
+    if (!text.includes('consumer_info_response') || left-- <= 0) return text
+    const {cluster: _, config, ...info} = JSON.parse(text)
+    return JSON.stringify({...info, config: {...config, description: 'old'}, num_pending: 0})
+  }
+  const {url, requests} = await startVersionProxy(cluster[0]!, '2.15.0', replace)
+  const result = await cluster.nats(line, {stdin, env: {NATS_URL: url}})
+  return {...result, asked: requests.filter((one) => one.includes('.CONSUMER.INFO.')).length}
+}
+
+test('consumer info waits for the response of the leader', async () => {
+  const {stdout} = await runWithPlaceholders(2, 'consumer info ORDERS C --json')
+  expect(JSON.parse(stdout)).toMatchObject({num_pending: 7, config: {description: 'new'}})
+})
+
+test('consumer edit changes the configuration that the leader has', async () => {
+  const line = 'consumer edit ORDERS C --max-pending 5 --force'
+  expect(await runWithPlaceholders(1, line)).toMatchObject({code: 0})
+  const {config} = await api('CONSUMER.INFO.ORDERS.C')
+  expect(config).toMatchObject({description: 'new', max_ack_pending: 5})
+})
+
+test('diff compares with the configuration that the leader has', async () => {
+  const manifest = 'streams: [{name: ORDERS, consumers: [{name: C, description: new}]}]'
+  const result = await runWithPlaceholders(2, 'diff -f -', manifest)
+  expect(result).toMatchObject({code: 0, stdout: 'No changes\n'})
+})
+
+test('shows the response of another server after the timeout', async () => {
+  const line = 'consumer info ORDERS C --json --timeout 3s'
+  const {stdout} = await runWithPlaceholders(Infinity, line)
+  expect(JSON.parse(stdout).config.description).toBe('old')
+})
+
+test('asks once for a consumer that has had no messages', async () => {
+  const result = await runWithPlaceholders(0, 'consumer info EMPTY C')
+  expect(result).toMatchObject({code: 0, asked: 1})
+})
