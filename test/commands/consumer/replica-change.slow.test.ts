@@ -13,13 +13,21 @@ for (const stream of ['ORDERS', 'EMPTY']) {
   await api(`CONSUMER.CREATE.${stream}.C`, {stream_name: stream, config})
 }
 
-/** Runs a line. The first responses are those of a server that is removing its replica. */
+/**
+ * Runs a line. The first responses are those of a server that is removing its replica (without
+ * `cluster`) or adding one (without a leader), in turns.
+ */
 async function runWithPlaceholders(count: number, line: string, stdin?: string) {
   let left = count
   const replace = (text: string) => {
     if (!text.includes('consumer_info_response') || left-- <= 0) return text
-    const {cluster: _, config, ...info} = JSON.parse(text)
-    return JSON.stringify({...info, config: {...config, description: 'old'}, num_pending: 0})
+    const info = JSON.parse(text)
+    return JSON.stringify({
+      ...info,
+      cluster: left % 2 === 0 ? undefined : {name: info.cluster.name},
+      config: {...info.config, description: 'old'},
+      num_pending: 0,
+    })
   }
   const {url, requests} = await startVersionProxy(cluster[0]!, '2.15.0', replace)
   const result = await cluster.nats(line, {stdin, env: {NATS_URL: url}})

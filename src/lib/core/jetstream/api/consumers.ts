@@ -52,12 +52,12 @@ export function consumerInfo(
 }
 
 /**
- * In most versions, a server that is adding or removing its replica responds beside the leader. It
- * sends no `cluster`, counts of 0, and a configuration that can be outdated.
+ * In most versions, a server that is adding or removing its replica responds too. It sends no
+ * leader, counts of 0, and a configuration that can be outdated.
  */
 function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
   const isClustered = Boolean(api.ownServer?.connect_urls?.length)
-  return isClustered && !info.cluster && !info.num_pending && !info.delivered?.stream_seq
+  return isClustered && !info.cluster?.leader && !info.num_pending && !info.delivered?.stream_seq
 }
 
 /** Like `consumerInfo`, but returns only the names if the user may not request the information. */
