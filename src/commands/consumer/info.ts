@@ -3,7 +3,6 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs, noSelect} from '#core/jetstream/api/pick.ts'
-import {LIMIT_BUFFERS, mayBufferTooMuch} from '#core/jetstream/health/advice.ts'
 import {
   consumerWarnings,
   countExhausted,
@@ -33,8 +32,9 @@ export default class ConsumerInfo extends NatsCommand {
         `${info.stream_name} > ${info.name} ${describeGivingUp(exhausted)}`,
       )
     }
-    if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
     if (countRedeliveries(info) > 0) {
+      const {LIMIT_BUFFERS, mayBufferTooMuch} = await import('#core/jetstream/health/advice.ts')
+      if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
       const watch = shellLine`nats consumer watch ${info.stream_name} ${info.name}`
       this.notice(`To see why messages are redelivered: ${watch}`)
     }

@@ -2,7 +2,6 @@ import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
-import {poll} from '#core/base/retry.ts'
 import {isTime} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
@@ -40,7 +39,7 @@ export async function pickConsumerInfo(
 }
 
 /** @throws ApiError (3) if the consumer does not exist */
-export function consumerInfo(
+export async function consumerInfo(
   api: JetStreamApi,
   stream: string,
   name: string,
@@ -48,6 +47,10 @@ export function consumerInfo(
 ): Promise<ConsumerInfo> {
   const read = async () =>
     readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
+  const first = await read()
+  if (!isPlaceholder(api, first)) return first
+
+  const {poll} = await import('#core/base/retry.ts')
   return poll(read, {timeout, interval: 100, until: (info) => !isPlaceholder(api, info)})
 }
 
