@@ -1,5 +1,6 @@
 import {createHash} from 'node:crypto'
 import {
+  copyFileSync,
   type Dirent,
   existsSync,
   readdirSync,
@@ -94,6 +95,8 @@ export function archivePath(folder: string): string {
 
 /** Begins the name of a subfolder with an archive that its server could not finish. */
 const INCOMPLETE = 'incomplete-'
+/** Begins the name of a subfolder with a backup whose stream has lost its messages since then. */
+const PREVIOUS = 'previous-'
 
 /**
  * Reads the description of a backup.
@@ -218,6 +221,7 @@ export class PendingBackup {
     try {
       writeFileSync(draft, `${toJson(description, 2)}\n`)
       await withLock(join(folder, LOCK), () => {
+        this.keepIfAhead(description, reporter)
         const replaced = describeBackup(folder)
         // The old description is removed first, so that it is never combined with the new archive.
         rmSync(join(folder, DESCRIPTION), {force: true})
@@ -235,9 +239,7 @@ export class PendingBackup {
 
   /** Keeps an incomplete archive as a backup in a new subfolder, and returns that. */
   keepApart(description: BackupDescription): string {
-    const time = new Date().toISOString().replace(/\W/g, '')
-    const folder = join(this.folder, INCOMPLETE + time)
-    makeFolder(folder, 0o700)
+    const folder = this.makeSubfolder(INCOMPLETE)
     renameFile(this.partialPath, join(folder, ARCHIVE))
     writeFileSync(join(folder, DESCRIPTION), `${toJson(description, 2)}\n`)
     return folder
@@ -253,6 +255,30 @@ export class PendingBackup {
     } catch {
       // The folder is not empty.
     }
+  }
+
+  /** After a lost disk, a stream comes back empty, and the old backup is its only copy. */
+  private keepIfAhead({config, state}: BackupDescription, reporter: Reporter): void {
+    const {folder} = this
+    const old = tryDescription(folder)
+    if (old?.config.name !== config.name || old.state.messages === 0) return
+    const archives = [ARCHIVE, NEW_ARCHIVE].filter((name) => existsSync(join(folder, name)))
+    if (old.state.last_seq <= state.last_seq || archives.length === 0) return
+
+    // At every step, the archive has its description beside it.
+    const kept = this.makeSubfolder(PREVIOUS)
+    copyFileSync(join(folder, DESCRIPTION), join(kept, DESCRIPTION))
+    for (const name of archives) renameFile(join(folder, name), join(kept, name))
+    rmSync(join(folder, DESCRIPTION))
+    reporter.warn(
+      `the last sequence of ${config.name} went back from ${old.state.last_seq} to ${state.last_seq}; its previous backup with ${counted(old.state.messages, 'message')} is kept in ${kept}`,
+    )
+  }
+
+  private makeSubfolder(prefix: string): string {
+    const folder = join(this.folder, prefix + new Date().toISOString().replace(/\W/g, ''))
+    makeFolder(folder, 0o700)
+    return folder
   }
 
   private end(): void {
