@@ -3,6 +3,7 @@ import {allInOrder} from '#core/base/concurrent.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, type FlagValues} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
@@ -12,7 +13,13 @@ import {counted, number, shortList} from '#core/output/human.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {csvAndWatch} from '#core/system-api/flags.ts'
-import {filterConsumers, findConsumers, listFlags, refuseStream} from '#topics/consumer/list.ts'
+import {
+  type ConsumerRow,
+  filterConsumers,
+  findConsumers,
+  listFlags,
+  refuseStream,
+} from '#topics/consumer/list.ts'
 import {renderConsumerCsv, renderConsumerReport} from '#topics/consumer/report.ts'
 
 export default class ConsumerReport extends NatsCommand {
@@ -106,5 +113,7 @@ async function createReport(
     ...warnings,
     ...shortList(found.missing).map((consumer) => ({text: `Not included: ${consumer}`})),
   ]
-  return {text, result: consumers, warnings, missing: found.missing, notes}
+  // JSON keeps the zeros of offline consumers.
+  const result = consumers as ConsumerRow<ConsumerInfo>[]
+  return {text, result, warnings, missing: found.missing, notes}
 }

@@ -5,7 +5,7 @@ import {type ConsumerInfo, consumerInfo, pickBoth} from '#core/jetstream/api/con
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
 import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
-import {checkSame, infoForRemoval, isRemovable} from '#core/jetstream/loss/remove.ts'
+import {checkSame, inspectForRemoval, isRemovable} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
@@ -46,9 +46,8 @@ export default class ConsumerRm extends BulkCommand {
     if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
       const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
-      const forecasts = [
-        forecastDeletedConsumers(stream, await infoForRemoval(api, stream), consumers.length),
-      ]
+      const {info: parent} = await inspectForRemoval(api, stream)
+      const forecasts = [forecastDeletedConsumers(stream, parent, consumers.length)]
       const steps = consumers.map((info) =>
         this.removal(api, stream, info.name, flags.force ? undefined : info),
       )
@@ -65,11 +64,14 @@ export default class ConsumerRm extends BulkCommand {
       pickOptions(flags),
     )
 
-    const shown = flags.force
-      ? undefined
-      : await api.ifPermitted((api) => ifOnline(consumerInfo(api, stream, consumer)))
-    const forecasts = [forecastDeletedConsumers(stream, await infoForRemoval(api, stream), 1)]
-    const effect = `delete Consumer ${stream} > ${consumer}`
+    const read = async (api: JetStreamApi) =>
+      (await ifOnline(consumerInfo(api, stream, consumer))) ?? ('offline' as const)
+    const found = flags.force && !flags['dry-run'] ? undefined : await api.ifPermitted(read)
+    const shown = found === 'offline' ? undefined : found
+    const {info: parent} = await inspectForRemoval(api, stream)
+    const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
+    const status = found === 'offline' ? ' (offline, position unknown)' : ''
+    const effect = `delete Consumer ${stream} > ${consumer}${status}`
     const change = {effect, forecasts, isChange: isRemovable(api, stream, consumer)}
     return this.changeOne(change, this.removal(api, stream, consumer, shown), flags)
   }

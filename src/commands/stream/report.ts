@@ -3,8 +3,9 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, type FlagValues, optionalTextFlag, textFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {checkComplete, describeMissing} from '#core/jetstream/api/pages.ts'
-import {listReachableStreams} from '#core/jetstream/api/streams.ts'
+import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 import {listConsumerWarnings} from '#core/jetstream/health/all-consumers.ts'
 import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
@@ -98,7 +99,8 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
     ({config, cluster}) =>
       isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
   )
-  const replication = listReplications(streams)
+  const online = streams.filter(isOnline)
+  const replication = listReplications(online)
   const leaders = countLeaders(streams.map(({cluster}) => cluster))
 
   const text = (): Text => {
@@ -112,7 +114,7 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
 
   const problems = [
     ...streams.flatMap((info) => streamWarnings(info, findMirrorOrigin(info, items))),
-    ...(await listConsumerWarnings(api, streams)),
+    ...(await listConsumerWarnings(api, online)),
   ]
   const warnings = shortList(problems).map(toWarning)
   const notes = [
@@ -120,7 +122,8 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
     ...shortList(unreachable).map((stream) => ({text: `Not included: ${stream}`})),
   ]
   const result = {
-    streams,
+    // JSON keeps the zeros of offline streams.
+    streams: streams as StreamInfo[],
     replication,
     leaders: leaders.map(({led, ...leader}) => ({...leader, streams: led})),
     missing,

@@ -11,7 +11,7 @@ import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '#core/jetstream/loss/forecast.ts'
 import {
   describeStreamContent,
-  infoForRemoval,
+  inspectForRemoval,
   isRemovable,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
@@ -69,11 +69,11 @@ export default class StreamRm extends BulkCommand {
     }
 
     const stream = await pickStream(api, words[0], pickOptions(flags))
-    const [info, copiers] = await Promise.all([
-      infoForRemoval(api, stream),
+    const [{info, content}, copiers] = await Promise.all([
+      inspectForRemoval(api, stream),
       forecastCopiers(api, [stream]),
     ])
-    const effect = `delete Stream ${stream}${describeStreamContent(info)}`
+    const effect = `delete Stream ${stream}${content}`
     const forecasts = info ? [await forecastDeletedStream(api, info), ...copiers] : copiers
     const remove: Remove = async (announcement) => {
       if (!flags.force) return removeStream(api, stream, info, announcement)

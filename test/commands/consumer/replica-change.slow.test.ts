@@ -1,9 +1,10 @@
 import {expect, test} from 'vitest'
 import {startVersionProxy} from '#support/proxies/version.ts'
 import {connectTo} from '#support/servers/client.ts'
-import {startCluster} from '#support/servers/server.ts'
+import {startCluster, startLeafNode, startServer} from '#support/servers/server.ts'
 
-const cluster = await startCluster(3)
+// As in the Helm chart, the cluster announces no servers.
+const cluster = await startCluster(3, {args: ['--no_advertise']})
 const {api, createStream, storeNumbers} = await connectTo(cluster.url)
 await createStream('ORDERS', {subjects: ['orders'], num_replicas: 3})
 await createStream('EMPTY', {subjects: ['empty']})
@@ -62,3 +63,18 @@ test('asks once for a consumer that has had no messages', async () => {
   const result = await runWithPlaceholders(0, 'consumer info EMPTY C')
   expect(result).toMatchObject({code: 0, asked: 1})
 })
+
+test.each(['newest', '2.10'] as const)(
+  'asks a single server or leaf node once: %s',
+  async (version) => {
+    const options = {jetstream: true, version}
+    const {hub, leaf} = await startLeafNode(options)
+    const named = await startServer({...options, args: ['--cluster_name', 'NATS']})
+    for (const {nats} of [hub, leaf, named]) {
+      await nats.json('stream add S --subjects s --defaults')
+      await nats.json('consumer add S C --pull --defaults')
+      const {stderr} = await nats('consumer info S C --trace')
+      expect(stderr.match(/>>> \S+CONSUMER\.INFO/g)).toHaveLength(1)
+    }
+  },
+)

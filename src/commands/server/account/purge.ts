@@ -7,6 +7,7 @@ import {Args, confirmation, examples} from '#core/flags/flags.ts'
 import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
 import {purgeAccount} from '#core/jetstream/api/destructive/requests.ts'
 import {isName} from '#core/jetstream/api/name.ts'
+import {describeDown} from '#core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import {conform} from '#core/system-api/conform.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
@@ -36,7 +37,12 @@ export default class ServerAccountPurge extends NatsCommand {
     const servers = await selectDomain(system, api, domain)
 
     const id = await accountId(servers, account)
-    const {streams, answered} = await streamsOfAccount(servers, id)
+    const {streams, answered, down} = await streamsOfAccount(servers, id)
+    if (down.length > 0) {
+      this.warn(
+        `${describeDown(down)}: offline streams are deleted too, and their content is unknown`,
+      )
+    }
     const total = (field: keyof Content) =>
       [...streams.values()].reduce<Integer>((sum, one) => plus(sum, one[field]), 0)
     const content = `${counted(total('messages'), 'message')} (${bytes(total('bytes'))})`
@@ -102,7 +108,8 @@ async function streamsOfAccount(servers: Servers, account: string, expect?: numb
     options: {account, streams: true},
     expect,
   })
-  findMetaGroup(answers)
+  const members = findMetaGroup(answers)?.replicas.map(({name}) => name) ?? []
+  const down = members.filter((name) => !answers.some(({server}) => server.name === name))
 
   const streams = new Map<string, Content>()
   for (const {data} of answers) {
@@ -113,5 +120,5 @@ async function streamsOfAccount(servers: Servers, account: string, expect?: numb
     }
   }
 
-  return {streams, answered: answers.length}
+  return {streams, answered: answers.length, down}
 }

@@ -41,6 +41,8 @@ const BEHAVIOURS = {
   changesMaxConsumers: ['2.12.5'],
   refusesConsumerStorageChange: ['2.14.4'],
   refusesReplicasWithoutCluster: ['2.15.0'],
+  /** An offline consumer keeps its position if its stream gets fewer replicas. */
+  keepsOfflineConsumers: ['2.15'],
 
   // Checks of a configuration
   /** Allows any filter, a change of it and a backoff without a limit; checks updates, too. */

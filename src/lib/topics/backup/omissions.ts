@@ -1,8 +1,9 @@
 // What a server leaves out of a backup without saying so.
 import {minus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {type ConsumerInfo, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
-import {seemsSingle} from '#core/jetstream/change/single-server.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {shortList} from '#core/output/human.ts'
 import type {OldContents} from './archive/tar.ts'
@@ -34,7 +35,7 @@ export async function findOmissions(
   const listing = isComplete
     ? undefined
     : await ifSuccessful(listReachableConsumers(api.asOptional, config.name))
-  const durable = (listing?.items ?? []).filter(({config}) => config.durable_name)
+  const durable = (listing?.items ?? []).filter(isOnline).filter(({config}) => config.durable_name)
 
   if (!old) {
     // A work queue has deleted the acknowledged messages.

@@ -77,17 +77,16 @@ Press a to create one, or tab for the messages.`,
     item: (info) => {
       const {name, config, cluster} = info
       const problem = findConsumerProblem(info, progressProblems)
-      const cells = [
-        name,
+      const counts = [
         number(getLag(info)),
         sparkline(lags.get(name) ?? []),
         number(info.num_ack_pending ?? 0),
         number(info.num_redelivered ?? 0),
         formatRate(delivered(name, info.delivered?.consumer_seq ?? 0)),
         isPush(config) ? '' : number(info.num_waiting ?? 0),
-        getLeader(cluster),
-        describeState(problem, cluster),
       ]
+      const state = info.created ? counts : counts.map((_, i) => (i === 0 ? 'offline' : ''))
+      const cells = [name, ...state, getLeader(cluster), describeState(problem, cluster)]
 
       const actions = consumerActions(info)
       return {cells, problem, actions, open: () => consumerPage(api, decoder, info, actions)}

@@ -2,18 +2,18 @@ import {forEachConcurrently, type Limiter} from '#core/base/concurrent.ts'
 import {CliError, describeError} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound, isUnreachable, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {readOrigin, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {createObserver} from '#core/jetstream/health/progress/observe.ts'
 import {createSample, type Observation} from '#core/jetstream/health/progress/sample.ts'
-import {isUnreachable} from '#core/jetstream/hints/explain.ts'
 import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
 import {findProblems, URGENT} from '#topics/diagnosis/lint/catalog.ts'
 import {createLintSetup} from '#topics/diagnosis/lint/setup.ts'
@@ -175,7 +175,7 @@ export async function readConsumers(api: JetStreamApi, stream: string): Promise<
     config: {},
     created: '',
   }))
-  return [...listing.items, ...silent]
+  return [...listing.items.filter(isOnline), ...silent]
 }
 
 /** The worst problem of a stream and its consumers: `NEW has 5 unacknowledged messages …`. */

@@ -2,7 +2,13 @@ import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
-import {type ConsumerInfo, isLastDeliveryUnknown, isPush} from '#core/jetstream/api/consumers.ts'
+import {
+  type ConsumerInfo,
+  isLastDeliveryUnknown,
+  isPush,
+  type ListedConsumer,
+} from '#core/jetstream/api/consumers.ts'
+import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
 import {counted} from '#core/output/human.ts'
@@ -56,17 +62,18 @@ export function consumerFilter(
   options: FindConsumerOptions,
   reporter: Reporter,
   now = Date.now(),
-): (infos: ConsumerInfo[]) => ConsumerInfo[] {
+): (infos: ListedConsumer[]) => ListedConsumer[] {
   const {idle, created, leader, expression, 'api-level': level} = options
-  const criteria = new Criteria<ConsumerInfo>(options.invert)
+  const criteria = new Criteria<ListedConsumer>(options.invert)
+  const byState = new Criteria<ConsumerInfo>(options.invert)
   criteria.add(options.pull, ({config}) => !isPush(config))
   criteria.add(options.push, ({config}) => isPush(config))
-  criteria.add(
+  byState.add(
     options.bound,
     ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0,
   )
   for (const [flag, field] of COUNTS) {
-    criteria.someBelow(options[flag], (info) => info[field] ?? 0)
+    byState.someBelow(options[flag], (info) => info[field] ?? 0)
     if (options[flag] !== 0) continue
     reporter.warn(`--${flag} 0 is ignored; to filter by 0, use --expression 'state.${field} == 0'`)
   }
@@ -75,11 +82,11 @@ export function consumerFilter(
   // A consumer that is younger than --idle cannot have been idle for that long.
   const isIdleUnknown = (info: ConsumerInfo) =>
     idle !== undefined && idle > 0 && isLastDeliveryUnknown(info) && isIdle(info, idle)
-  criteria.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
+  byState.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
   criteria.add(created, (info, age) => now - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
-  criteria.add(options.pinned, ({priority_groups}) =>
+  byState.add(options.pinned, ({priority_groups}) =>
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
   )
   criteria.add(
@@ -88,17 +95,21 @@ export function consumerFilter(
   )
 
   const condition = expression === undefined ? undefined : compileCondition(expression)
-  if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
+  criteria.add(condition, (info, condition) =>
+    isOnline(info) ? condition.holds(toScope(info)) : evaluateOffline(condition, info),
+  )
 
   return (infos) => {
-    const candidates = infos.filter(criteria.hold)
-    const selected = candidates.filter((info) => !isIdleUnknown(info))
+    const candidates = infos
+      .filter((info) => (isOnline(info) ? byState.hold(info) : byState.isEmpty))
+      .filter(criteria.hold)
+    const selected = candidates.filter((info) => !(isOnline(info) && isIdleUnknown(info)))
     if (selected.length < candidates.length) {
       reporter.warn(
         `--idle leaves out ${counted(candidates.length - selected.length, 'consumer')} whose last delivery is unknown, as after a restart of the server`,
       )
     }
-    for (const info of infos) condition?.observer.observe(toScope(info))
+    for (const info of infos.filter(isOnline)) condition?.observer.observe(toScope(info))
     condition?.confirm('consumer', selected.length > 0, reporter)
     return selected
   }
@@ -113,8 +124,8 @@ function compileCondition(source: string): Condition {
 const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
-const countReplicas = ({config, cluster}: ConsumerInfo) =>
-  config.num_replicas || listPeers(cluster).length + 1
+const countReplicas = (info: ListedConsumer) =>
+  info.config.num_replicas || listPeers(info.cluster).length + (isOnline(info) ? 1 : 0)
 
 /** The headings of these flags in help. */
 export const findGroups = {

@@ -4,14 +4,15 @@ import {count, Flags, type FlagValues} from '#core/flags/flags.ts'
 import {rank, sortFlag} from '#core/flags/rank.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
-  type ConsumerInfo,
   describeMissingConsumers,
   isLastDeliveryUnknown,
+  type ListedConsumer,
   listConsumers,
   listConsumersOfStreams,
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {describeMissing} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import type {HealthProblem} from '#core/jetstream/health/health.ts'
@@ -53,7 +54,7 @@ export function refuseStream({stream}: {stream?: string}, flags: ListOptions): v
 }
 
 type Found = {
-  consumers: ListedConsumer[]
+  consumers: ConsumerRow[]
   /** What is missing, and why: `ORDERS > DISPATCH cannot be reached: …`. */
   missing: string[]
   /** Empty unless all streams were requested. */
@@ -97,6 +98,7 @@ async function fetchConsumers(
   const listing = await listReachableStreams(api)
   const isShown = (name: string) => all || !isSystemStream(name)
   const streams = listing.items
+    .filter(isOnline)
     .filter(({config}) => isShown(config.name))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
   const {listings, denied, failure} = await listConsumersOfStreams(api, streams)
@@ -115,23 +117,23 @@ async function fetchConsumers(
   }
 }
 
-export type ListedConsumer = ConsumerInfo & {
+export type ConsumerRow<Info = ListedConsumer> = Info & {
   /** Only with --unhealthy. */
   problems?: Omit<HealthProblem, 'consumer'>[]
 }
 
 /** The consumers that the flags select, in their order. */
-export function filterConsumers(
-  consumers: ListedConsumer[],
-  options: ListOptions,
-): ListedConsumer[] {
+export function filterConsumers(consumers: ConsumerRow[], options: ListOptions): ConsumerRow[] {
   const {unhealthy, sort = 'name', reverse, top} = options
   const selected = unhealthy
     ? consumers.filter(({problems = []}) => problems.length > 0)
     : consumers
 
-  const rows = selected.map((info) => {
-    const {num_pending: pending = 0, num_ack_pending: unacknowledged = 0} = info
+  const selectsByState = top !== undefined && sort !== 'name'
+  const rows = (selectsByState ? selected.filter(isOnline) : selected).map((info) => {
+    const {num_pending: pending = 0, num_ack_pending: unacknowledged = 0} = isOnline(info)
+      ? info
+      : {}
     const name = `${info.stream_name} ${info.name}`
     return {
       info,
@@ -145,9 +147,9 @@ export function filterConsumers(
   return rank(rows, {by: SORTS[sort], ties: ['name'], reverse, top}).map(({info}) => info)
 }
 
-function idleTime(info: ConsumerInfo): number {
+function idleTime(info: ListedConsumer): number {
   // People delete the consumers that rank highest.
-  if (isLastDeliveryUnknown(info)) return -Infinity
+  if (!isOnline(info) || isLastDeliveryUnknown(info)) return -Infinity
   const last = info.delivered?.last_active
   return isTime(last) ? serverClock(info) - Date.parse(last) : Infinity
 }

@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
+import type {ConsumerInfo, ListedConsumer} from '#core/jetstream/api/consumers.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
 import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
@@ -17,14 +18,16 @@ import {forwardTo, type Reporter, toWarning} from '#core/output/reporter.ts'
 export async function addProblems(
   api: JetStreamApi,
   stream: string | undefined,
-  found: {consumers: ConsumerInfo[]; streams: StreamInfo[]},
+  found: {consumers: ListedConsumer[]; streams: StreamInfo[]},
 ) {
   const warnings: string[] = []
   const reporter = forwardTo(({text}) => warnings.push(text))
   const streams = stream === undefined ? found.streams : await readStream(api, stream, reporter)
 
   const byStream = new Map<string, ConsumerInfo[]>(streams.map(({config}) => [config.name, []]))
-  for (const consumer of found.consumers) byStream.get(consumer.stream_name)?.push(consumer)
+  for (const consumer of found.consumers.filter(isOnline)) {
+    byStream.get(consumer.stream_name)?.push(consumer)
+  }
   const samples = streams.map((info) => createSample(info, byStream.get(info.config.name) ?? []))
   const observations = await observeStreams(api, samples, reporter)
 

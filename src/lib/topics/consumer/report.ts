@@ -1,5 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
-import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
+import {isPush} from '#core/jetstream/api/consumers.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel} from '#core/jetstream/config/metadata.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
@@ -7,7 +8,7 @@ import {duration, goDuration, number, serverClock} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {formatPolicy} from './info.ts'
-import type {ListedConsumer} from './list.ts'
+import type {ConsumerRow} from './list.ts'
 import {
   BESIDE_PROBLEMS,
   type Columns,
@@ -15,6 +16,7 @@ import {
   type Extra,
   problemColumn,
   renderColumns,
+  stateColumn,
   streamColumn,
 } from './table.ts'
 
@@ -29,7 +31,7 @@ export type ConsumerReportOptions = Extra & {
  * The table of `consumer report`. Unless `raw`, it shows unprocessed messages also as a percentage
  * of those in the stream.
  */
-export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerReportOptions): Span {
+export function renderConsumerReport(list: ConsumerRow[], options: ConsumerReportOptions): Span {
   const {title, messages, raw = false, streams, problems} = options
   const [count, wait] = raw ? [String, goDuration] : [number, duration]
   const share = (pending: Integer, all: Integer = 0) =>
@@ -43,11 +45,13 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerRepo
     Mode: ({config}) => (isPush(config) ? 'Push' : 'Pull'),
     'Ack Policy': ({config}) => formatPolicy(config.ack_policy),
     'Ack Wait': ({config}) => wait(Number(config.ack_wait ?? 0) / 1e6),
-    'Ack Pending': ({num_ack_pending = 0}) => count(num_ack_pending),
-    Redelivered: ({num_redelivered = 0}) => count(num_redelivered),
-    Unprocessed: ({stream_name, num_pending = 0}) =>
-      `${count(num_pending)}${share(num_pending, messages.get(stream_name))}`,
-    'Ack Floor': ({ack_floor}) => count(ack_floor?.stream_seq ?? 0),
+    'Ack Pending': stateColumn(({num_ack_pending = 0}) => count(num_ack_pending)),
+    Redelivered: stateColumn(({num_redelivered = 0}) => count(num_redelivered)),
+    Unprocessed: stateColumn(
+      ({stream_name, num_pending = 0}) =>
+        `${count(num_pending)}${share(num_pending, messages.get(stream_name))}`,
+    ),
+    'Ack Floor': stateColumn(({ack_floor}) => count(ack_floor?.stream_seq ?? 0)),
     'API Level': ({config}) => apiLevel(config),
     Cluster: (info) => peerNames(info.cluster, serverClock(info)),
     ...(problems && problemColumn),
@@ -68,7 +72,7 @@ export function renderConsumerReport(list: ConsumerInfo[], options: ConsumerRepo
 }
 
 /** All columns of `renderConsumerReport`, with exact numbers and the ack wait in seconds. */
-export function renderConsumerCsv(list: ListedConsumer[]): string {
+export function renderConsumerCsv(list: ConsumerRow[]): string {
   const head =
     'stream,consumer,mode,ack_policy,ack_wait_seconds,ack_pending,redelivered,unprocessed,ack_floor,api_level,replicas,problems'
   const rows = list.map((info) => [
@@ -77,10 +81,10 @@ export function renderConsumerCsv(list: ListedConsumer[]): string {
     isPush(info.config) ? 'push' : 'pull',
     info.config.ack_policy,
     Number(info.config.ack_wait ?? 0) / 1e9,
-    info.num_ack_pending ?? 0,
-    info.num_redelivered ?? 0,
-    info.num_pending ?? 0,
-    info.ack_floor?.stream_seq ?? 0,
+    isOnline(info) ? (info.num_ack_pending ?? 0) : '',
+    isOnline(info) ? (info.num_redelivered ?? 0) : '',
+    isOnline(info) ? (info.num_pending ?? 0) : '',
+    isOnline(info) ? (info.ack_floor?.stream_seq ?? 0) : '',
     apiLevel(info.config),
     peerNames(info.cluster, serverClock(info)),
     describeProblems({problems: info.problems ?? consumerProblems(info)}),

@@ -1,9 +1,10 @@
 import {type ConsumerInfo, isLastDeliveryUnknown} from '#core/jetstream/api/consumers.ts'
+import {showState} from '#core/jetstream/api/offline.ts'
 import {emptyColumns} from '#core/jetstream/config/metadata.ts'
 import {age, localTime, number, serverClock} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
-import type {ListedConsumer} from './list.ts'
+import type {ConsumerRow} from './list.ts'
 
 /** Columns that only some lists have. */
 export type Extra = {
@@ -12,7 +13,7 @@ export type Extra = {
   problems?: boolean
 }
 
-export type Columns = {[head: string]: (info: ListedConsumer) => string}
+export type Columns = {[head: string]: (info: ConsumerRow) => string}
 
 /**
  * Columns that are omitted beside problems if space is short, because the problems mention these
@@ -20,8 +21,10 @@ export type Columns = {[head: string]: (info: ListedConsumer) => string}
  */
 export const BESIDE_PROBLEMS = ['Ack Pending', 'Unprocessed']
 
+export const stateColumn = (show: (info: ConsumerInfo) => string) => (info: ConsumerRow) =>
+  showState(info, show)
 export const streamColumn: Columns = {Stream: ({stream_name}) => stream_name}
-export const describeProblems = ({problems = []}: Pick<ListedConsumer, 'problems'>): string =>
+export const describeProblems = ({problems = []}: Pick<ConsumerRow, 'problems'>): string =>
   problems.map(({evidence}) => evidence).join('; ')
 export const problemColumn: Columns = {Problem: describeProblems}
 
@@ -31,7 +34,7 @@ export const problemColumn: Columns = {Problem: describeProblems}
  */
 export function renderColumns(
   title: string,
-  list: ConsumerInfo[],
+  list: ConsumerRow[],
   columns: Columns,
   options: {shorten?: string[]; empty?: string[]; drop: string[]},
 ): Span {
@@ -41,15 +44,15 @@ export function renderColumns(
   return renderTable(title, head, rows, {shorten: options.shorten, drop})
 }
 
-export function renderConsumers(list: ConsumerInfo[], {streams, problems}: Extra = {}): Span {
+export function renderConsumers(list: ConsumerRow[], {streams, problems}: Extra = {}): Span {
   const columns: Columns = {
     ...(streams && streamColumn),
     Name: ({name}) => name,
     Description: ({config}) => config.description ?? '',
     Created: ({created}) => localTime(created),
-    'Ack Pending': ({num_ack_pending = 0}) => number(num_ack_pending),
-    Unprocessed: ({num_pending = 0}) => number(num_pending),
-    'Last Delivery': describeLastDelivery,
+    'Ack Pending': stateColumn(({num_ack_pending = 0}) => number(num_ack_pending)),
+    Unprocessed: stateColumn(({num_pending = 0}) => number(num_pending)),
+    'Last Delivery': stateColumn(describeLastDelivery),
     ...(problems && problemColumn),
   }
   return renderColumns('Consumers', list, columns, {

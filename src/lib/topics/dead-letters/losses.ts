@@ -1,9 +1,9 @@
 import {CliError} from '#core/base/errors.ts'
 import {firstVersion} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {listReachableStreams, type StreamConfig} from '#core/jetstream/api/streams.ts'
-import {seemsSingle} from '#core/jetstream/change/single-server.ts'
 import {shortList} from '#core/output/human.ts'
 
 const TERMINATED = {

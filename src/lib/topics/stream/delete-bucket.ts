@@ -6,7 +6,7 @@ import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
   describeStreamContent,
-  infoForRemoval,
+  inspectForRemoval,
   isRemovable,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
@@ -31,16 +31,16 @@ export async function deleteBucket(
   {changes, composeQuestion, reporter}: Options,
 ) {
   const stream = toStreamName(kind, bucket)
-  const [shown, copiers] = await Promise.all([
-    withBucketNotFound(kind, bucket, infoForRemoval(api, stream)),
+  const [{info: shown, content, isDown}, copiers] = await Promise.all([
+    withBucketNotFound(kind, bucket, inspectForRemoval(api, stream)),
     forecastCopiers(api, [stream]),
   ])
   reportForecasts(copiers, reporter)
-  const effect = `delete bucket ${bucket}${describeStreamContent(shown)}`
+  const effect = `delete bucket ${bucket}${content}`
   const result = {bucket, deleted: true, messages: shown?.state.messages}
   if (flags['dry-run']) return changes.preview(effect, result, isRemovable(api, stream))
 
-  const question = flags.force ? undefined : await composeQuestion()
+  const question = flags.force || isDown ? undefined : await composeQuestion()
   const announcement = await changes.confirmLoss({effect, question, streams: [stream]}, flags)
   // Without a question, the information is still current.
   const removal = flags.force

@@ -4,9 +4,15 @@ import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, limit, textFlag} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {describeMissing} from '#core/jetstream/api/pages.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
-import {listReachableStreams, type StreamInfo, streamNames} from '#core/jetstream/api/streams.ts'
+import {
+  type ListedStream,
+  listReachableStreams,
+  type StreamInfo,
+  streamNames,
+} from '#core/jetstream/api/streams.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
 import {isTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -56,10 +62,12 @@ export async function findStreams(
   reporter: Reporter,
   isWanted = (_name: string) => true,
 ) {
-  const criteria = buildCriteria(options, Date.now())
+  const {criteria, byState} = buildCriteria(options, Date.now())
   const condition =
     options.expression === undefined ? undefined : compileCondition(options.expression)
-  if (condition) criteria.add(true, (info) => condition.holds(toScope(info)))
+  criteria.add(condition, (info, condition) =>
+    isOnline(info) ? condition.holds(toScope(info)) : evaluateOffline(condition, info),
+  )
   const storing =
     options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
   criteria.add(storing, ({config}) => storing?.has(config.name) === true)
@@ -71,8 +79,10 @@ export async function findStreams(
     mayMatch(name) && isWanted(name) ? name : undefined,
   )
 
-  const items = listing.items.filter((info) => isWanted(info.config.name) && criteria.hold(info))
-  for (const info of listing.items) condition?.observer.observe(toScope(info))
+  const items = listing.items
+    .filter((info) => (isOnline(info) ? byState.hold(info) : byState.isEmpty))
+    .filter((info) => isWanted(info.config.name) && criteria.hold(info))
+  for (const info of listing.items.filter(isOnline)) condition?.observer.observe(toScope(info))
   condition?.confirm('stream', items.length > 0, reporter)
   return {items, missing}
 }
@@ -85,9 +95,10 @@ function compileCondition(source: string): Condition {
 
 const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
 
-function buildCriteria(options: FindStreamOptions, now: number): Criteria<StreamInfo> {
+function buildCriteria(options: FindStreamOptions, now: number) {
   const {idle, created, leader, 'api-level': level} = options
-  const criteria = new Criteria<StreamInfo>(options.invert)
+  const criteria = new Criteria<ListedStream>(options.invert)
+  const byState = new Criteria<StreamInfo>(options.invert)
   const server = readPattern('--server-name', options['server-name'])
   const cluster = readPattern('--cluster', options.cluster)
   criteria.add(server, ({cluster}, pattern) =>
@@ -97,14 +108,14 @@ function buildCriteria(options: FindStreamOptions, now: number): Criteria<Stream
     cluster,
     ({cluster: info}, pattern) => pattern.test(info?.name ?? '') && Boolean(info?.name),
   )
-  criteria.add(options.empty, ({state}) => state.messages === 0)
-  criteria.add(
+  byState.add(options.empty, ({state}) => state.messages === 0)
+  byState.add(
     idle,
     ({state}, time) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > time,
   )
   criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
   const consumers = Number(options.consumers ?? -1)
-  criteria.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
+  byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
@@ -113,7 +124,7 @@ function buildCriteria(options: FindStreamOptions, now: number): Criteria<Stream
     level,
     ({config}, least) => Number(config.metadata?.['_nats.req.level'] ?? 0) >= least,
   )
-  return criteria
+  return {criteria, byState}
 }
 
 const serverNames = (cluster: StreamInfo['cluster']): string[] =>

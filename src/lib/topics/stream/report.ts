@@ -1,5 +1,6 @@
 import {compareValues} from '#core/base/integers.ts'
-import type {SourceState, StreamInfo} from '#core/jetstream/api/streams.ts'
+import {isOnline, showState} from '#core/jetstream/api/offline.ts'
+import type {ListedStream, SourceState, StreamInfo} from '#core/jetstream/api/streams.ts'
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
 import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel, emptyColumns} from '#core/jetstream/config/metadata.ts'
@@ -10,16 +11,18 @@ import {textWidth} from '#core/output/layout/width.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {byName, lastSeen, renderTransform} from './sources.ts'
 
+const getState = (info: ListedStream) => (isOnline(info) ? info.state : undefined)
+
 /** Orders of `stream report`, all ascending. */
 export const ORDERS = {
-  bytes: (info: StreamInfo) => info.state.bytes,
-  consumers: (info: StreamInfo) => info.state.consumer_count,
-  messages: (info: StreamInfo) => info.state.messages,
-  name: (info: StreamInfo) => info.config.name,
-  storage: (info: StreamInfo) => info.config.storage ?? 'file',
+  bytes: (info: ListedStream) => getState(info)?.bytes ?? 0,
+  consumers: (info: ListedStream) => getState(info)?.consumer_count ?? 0,
+  messages: (info: ListedStream) => getState(info)?.messages ?? 0,
+  name: (info: ListedStream) => info.config.name,
+  storage: (info: ListedStream) => info.config.storage ?? 'file',
 }
 
-export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): StreamInfo[] {
+export function sortStreams(streams: ListedStream[], order: keyof typeof ORDERS): ListedStream[] {
   const key = ORDERS[order]
   return streams.toSorted(
     (a, b) => compareValues(key(a), key(b)) || compareValues(a.config.name, b.config.name),
@@ -27,19 +30,19 @@ export function sortStreams(streams: StreamInfo[], order: keyof typeof ORDERS): 
 }
 
 /** @param raw render exact numbers without units */
-export function renderReport(streams: StreamInfo[], raw: boolean): Span {
+export function renderReport(streams: ListedStream[], raw: boolean): Span {
   const [count, size] = raw ? [String, String] : [number, bytes]
-  const rows = streams.map(({config, state, cluster, ts}) => [
-    config.name,
-    config.storage === 'memory' ? 'Memory' : 'File',
-    placement(config.placement),
-    count(state.consumer_count),
-    count(state.messages),
-    size(state.bytes),
-    count(state.lost?.msgs?.length ?? 0),
-    count(state.num_deleted ?? 0),
-    apiLevel(config),
-    peerNames(cluster, serverClock({ts})),
+  const rows = streams.map((info) => [
+    info.config.name,
+    info.config.storage === 'memory' ? 'Memory' : 'File',
+    placement(info.config.placement),
+    showState(info, ({state}) => count(state.consumer_count)),
+    showState(info, ({state}) => count(state.messages)),
+    showState(info, ({state}) => size(state.bytes)),
+    isOnline(info) ? count(info.state.lost?.msgs?.length ?? 0) : '',
+    isOnline(info) ? count(info.state.num_deleted ?? 0) : '',
+    apiLevel(info.config),
+    peerNames(info.cluster, serverClock(info)),
   ])
 
   const head =
@@ -57,18 +60,18 @@ export function renderReport(streams: StreamInfo[], raw: boolean): Span {
 }
 
 /** The columns of `renderReport`, with exact numbers. */
-export function renderReportCsv(streams: StreamInfo[]): string {
-  const rows = streams.map(({config, state, cluster, ts}) => [
-    config.name,
-    config.storage ?? 'file',
-    placement(config.placement),
-    state.consumer_count,
-    state.messages,
-    state.bytes,
-    state.lost?.msgs?.length ?? 0,
-    state.num_deleted ?? 0,
-    apiLevel(config),
-    peerNames(cluster, serverClock({ts})),
+export function renderReportCsv(streams: ListedStream[]): string {
+  const rows = streams.map((info) => [
+    info.config.name,
+    info.config.storage ?? 'file',
+    placement(info.config.placement),
+    getState(info)?.consumer_count,
+    getState(info)?.messages,
+    getState(info)?.bytes,
+    isOnline(info) ? (info.state.lost?.msgs?.length ?? 0) : '',
+    isOnline(info) ? (info.state.num_deleted ?? 0) : '',
+    apiLevel(info.config),
+    peerNames(info.cluster, serverClock(info)),
   ])
   return renderCsv(
     'stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','),
@@ -134,25 +137,15 @@ export function describeFilters({
 }
 
 /** Renders streams for `stream ls` and `stream find`, the smallest first. */
-export function renderStreams(title: string, streams: StreamInfo[]): Span {
-  const rows = streams
-    .toSorted(
-      (a, b) =>
-        compareValues(a.state.bytes, b.state.bytes) || (a.config.name < b.config.name ? -1 : 1),
-    )
-    .map((info) => {
-      const {config, created, state} = info
-      const size = bytes(state.bytes)
-      const last = age(state.last_ts, serverClock(info))
-      return [
-        config.name,
-        config.description ?? '',
-        localTime(created),
-        number(state.messages),
-        size,
-        last,
-      ]
-    })
+export function renderStreams(title: string, streams: ListedStream[]): Span {
+  const rows = sortStreams(streams, 'bytes').map((info) => [
+    info.config.name,
+    info.config.description ?? '',
+    localTime(info.created),
+    showState(info, ({state}) => number(state.messages)),
+    showState(info, ({state}) => bytes(state.bytes)),
+    showState(info, ({state}) => age(state.last_ts, serverClock(info))),
+  ])
 
   const head = ['Name', 'Description', 'Created', 'Messages', 'Size', 'Last Message']
   return renderTable(title, head, rows, {

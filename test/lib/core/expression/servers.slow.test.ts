@@ -118,7 +118,10 @@ test('a filter of consumers gives the answer that its author meant, or an error'
       level,
     })) as unknown as ConsumerInfo[]
     return (expression, reporter) =>
-      consumerFilter({expression}, reporter)(infos).map((info) => infos.indexOf(info))
+      consumerFilter(
+        {expression},
+        reporter,
+      )(infos).map((info) => infos.indexOf(info as ConsumerInfo))
   })
 })
 

@@ -441,6 +441,10 @@ export const isTemporary = (error: unknown): boolean =>
 export const isOffline = (error: unknown): boolean =>
   hasErrorCode(error, ErrorCode.StreamOffline, ErrorCode.ConsumerOffline)
 
+/** Until the cluster has noticed that a server has failed, requests for its streams time out. */
+export const isUnreachable = (error: unknown): boolean =>
+  isOffline(error) || (error instanceof CliError && error.exitCode === ExitCode.Timeout)
+
 export const hasErrorCode = (error: unknown, ...codes: number[]): boolean =>
   error instanceof ApiError && codes.includes(error.errCode)
 

@@ -5,8 +5,10 @@ import {CONCURRENCY, MAX_LISTED_CONSUMERS} from '#core/base/limits.ts'
 import {isTime} from '#core/output/human.ts'
 import {isNotFound, type JetStreamApi} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
+import {probeCluster, seemsClustered} from './clustered.ts'
 import {checkName} from './name.ts'
-import {checkComplete, describeMissing, type Listing} from './pages.ts'
+import {isOnline, markOffline, type Offline} from './offline.ts'
+import {checkComplete, describeMissing, type Listing, unreachable} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
 import {checkExists, type StreamInfo} from './streams.ts'
 
@@ -49,6 +51,8 @@ export async function consumerInfo(
     readConsumer(await api.request(`CONSUMER.INFO.${stream}.${name}`, undefined, timeout))
   const first = await read()
   if (!isPlaceholder(api, first)) return first
+  // A single server has the same response for a consumer without messages.
+  if (!first.cluster && !(await probeCluster(api))) return first
 
   const {poll} = await import('#core/base/retry.ts')
   return poll(read, {timeout, interval: 100, until: (info) => !isPlaceholder(api, info)})
@@ -59,8 +63,8 @@ export async function consumerInfo(
  * leader, counts of 0, and a configuration that can be outdated.
  */
 function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
-  const isClustered = Boolean(api.ownServer?.connect_urls?.length)
-  return isClustered && !info.cluster?.leader && !info.num_pending && !info.delivered?.stream_seq
+  const isEmpty = !info.num_pending && !info.delivered?.stream_seq
+  return seemsClustered(api) && !info.cluster?.leader && isEmpty
 }
 
 /** Like `consumerInfo`, but returns only the names if the user may not request the information. */
@@ -85,14 +89,12 @@ export async function listConsumers(
 ): Promise<Listing<ConsumerInfo>> {
   const listing = await listReachableConsumers(api, stream)
   checkComplete(describeMissingConsumers(stream, listing))
-  return listing
+  return {...listing, items: listing.items.filter(isOnline)}
 }
 
 /** `ORDERS > DISPATCH cannot be reached: …` */
-export const describeMissingConsumers = (
-  stream: string,
-  listing: Listing<ConsumerInfo>,
-): string[] => describeMissing(listing, (name) => `${stream} > ${name}`)
+export const describeMissingConsumers = (stream: string, listing: Listing<unknown>): string[] =>
+  describeMissing(listing, (name) => `${stream} > ${name}`)
 
 /**
  * Like `listConsumers`, for callers that report the consumers that cannot be reached themselves.
@@ -100,17 +102,30 @@ export const describeMissingConsumers = (
 export async function listReachableConsumers(
   api: JetStreamApi,
   stream: string,
-): Promise<Listing<ConsumerInfo>> {
+): Promise<Listing<ListedConsumer>> {
   const listing = await api.list<Json>(`CONSUMER.LIST.${stream}`, 'consumers')
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
 
-  // Servers omit the names of consumers whose servers are all down.
-  const items = listing.items.filter(isObject).map((item) => {
-    const info = readConsumer(item)
-    return {...info, stream_name: stream, name: info.name || String(info.config.name)}
+  // Servers omit the names of offline consumers. Those that have none in their configuration are
+  // the other names in `missing`, unless that also has consumers whose server has crashed.
+  const infos = listing.items.filter(isObject).map(readConsumer)
+  const getName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
+  const named = new Set(infos.map(getName))
+  const others = listing.missing.filter((name) => !named.has(name))
+  const spare = others.length === infos.filter((info) => !getName(info)).length ? others : []
+
+  const items = infos.map((info) => {
+    const item = {...info, stream_name: stream, name: getName(info) || spare.shift() || '(unnamed)'}
+    return info.name ? item : markOffline(item)
   })
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
+}
+
+/** Like `unreachable`, without the consumers that are known to be ephemeral. */
+export function listUnreachableDurables(listing: Listing<ListedConsumer>) {
+  const ephemeral = listing.items.filter(({config}) => !config.durable_name).map(({name}) => name)
+  return unreachable(listing).filter(([name]) => !ephemeral.includes(name))
 }
 
 /** For listing the consumers of many streams. The size of a listing is its number of consumers. */
@@ -169,6 +184,9 @@ export type ConsumerInfo = {
   cluster?: ClusterInfo | null
   ts?: string
 }
+
+/** All counts of `ConsumerInfo` are optional: `delivered` keeps an offline one from having that type. */
+export type ListedConsumer = ConsumerInfo | (Offline<ConsumerInfo> & {delivered?: unknown})
 
 export const readConsumer = ({type: _, ...info}: Json): ConsumerInfo =>
   ({...info, config: isObject(info.config) ? info.config : {}}) as ConsumerInfo

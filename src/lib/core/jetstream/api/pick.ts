@@ -137,7 +137,8 @@ export const consumerArgs = {
   consumer: Args.string({description: 'Consumer name; prompts in a terminal if omitted'}),
 }
 
-type Test<T, V> = (item: T, value: V) => boolean
+/** Undefined if it is not known: the item is then left out, also with --invert. */
+type Test<T, V> = (item: T, value: V) => boolean | undefined
 
 /** The filters of a find command, which must all match. With `invert`, each filter is inverted. */
 export class Criteria<T> {
@@ -156,11 +157,11 @@ export class Criteria<T> {
   add<V>(
     flag: V | undefined | false,
     test: Test<T, V>,
-    inverted: Test<T, V> = (item, value) => !test(item, value),
+    inverted: Test<T, V> = (item, value) => test(item, value) === false,
   ): void {
     if (flag === undefined || flag === false) return
     const chosen = this.invert ? inverted : test
-    this.tests.push((item) => chosen(item, flag))
+    this.tests.push((item) => chosen(item, flag) === true)
   }
 
   /** At most `limit`; inverted, at least `limit`. */
@@ -179,6 +180,10 @@ export class Criteria<T> {
       (item, limit) => count(item) > 0 && count(item) < limit,
       (item, limit) => count(item) > limit,
     )
+  }
+
+  get isEmpty(): boolean {
+    return this.tests.length === 0
   }
 
   readonly hold = (item: T): boolean => this.tests.every((test) => test(item))

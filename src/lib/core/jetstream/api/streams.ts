@@ -4,6 +4,7 @@ import {isObject, type Json} from '#core/base/json.ts'
 import {type JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
+import {isOnline, markOffline, type Offline} from './offline.ts'
 import {checkComplete, describeMissing, type Listing} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
 
@@ -99,6 +100,8 @@ export type StreamInfo = Json & {
   alternates?: {name: string; domain?: string; cluster?: string}[] | null
   ts?: string
 }
+
+export type ListedStream = StreamInfo | Offline<StreamInfo>
 
 /** Whether a stream has messages from before its creation: it is a mirror, or was restored. */
 export const hasOlderMessages = ({created = '', state}: Pick<StreamInfo, 'created' | 'state'>) =>
@@ -218,17 +221,22 @@ export async function listStreams(
 ): Promise<Listing<StreamInfo>> {
   const listing = await listReachableStreams(api, subject)
   checkComplete(describeMissing(listing))
-  return listing
+  return {...listing, items: listing.items.filter(isOnline)}
 }
 
 /** Like `listStreams`, for callers that report the streams that cannot be reached themselves. */
 export async function listReachableStreams(
   api: JetStreamApi,
   subject?: string,
-): Promise<Listing<StreamInfo>> {
+): Promise<Listing<ListedStream>> {
   const listing = await withErrorPrefix(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
-  return {...listing, items: listing.items.filter(isObject).map(readStreamInfo)}
+  const missing = new Set(listing.missing)
+  const items = listing.items
+    .filter(isObject)
+    .map(readStreamInfo)
+    .map((info) => (missing.has(info.config.name) ? markOffline(info) : info))
+  return {...listing, items}
 }

@@ -2,7 +2,12 @@ import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import type {Listing} from '../api/pages.ts'
-import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'
+import {
+  type ListedStream,
+  listReachableStreams,
+  type StreamInfo,
+  streamInfo,
+} from '../api/streams.ts'
 import {KV, OBJECT} from './kind.ts'
 
 /**
@@ -12,7 +17,7 @@ import {KV, OBJECT} from './kind.ts'
 export async function listAtLeast(
   api: JetStreamApi,
   names: string[],
-): Promise<Listing<StreamInfo>> {
+): Promise<Listing<ListedStream>> {
   try {
     return await listReachableStreams(api)
   } catch (error) {

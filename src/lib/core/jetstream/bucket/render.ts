@@ -4,8 +4,9 @@ import type {Row, Section} from '#core/output/layout/record.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {type Span, styled, type Text} from '#core/output/sanitize.ts'
 import type {JetStreamApi} from '../api/api.ts'
+import {isOnline, showState} from '../api/offline.ts'
 import {checkComplete, describeMissing} from '../api/pages.ts'
-import {listReachableStreams, type StreamInfo} from '../api/streams.ts'
+import {type ListedStream, listReachableStreams, type StreamInfo} from '../api/streams.ts'
 import {clusterRows} from '../cluster/cluster-info.ts'
 import {type BucketKind, bucketNames, KV, toBucketName} from './kind.ts'
 
@@ -41,12 +42,13 @@ export async function listBuckets(
   }
 
   const listing = await listReachableStreams(api)
+  const getSize = (info: ListedStream) => (isOnline(info) ? info.state.bytes : 0)
   const buckets = listing.items
     .flatMap((info) => {
       const bucket = toBucketName(kind, info.config.name)
       return bucket === undefined ? [] : [{bucket, ...info}]
     })
-    .sort((a, b) => compareValues(a.state.bytes, b.state.bytes) || (a.bucket < b.bucket ? -1 : 1))
+    .sort((a, b) => compareValues(getSize(a), getSize(b)) || (a.bucket < b.bucket ? -1 : 1))
 
   const missing = describeMissing(listing, (stream) => toBucketName(kind, stream))
 
@@ -54,25 +56,21 @@ export async function listBuckets(
   else if (missing.length === 0) log(`No ${kind.label} buckets found`)
 
   checkComplete(missing, buckets)
-  return buckets
+  // JSON keeps the zeros of offline buckets.
+  return buckets as (StreamInfo & {bucket: string})[]
 }
 
-function renderBuckets(kind: BucketKind, buckets: (StreamInfo & {bucket: string})[]): Span {
+function renderBuckets(kind: BucketKind, buckets: (ListedStream & {bucket: string})[]): Span {
   const hasValues = kind === KV
   const sorted = buckets.toSorted((a, b) => (a.bucket < b.bucket ? -1 : 1))
-  const rows = sorted.map((info) => {
-    const {bucket, config, created, state} = info
-    const counts = hasValues ? [number(state.messages)] : []
-    const last = age(state.last_ts, serverClock(info))
-    return [
-      bucket,
-      config.description ?? '',
-      localTime(created),
-      bytes(state.bytes),
-      ...counts,
-      last,
-    ]
-  })
+  const rows = sorted.map((info) => [
+    info.bucket,
+    info.config.description ?? '',
+    localTime(info.created),
+    showState(info, ({state}) => bytes(state.bytes)),
+    ...(hasValues ? [showState(info, ({state}) => number(state.messages))] : []),
+    showState(info, ({state}) => age(state.last_ts, serverClock(info))),
+  ])
 
   const head = [
     'Bucket',

@@ -27,7 +27,7 @@ import {createStream, toOverwritten, updateStream, updateSubjects} from './send.
 import {checkAddedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
 import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
-import {findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
+import {findOfflineConsumers, findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
 
 /**
  * Creates a stream or bucket. An existing one with the same configuration is left unchanged.
@@ -142,7 +142,7 @@ export async function editStream(
   }
 
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
-  const [forecast, orphans, skipped, expired] = await Promise.all([
+  const [forecast, ...warnings] = await Promise.all([
     forecastLoss(
       api,
       title,
@@ -150,6 +150,7 @@ export async function editStream(
       flags.interactive ? undefined : existing,
     ),
     findOrphanedConsumers(api, title, existing, after),
+    findOfflineConsumers(api, title, existing, after),
     checkAddedSources(api, title, after, existing),
     checkMirrorTtl(api, title, after, {before}),
   ])
@@ -157,7 +158,7 @@ export async function editStream(
     operation,
     fields,
     differences: found,
-    warnings: [...findStreamWarnings(title, after, before), ...orphans, ...skipped, ...expired],
+    warnings: [...findStreamWarnings(title, after, before), ...warnings.flat()],
     forecast,
     isBucket: given.bucket !== undefined,
     isOutdated: flags.interactive,

@@ -2,21 +2,13 @@
 // because a leaf node can pass the requests of an account on to a cluster. So the API is probed.
 import {serverHas} from '#core/base/server-versions.ts'
 import {counted} from '#core/output/human.ts'
-import {ApiError, ifFound, type JetStreamApi} from '../api/api.ts'
+import {ApiError, type JetStreamApi} from '../api/api.ts'
+import {probeCluster, seemsSingle} from '../api/clustered.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
-import {ifSuccessful} from '../hints/failure.ts'
-
-/** A guess, which must not become a refusal. */
-export function seemsSingle(api: JetStreamApi): boolean {
-  const server = api.ownServer
-  if (!server || server.connect_urls?.length) return false
-  // A single leaf node uses its own name as that of its cluster.
-  return !server.cluster || server.cluster === server.server_name
-}
 
 /** The error of servers. */
 const refuseReplicas = () =>
@@ -36,11 +28,9 @@ export async function checkReplicasPossible(api: JetStreamApi, config: StreamCon
   const {num_replicas: replicas = 1, placement} = config
   const problem = `it has ${replicas} replicas, but`
   if (replicas > 1 && seemsSingle(api)) {
-    // A cluster lists no consumers for a missing stream, and a single server reports an error.
-    const listing = ifFound(api.asOptional.request('CONSUMER.LIST.nats-cluster-probe'))
-    const isSingle = await ifSuccessful(listing.then((list) => list === undefined))
-    if (isSingle) throw refuseReplicas()
-    return isSingle === false ? undefined : `${problem} the server does not seem to be clustered`
+    const isCluster = await probeCluster(api)
+    if (isCluster === false) throw refuseReplicas()
+    return isCluster ? undefined : `${problem} the server does not seem to be clustered`
   }
 
   const announced = api.ownServer?.connect_urls?.length ?? Infinity

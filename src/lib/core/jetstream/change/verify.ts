@@ -5,11 +5,11 @@ import type {Json} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
+import {seemsSingle} from '../api/clustered.ts'
 import {ignored, type Requirement} from '../api/requirements.ts'
 import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
-import {seemsSingle} from './single-server.ts'
 
 /** A configuration that was sent, and the one that the server has now. */
 type Outcome = {

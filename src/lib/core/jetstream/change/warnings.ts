@@ -3,8 +3,14 @@ import {smallest} from '#core/base/integers.ts'
 import {covers} from '#core/message/subject.ts'
 import {bytes, shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {type ConsumerConfig, listFilters, listReachableConsumers} from '../api/consumers.ts'
+import {
+  type ConsumerConfig,
+  listFilters,
+  listReachableConsumers,
+  listUnreachableDurables,
+} from '../api/consumers.ts'
 import {formatOrigin} from '../api/domains.ts'
+import {jetstreamHas} from '../api/requirements.ts'
 import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
 import {defaultWindow, getsFirstSubjects, getsFirstWindow} from '../config/stream-fields.ts'
@@ -115,5 +121,24 @@ export async function findOrphanedConsumers(
   if (names.length === 0) return []
   return [
     `${title}: these consumers get no new messages, because no remaining subject matches their filter: ${shortList(names).join(', ')}`,
+  ]
+}
+
+/** Warns of offline consumers that fewer replicas of their stream can move to another server. */
+export async function findOfflineConsumers(
+  api: JetStreamApi,
+  title: string,
+  {config: before, state}: StreamInfo,
+  after: StreamConfig,
+): Promise<string[]> {
+  const hasFewer = (after.num_replicas || 1) < (before.num_replicas || 1)
+  if (!hasFewer || state.consumer_count === 0) return []
+  if (await jetstreamHas(api, 'keepsOfflineConsumers')) return []
+
+  const listing = await ifSuccessful(listReachableConsumers(api.asOptional, before.name))
+  const names = listing ? listUnreachableDurables(listing).map(([name]) => name) : []
+  if (names.length === 0) return []
+  return [
+    `${title}: with fewer replicas, these offline consumers can lose their position, so start their servers first: ${shortList(names).join(', ')}`,
   ]
 }

@@ -1,7 +1,13 @@
 import {largest, minus} from '#core/base/integers.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
 import {counted, isTime, localTime, number, serverClock} from '#core/output/human.ts'
-import {type ConsumerInfo, isAtMaxAckPending, isPush} from '../api/consumers.ts'
+import {
+  type ConsumerInfo,
+  isAtMaxAckPending,
+  isPush,
+  type ListedConsumer,
+} from '../api/consumers.ts'
+import {isOnline} from '../api/offline.ts'
 import {clusterProblems, critical, type HealthProblem, isLeftToExpire, warning} from './health.ts'
 
 /**
@@ -15,19 +21,22 @@ export const SILENCE_MS = 60_000
  *
  * @param silence the time (ms) without a request after which it has no client
  */
-export const consumerProblems = (info: ConsumerInfo, silence = SILENCE_MS): HealthProblem[] => [
-  ...clusterProblems(info),
-  ...(info.paused
-    ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
-    : []),
-  ...blocked(info),
-  ...redelivered(info),
-  ...withoutClient(info, silence),
-  ...withoutWorker(info),
-]
+export function consumerProblems(info: ListedConsumer, silence = SILENCE_MS): HealthProblem[] {
+  if (!isOnline(info)) return clusterProblems(info)
+  return [
+    ...clusterProblems(info),
+    ...(info.paused
+      ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
+      : []),
+    ...blocked(info),
+    ...redelivered(info),
+    ...withoutClient(info, silence),
+    ...withoutWorker(info),
+  ]
+}
 
 /** Describes problems of a consumer: `ORDERS > DISPATCH is paused …`. */
-export const consumerWarnings = (info: ConsumerInfo): string[] =>
+export const consumerWarnings = (info: ListedConsumer): string[] =>
   consumerProblems(info).map(({evidence}) => `${info.stream_name} > ${info.name} ${evidence}`)
 
 /** Whether clients acknowledged a message lately. */

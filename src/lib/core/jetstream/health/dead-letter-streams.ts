@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {overlap} from '#core/message/subject.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
+import {isOnline} from '../api/offline.ts'
 import {unreachable} from '../api/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'
@@ -31,8 +32,9 @@ export async function deadLetterStreams(api: JetStreamApi): Promise<StreamInfo[]
   try {
     const {stores, unreachable} = await listDeadLetterStreams(api)
     if (unreachable.length > 0) throw unreadable(unreachable.join('; '))
-    for (const store of stores) checkLeader(store)
-    return stores
+    const online = stores.filter(isOnline)
+    for (const store of online) checkLeader(store)
+    return online
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
     // If it has all subjects, there can be no other stream with dead letters.

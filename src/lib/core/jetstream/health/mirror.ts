@@ -1,6 +1,7 @@
 import {isTime, localTime, number, serverClock} from '#core/output/human.ts'
 import {formatOrigin} from '../api/domains.ts'
-import type {StreamInfo} from '../api/streams.ts'
+import {isOnline} from '../api/offline.ts'
+import type {ListedStream, StreamInfo} from '../api/streams.ts'
 import {critical, type HealthProblem} from './health.ts'
 
 // A mirror has the sequences and times of its origin. If the origin is created again, the mirror
@@ -10,9 +11,9 @@ import {critical, type HealthProblem} from './health.ts'
 const MAX_READ_DELAY_MS = 10_000
 
 /** The origin of a mirror among streams of its own account and domain. */
-export function findMirrorOrigin({config: {mirror}}: StreamInfo, streams: StreamInfo[]) {
+export function findMirrorOrigin({config: {mirror}}: ListedStream, streams: ListedStream[]) {
   if (!mirror || mirror.external?.api) return undefined
-  const named = streams.filter(({config}) => config.name === mirror.name)
+  const named = streams.filter(({config}) => config.name === mirror.name).filter(isOnline)
   return named.length === 1 ? named[0] : undefined
 }
 

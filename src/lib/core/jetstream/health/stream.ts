@@ -2,7 +2,8 @@ import type {Integer} from '#core/base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '#core/output/human.ts'
 import {ApiError} from '../api/api.ts'
 import {formatOrigin} from '../api/domains.ts'
-import type {StreamConfig, StreamInfo} from '../api/streams.ts'
+import {isOnline} from '../api/offline.ts'
+import type {ListedStream, StreamConfig, StreamInfo} from '../api/streams.ts'
 import {hasOnlyDeadLetters} from './dead-letters.ts'
 import {type CausedProblem, clusterProblems, critical, warning} from './health.ts'
 import {mirrorProblems} from './mirror.ts'
@@ -33,8 +34,10 @@ export const streamProblems = (info: StreamInfo, origin?: StreamInfo): CausedPro
 ]
 
 /** Describes the problems of a stream: `ORDERS has 90% of …`. */
-export const streamWarnings = (info: StreamInfo, origin?: StreamInfo): string[] =>
-  streamProblems(info, origin).map(({evidence}) => `${info.config.name} ${evidence}`)
+export function streamWarnings(info: ListedStream, origin?: StreamInfo): string[] {
+  const problems = isOnline(info) ? streamProblems(info, origin) : clusterProblems(info)
+  return problems.map(({evidence}) => `${info.config.name} ${evidence}`)
+}
 
 function withoutConsumer(info: StreamInfo): CausedProblem[] {
   const {config, state} = info

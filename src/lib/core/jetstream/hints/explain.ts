@@ -4,7 +4,7 @@ import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {within} from '#core/base/timer.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
-import {ApiError, type FailedRequest, findFailedRequest, isOffline} from '../api/api.ts'
+import {ApiError, type FailedRequest, findFailedRequest} from '../api/api.ts'
 import {withDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import {AckTimeoutError} from '../publish/outcome.ts'
@@ -186,7 +186,3 @@ export function addConnectionFlags(error: unknown, given: Json, isConnected: boo
 function add(error: ApiError, detail?: string): void {
   if (detail && error.message.endsWith(`(${error.errCode})`)) error.message += `: ${detail}`
 }
-
-/** Until the cluster has noticed that a server has failed, requests for its streams time out. */
-export const isUnreachable = (error: unknown): boolean =>
-  isOffline(error) || (error instanceof CliError && error.exitCode === ExitCode.Timeout)

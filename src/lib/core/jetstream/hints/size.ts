@@ -9,6 +9,7 @@ import {
   lacksTier,
   SEE_LIMITS,
 } from '../api/account-limits.ts'
+import {isOnline} from '../api/offline.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../api/requirements.ts'
 import {findReservable} from '../api/reservation.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
@@ -57,7 +58,8 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
   const streams = listing?.items.map((info) => info.config)
   const own = listing?.items.find((info) => info.config.name === config.name)
   const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
-  const stored = Number((own ?? (failure.payload as Backup)).state?.bytes ?? 0)
+  const {state} = own && isOnline(own) ? own : (failure.payload as Backup)
+  const stored = Number(state?.bytes ?? 0)
   const free =
     version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
   const files = version && countsFiles(failure, config, version) ? stored + METADATA_BYTES : 0

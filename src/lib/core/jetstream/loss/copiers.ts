@@ -5,7 +5,7 @@ import type {Forecast} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'
 import {unreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'
-import {listReachableStreams, type StreamInfo, type StreamSource} from '../api/streams.ts'
+import {type ListedStream, listReachableStreams, type StreamSource} from '../api/streams.ts'
 
 /** Short, because a listing waits for every stream that has no leader. */
 const MAX_WAIT_MS = 1000
@@ -44,7 +44,7 @@ export async function describeKeptCopies(api: JetStreamApi, stream: string) {
 }
 
 /** Includes the copies of copies. */
-function findAllCopies(origin: string, streams: StreamInfo[]): string[] {
+function findAllCopies(origin: string, streams: ListedStream[]): string[] {
   const names = new Set([origin])
   for (const name of names) {
     const {mirrors, sourcing} = findCopiers(name, streams)
@@ -69,7 +69,7 @@ async function listStreams(api: JetStreamApi) {
   }
 }
 
-function findCopiers(origin: string, streams: StreamInfo[]) {
+function findCopiers(origin: string, streams: ListedStream[]) {
   const isOrigin = (source: StreamSource | null | undefined) =>
     source?.name === origin && !source.external?.api
   const configs = streams.map(({config}) => config)
@@ -78,7 +78,7 @@ function findCopiers(origin: string, streams: StreamInfo[]) {
   return {mirrors, sourcing}
 }
 
-function describeCopiers(origin: string, streams: StreamInfo[]): string[] {
+function describeCopiers(origin: string, streams: ListedStream[]): string[] {
   const {mirrors, sourcing} = findCopiers(origin, streams)
   const descriptions: string[] = []
   if (mirrors.length > 0) {

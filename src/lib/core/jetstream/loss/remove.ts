@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {bytes, counted} from '#core/output/human.ts'
-import {isNotFound, type JetStreamApi} from '../api/api.ts'
+import {isNotFound, isOffline, isTemporary, isUnreachable, type JetStreamApi} from '../api/api.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'
 import type {Need} from '../api/permissions.ts'
@@ -14,22 +14,25 @@ export const describeStreamContent = (info: StreamInfo | undefined): string =>
   info ? ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)})` : ''
 
 /**
- * A stream that is to be deleted. Returns undefined if it has no leader, or if the user may not see
- * it.
+ * A stream that is to be deleted. `info` is missing if it cannot be reached, or if the user may not
+ * see it. `content` follows its name in a preview or question.
  *
  * @throws ApiError (3) if it does not exist
  */
-export function infoForRemoval(
+export async function inspectForRemoval(
   api: JetStreamApi,
   name: string,
   need: Need = 'safetyCheck',
-): Promise<StreamInfo | undefined> {
-  return streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS)).catch(
-    async (error) => {
-      if (isNotFound(error) && !(await isReserved(api, name))) throw error
-      return undefined
-    },
-  )
+): Promise<{info?: StreamInfo; content: string; isDown?: boolean}> {
+  try {
+    const info = await streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS))
+    return {info, content: describeStreamContent(info)}
+  } catch (error) {
+    if (isNotFound(error) && !(await isReserved(api, name))) throw error
+    if (!isUnreachable(error) && !isTemporary(error)) return {content: ''}
+    const status = isOffline(error) ? 'offline' : 'offline or slow'
+    return {content: ` (${status}, content unknown)`, isDown: true}
+  }
 }
 
 /** After a failed restore, a cluster of 2.10 keeps the name of a stream that no server has. */
@@ -59,7 +62,7 @@ export async function removeStream(
   shown: StreamInfo | undefined,
   announcement: Announcement,
 ): Promise<StreamInfo | undefined> {
-  const info = await infoForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
+  const {info} = await inspectForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
   if (shown && info) checkAsShown(shown, info)
   await deleteStream(api, name, announcement)
   return info

@@ -3,6 +3,7 @@ import {matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {listFilters, listReachableConsumers} from '../api/consumers.ts'
 import {atMost, type Loss, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
+import {isOnline} from '../api/offline.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {sumMessages} from '../api/subject-list.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
@@ -48,10 +49,12 @@ export async function estimateGivenUp(
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
 
   const {items, missing} = await listReachableConsumers(api, config.name)
-  const mayHaveFailed = items.some(
-    ({config: {max_deliver: limit = -1}, delivered}) =>
-      limit > 0 && (delivered?.stream_seq ?? 0) >= state.first_seq,
-  )
+  const mayHaveFailed = items
+    .filter(isOnline)
+    .some(
+      ({config: {max_deliver: limit = -1}, delivered}) =>
+        limit > 0 && (delivered?.stream_seq ?? 0) >= state.first_seq,
+    )
   return mayHaveFailed || missing.length > 0 ? atMost(state.messages, GIVEN_UP) : NO_LOSS
 }
 

@@ -1,6 +1,7 @@
 import {covers, overlap} from '#core/message/subject.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
+import {isOnline} from '../api/offline.ts'
 import {unreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'
 import {
@@ -189,9 +190,6 @@ export async function readRoutes(api: JetStreamApi, names: string[] = []): Promi
     return new Routes(api, streams, [describeRefusal(api, 'list streams')])
   }
 
-  // Some servers list an unreachable stream, too, as if it were empty.
-  const missing = new Map(unreachable(listing))
-  const streams = listing.items.filter(({config}) => !missing.has(config.name))
-  const gaps = [...missing].map(([name, reason]) => `stream ${name} ${reason}`)
-  return new Routes(api, streams, gaps)
+  const gaps = unreachable(listing).map(([name, reason]) => `stream ${name} ${reason}`)
+  return new Routes(api, listing.items.filter(isOnline), gaps)
 }

@@ -6,10 +6,12 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
-  type ConsumerInfo,
   createListingLimiter,
+  type ListedConsumer,
   listReachableConsumers,
+  listUnreachableDurables,
 } from '#core/jetstream/api/consumers.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
@@ -18,7 +20,7 @@ import {counted} from '#core/output/human.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
 
 /** Consumers that servers create for mirrors and sources. */
-const isInternal = ({name, config}: ConsumerInfo) =>
+const isInternal = ({name, config}: ListedConsumer) =>
   config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
 
 /** A stream with its durable consumers, as configured on the server. */
@@ -79,6 +81,7 @@ export async function readStored(
   }
 
   const found = listing.items
+    .filter(isOnline)
     .filter(({config}) => isChosen(config.name) && !isTemporaryStream(config))
     .sort((a, b) => (a.config.name < b.config.name ? -1 : 1))
     .map(({config, state}) => ({
@@ -92,7 +95,9 @@ export async function readStored(
     const {name: stream} = stored.config
     if (stored.count === 0) return
     const inner = await limit(() => listReachableConsumers(api, stream), stored.count)
-    for (const [name, reason] of unreachable(inner)) lost.push([`${stream} > ${name}`, reason])
+    for (const [name, reason] of listUnreachableDurables(inner)) {
+      lost.push([`${stream} > ${name}`, reason])
+    }
     stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
   })
   if (lost.length > 0) {

@@ -13,6 +13,7 @@ import {checkMirrorTtl} from '#core/jetstream/change/mirror-ttl.ts'
 import {checkAddedSources} from '#core/jetstream/change/skipped-sources.ts'
 import {
   findConsumerWarnings,
+  findOfflineConsumers,
   findOrphanedConsumers,
   findStreamWarnings,
   hasSubjects,
@@ -186,6 +187,7 @@ async function findWarnings(
   return [
     ...findStreamWarnings(title, change.after, change.before),
     ...orphans,
+    ...(info ? await findOfflineConsumers(api, title, info, change.after) : []),
     ...skipped,
     ...expired,
   ]

@@ -4,9 +4,14 @@ import {isObject, type Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {createListingLimiter, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
+import {
+  createListingLimiter,
+  listReachableConsumers,
+  listUnreachableDurables,
+} from '#core/jetstream/api/consumers.ts'
 import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
-import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
+import {unreachable} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {SET} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
@@ -32,9 +37,9 @@ export async function findObsolete(
   changes: Change[],
 ): Promise<Change[]> {
   const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
-  const streams = complete(await listReachableStreams(api), 'streams').filter(
-    ({config}) => !isTemporaryStream(config),
-  )
+  const all = await listReachableStreams(api)
+  checkReached(unreachable(all), 'streams')
+  const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length
 
@@ -61,7 +66,8 @@ export async function findObsolete(
     const listing =
       count > 0 ? await limit(() => listReachableConsumers(api, stream), count) : undefined
 
-    const consumers = listing ? complete(listing, `consumers of ${stream}`) : []
+    if (listing) checkReached(listUnreachableDurables(listing), `consumers of ${stream}`)
+    const consumers = listing?.items ?? []
     if (isObsolete) {
       // Its consumers are deleted with it.
       const preventDelete = consumers.some(({config}) => isMarked(config)) || undefined
@@ -106,9 +112,8 @@ export async function findObsolete(
 }
 
 /** @throws CliError that names the missing streams or consumers */
-function complete<T>(listing: Listing<T>, what: string): T[] {
-  const [first, ...others] = unreachable(listing)
-  if (!first) return listing.items
+function checkReached([first, ...others]: [name: string, reason: string][], what: string): void {
+  if (!first) return
   const more = others.length > 0 ? `, and ${others.length} more` : ''
   throw new CliError(
     `cannot prune, because the list of ${what} is incomplete: ${first.join(' ')}${more}`,

@@ -3,6 +3,7 @@ import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, Flags, force} from '#core/flags/flags.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {fileKey} from '#core/os/platform.ts'
@@ -42,8 +43,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const api = await this.jetstream()
     const listing = await listReachableStreams(api)
     const lost = unreachable(listing)
-    // Servers list an offline stream twice: also with its configuration.
-    const items = listing.items.filter(({config}) => !lost.some(([name]) => name === config.name))
+    const items = listing.items.filter(isOnline)
     const failed: FailedStream[] = lost.map(([stream, reason]) => ({
       stream,
       reason: `it ${reason}`,

@@ -1,7 +1,8 @@
 import {joinWithAnd} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
-import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type ListedStream, type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'
 import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
 import {listOrigins} from '#core/jetstream/loss/origins.ts'
 import type {BackupDescription} from '../folder.ts'
@@ -48,11 +49,11 @@ export async function isolateCopy(api: JetStreamApi, config: StreamConfig, saved
 export async function describeFollowers(
   api: JetStreamApi,
   backup: BackupDescription,
-  streams: StreamInfo[],
+  streams: ListedStream[],
   isNewFormat: boolean,
 ) {
   const {config, state} = backup
-  const followers = streams.filter((other) => copiesFrom(other.config, config))
+  const followers = streams.filter(isOnline).filter((other) => copiesFrom(other.config, config))
   const isClustered = followers.some(({cluster}) => cluster?.name)
   const startsAgain =
     isNewFormat || (isClustered && (await jetstreamHas(api, 'detectsRecreatedSource')))

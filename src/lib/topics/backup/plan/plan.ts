@@ -4,10 +4,11 @@ import {type Integer, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
+import {unreachable} from '#core/jetstream/api/pages.ts'
 import {
+  type ListedStream,
   listReachableStreams,
   type StreamConfig,
-  type StreamInfo,
 } from '#core/jetstream/api/streams.ts'
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
 import type {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
@@ -15,7 +16,7 @@ import type {RestoredSize} from '#core/jetstream/change/refusals/room.ts'
 import type {OpenField} from '#core/jetstream/change/wanted.ts'
 import {forecastNewStream} from '#core/jetstream/loss/forecast.ts'
 import {discardsOld, isLower} from '#core/jetstream/loss/limits.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, shortList} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import {isNewFormat} from '../archive/reader.ts'
 import type {CheckedFile} from '../archive/source.ts'
@@ -23,6 +24,7 @@ import {toSourceKey} from '../archive/source-header.ts'
 import {encodeStart} from '../archive/start.ts'
 import {readOldContents} from '../archive/tar.ts'
 import {archivePath, type BackupDescription, readDescription} from '../folder.ts'
+import {copiesFrom} from '../order.ts'
 import {checkArchive} from './check-archive.ts'
 import {RestoredContents} from './contents.ts'
 import {estimateLimitLoss} from './limits.ts'
@@ -75,7 +77,9 @@ export type RestorePlan = {
 export type PlanOptions = {
   withConsumers: boolean
   /** The streams of the account; undefined if they cannot be listed. */
-  streams: StreamInfo[] | undefined
+  streams: ListedStream[] | undefined
+  /** The names of those that cannot be reached. After a crash, `streams` lacks them. */
+  offline: string[]
   defaults: AccountDefaults
   /** The sources of the streams that are restored after this one. */
   followers?: SourcePosition[]
@@ -92,7 +96,8 @@ export async function readAccount(api: JetStreamApi) {
     api.safetyCheck(listReachableStreams),
     defaults.readAccount(),
   ])
-  return {streams: listing?.items, defaults}
+  const offline = listing ? unreachable(listing).map(([name]) => name) : []
+  return {streams: listing?.items, offline, defaults}
 }
 
 /**
@@ -152,7 +157,7 @@ export async function planRestore(
   const own: Forecast = {
     title: `Stream ${config.name}`,
     stream: config.name,
-    loss: {...loss, unchecked: describeUnchecked(config, streams, known)},
+    loss: {...loss, unchecked: describeUnchecked(config, options, known)},
     descriptions: [...descriptions, ...notes, ...aboutConsumers, ...warnings],
   }
 
@@ -196,11 +201,18 @@ function encodeSentStart(
 /** @param contents undefined for the older format */
 function describeUnchecked(
   config: StreamConfig,
-  streams: StreamInfo[] | undefined,
+  {streams, offline}: PlanOptions,
   contents: RestoredContents | undefined,
 ): string | undefined {
   const unchecked: string[] = []
   if (!streams) unchecked.push('which streams copy from it')
+  const copies = offline.filter((name) => {
+    const listed = streams?.find((other) => other.config.name === name)
+    return !listed || copiesFrom(listed.config, config)
+  })
+  if (copies.length > 0) {
+    unchecked.push(`offline streams that may mirror or source it: ${shortList(copies).join(', ')}`)
+  }
   if (!contents && config.allow_msg_ttl) {
     unchecked.push('which messages have outlived their Nats-TTL')
   }

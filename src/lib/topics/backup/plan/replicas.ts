@@ -4,14 +4,14 @@
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
-import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
+import type {ListedStream, StreamConfig} from '#core/jetstream/api/streams.ts'
 import {shortList} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
 import type {RestorePlan} from './plan.ts'
 
 /** The streams of backups that may be restored next, and those of the account. */
-export type OtherStreams = {saved: BackupDescription[]; existing?: StreamInfo[]}
+export type OtherStreams = {saved: BackupDescription[]; existing?: ListedStream[]}
 
 type RestoreLine = {
   /** The words that repeat the restore for some streams. */

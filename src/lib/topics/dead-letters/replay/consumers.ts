@@ -3,8 +3,8 @@ import {groupBy} from '#core/base/group.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound} from '#core/jetstream/api/api.ts'
 import {
-  type ConsumerInfo,
   consumerInfo,
+  type ListedConsumer,
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
@@ -16,7 +16,7 @@ import type {CopyPlace} from './places.ts'
 export class Consumers {
   /** Why consumers may be missing, by the key of their stream. */
   readonly gaps = new Map<string, string>()
-  private readonly byStream = new Map<string, SubjectIndex<ConsumerInfo>>()
+  private readonly byStream = new Map<string, SubjectIndex<ListedConsumer>>()
   private readonly limit = createLimiter(CONCURRENCY.requests)
 
   static async read(copies: Copy[]): Promise<Consumers> {
@@ -41,7 +41,7 @@ export class Consumers {
 
     const readOne = (consumer: string) =>
       this.limit(() => api.ifPermitted((api) => ifFound(consumerInfo(api, name, consumer))))
-    const index = new SubjectIndex<ConsumerInfo>()
+    const index = new SubjectIndex<ListedConsumer>()
     for (const consumer of listing?.items ?? (await Promise.all([...names].map(readOne)))) {
       if (!consumer) continue
       const {filter_subject: one, filter_subjects: several} = consumer.config
@@ -51,12 +51,12 @@ export class Consumers {
   }
 
   /** The consumers that get a copy, including those with which servers copy it to other streams. */
-  findAll({key, subject}: CopyPlace): ConsumerInfo[] {
+  findAll({key, subject}: CopyPlace): ListedConsumer[] {
     return [...new Set(this.byStream.get(key)?.overlapping(subject))]
   }
 
   /** The consumers of clients that get a copy. */
-  find(place: CopyPlace): ConsumerInfo[] {
+  find(place: CopyPlace): ListedConsumer[] {
     return this.findAll(place).filter(({config}) => !config.sourcing && !config.direct)
   }
 }

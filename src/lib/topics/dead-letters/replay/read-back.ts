@@ -3,6 +3,7 @@ import {groupBy} from '#core/base/group.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay} from '#core/base/timer.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {streamState} from '#core/jetstream/api/stream-state.ts'
 import type {PubAck} from '#core/jetstream/publish/outcome.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
@@ -112,6 +113,7 @@ function wasReceived(
     const names = consumers.planned.findAll(place).map(({name}) => name)
     return consumers.current
       .findAll(place)
+      .filter(isOnline)
       .some(({name, delivered}) => names.includes(name) && (delivered?.stream_seq ?? 0) >= sequence)
   }
 

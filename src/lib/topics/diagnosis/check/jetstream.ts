@@ -1,5 +1,6 @@
 import {type Integer, readInteger} from '#core/base/integers.ts'
 import {count, durationFlag, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
 import {
   type AccountInfo,
@@ -7,7 +8,12 @@ import {
   listTiers,
   type Usage,
 } from '#core/jetstream/api/requirements.ts'
-import {listReachableStreams, listStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {
+  type ListedStream,
+  listReachableStreams,
+  listStreams,
+  type StreamInfo,
+} from '#core/jetstream/api/streams.ts'
 import {
   isJoining,
   isMoveProgressing,
@@ -89,7 +95,7 @@ export const jetstream = defineCheck({
       const list = options.replicas ? listReachableStreams : listStreams
       const listing = needsStreams ? await readSettled(() => list(api), hasUnsettled) : undefined
       return merged([
-        checkUsage(info, listing?.items, limits),
+        checkUsage(info, listing?.items.filter(isOnline), limits),
         ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),
       ])
     })
@@ -194,12 +200,11 @@ function used(
  * @param limits with the silence in milliseconds
  */
 export function checkReplicas(
-  listing: Listing<StreamInfo>,
+  listing: Listing<ListedStream>,
   limits: {lag: number; silence: number},
 ): CheckVerdict {
-  // A server can list an offline stream, and report it as missing too.
   const offline = unreachable(listing).map(([name]) => name)
-  const reached = listing.items.filter(({config}) => !offline.includes(config.name))
+  const reached = listing.items.filter(isOnline)
   const clustered = reached.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)

@@ -9,8 +9,10 @@ import {
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
 import {formatOrigin, getOwnDomain} from '#core/jetstream/api/domains.ts'
+import {isOnline} from '#core/jetstream/api/offline.ts'
 import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
 import {
+  type ListedStream,
   listReachableStreams,
   readOrigin,
   type StreamInfo,
@@ -42,18 +44,14 @@ type Seen = {
   unchecked: string[]
 }
 
-/**
- * Separates what did not answer. Once servers know that something is offline, they list it too, but
- * with an empty state that rules must not judge.
- */
+/** Separates what did not answer. */
 function separateSilent<T extends {cluster?: ClusterInfo | null}>(
   listing: Listing<T>,
   getName: (item: T) => string,
   prefix = '',
 ) {
-  const reasons = new Map(unreachable(listing))
   const byName = new Map(listing.items.map((item) => [getName(item), item]))
-  const silent = [...reasons].map(([name, reason]) => {
+  const silent = unreachable(listing).map(([name, reason]) => {
     const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
@@ -66,7 +64,7 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
     }
     return {object, evidence: `${reason}; only the system account can see which server is down`}
   })
-  return {silent, items: listing.items.filter((item) => !reasons.has(getName(item)))}
+  return {silent, items: listing.items.filter(isOnline)}
 }
 
 /**
@@ -80,7 +78,7 @@ export async function inspectStreams(
   checks: string[],
   look: (setup: LintSetup, info: StreamInfo) => void,
 ): Promise<Seen> {
-  const list = async (): Promise<Listing<StreamInfo>> =>
+  const list = async (): Promise<Listing<ListedStream>> =>
     name === undefined
       ? listReachableStreams(api)
       : {items: [await streamInfo(api, name)], missing: [], offline: {}}

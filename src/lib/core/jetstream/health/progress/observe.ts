@@ -13,6 +13,7 @@ import {serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isNotFound, type JetStreamApi} from '../../api/api.ts'
 import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
+import {isOnline} from '../../api/offline.ts'
 import {type StreamInfo, streamInfo} from '../../api/streams.ts'
 import {requestSubjects} from '../../api/subject-list.ts'
 import {getMessage} from '../../read/get.ts'
@@ -71,7 +72,7 @@ export async function observeStreams(
 async function takeSample(api: JetStreamApi, stream: string): Promise<Sample> {
   const info = await streamInfo(api, stream)
   const {items} = await listReachableConsumers(api, stream)
-  return createSample(info, items)
+  return createSample(info, items.filter(isOnline))
 }
 
 /** For views that read streams again and again: completes each sample with an earlier one. */

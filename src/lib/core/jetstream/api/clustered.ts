@@ -1,0 +1,23 @@
+// What the connected server says about itself is a guess, which must not become a refusal. A leaf
+// node can pass requests on to a cluster, and a single server can have the name of a cluster.
+
+import {ifFound, type JetStreamApi} from './api.ts'
+
+/** False if other servers than the connected one may respond, as in another domain. */
+export function seemsClustered({ownServer: server}: JetStreamApi): boolean {
+  // With `no_advertise`, a cluster announces no servers.
+  if (server?.connect_urls?.length) return true
+  // A single leaf node uses its own name as that of its cluster.
+  return Boolean(server?.cluster) && server?.cluster !== server?.server_name
+}
+
+export const seemsSingle = (api: JetStreamApi): boolean =>
+  api.ownServer !== undefined && !seemsClustered(api)
+
+/** Whether the API responds as a cluster; undefined if the user may not ask. */
+export async function probeCluster(api: JetStreamApi): Promise<boolean | undefined> {
+  if (api.ownServer?.connect_urls?.length) return true
+  // A cluster lists no consumers for a missing stream, and a single server reports an error.
+  const listing = ifFound(api.asOptional.request('CONSUMER.LIST.nats-cluster-probe'))
+  return listing.then((list) => list !== undefined).catch(() => undefined)
+}
