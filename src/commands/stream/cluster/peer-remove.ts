@@ -5,10 +5,11 @@ import {Args, confirmation, examples, forceOverrideFlag, yes} from '#core/flags/
 import type {LossPlan, LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeReplica} from '#core/jetstream/api/destructive/requests.ts'
 import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
 import {explainNoReplacement} from '#core/jetstream/cluster/move/evacuate.ts'
-import {forecastRemovedReplica} from '#core/jetstream/loss/replicas.ts'
+import {listServers} from '#core/jetstream/cluster/move/peers.ts'
+import {forecastRemovedReplica, type ReplicaForecast} from '#core/jetstream/loss/replicas.ts'
 import {counted} from '#core/output/human.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -24,9 +25,9 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Move a stream replica off a server'
   static override description =
-    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. The only copy of a stream is not moved but lost, so removing it needs --force. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
+    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. Needs --force unless another server is the leader or has a current replica, because the only complete copy is not moved but lost. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
   static override aliases = ['stream:cluster:pr']
-  static override examples = examples('ORDERS east-2 --force')
+  static override examples = examples('ORDERS east-2')
   static override args = {
     stream: streamArg,
     peer: Args.string({description: 'Server that holds the replica'}),
@@ -42,24 +43,22 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     const {args, flags} = await this.parse(StreamClusterPeerRemove)
     const confirming = {...flags, force: flags.force || flags.yes}
     const api = await this.jetstream()
-    const stream = await pickStream(api, args.stream, pickOptions(confirming))
+    // With a peer, the forecast finds a missing stream, and waits longer for one without a leader.
+    const picking = args.peer === undefined ? pickOptions(confirming) : {}
+    const stream = await pickStream(api, args.stream, picking)
     const peer = args.peer ?? (await this.pickPeer(stream))
     const result: Removed = {stream, peer, removed: true}
-    if (flags['dry-run'] && !(await this.peers(stream)).includes(peer)) {
-      throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)
-    }
 
-    const forecast = await forecastRemovedReplica(api, stream, peer)
-    if (forecast.isOnlyCopy && !flags.force && !flags['dry-run']) {
-      const loss =
-        forecast.loss.messages > 0 ? `, with ${counted(forecast.loss.messages, 'message')}` : ''
-      throw new CliError(
-        this.changes.withTarget(`${peer} has the only copy of Stream ${stream}${loss}`),
-        {
-          hint: `to keep the messages, run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or first add replicas if the account allows them: ${shellLine`nats stream edit ${stream} --replicas 3`}; --force deletes the messages`,
-        },
-      )
+    const check = async () => {
+      const found = await forecastRemovedReplica(api, stream, peer, flags.force)
+      if (flags['dry-run']) checkMember(found, peer)
+      else if (found.isOnlyCopy && !flags.force) throw this.refuse(found, peer)
+      return found
     }
+    const recheck = async () => {
+      await check()
+    }
+    const forecast = {...(await check()), recheck}
 
     const plan: LossPlan = {
       effect: `remove peer "${peer}" from Stream ${stream}`,
@@ -74,11 +73,31 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     this.notice(`Removing peer "${peer}"`)
     await explainNoReplacement(
       removeReplica(api, stream, peer, announcement),
-      'no other server can take the replica; add one. With nats-server 2.15, nats stream cluster evacuate removes a replica only after it is copied',
+      `no other server can take the replica; add one. Before nats-server 2.15, the replica may have been removed anyway: check with ${shellLine`nats stream info ${stream}`}`,
     )
 
     this.changes.reportDeletion(`Requested removal of peer "${peer}"`)
     return result
+  }
+
+  private refuse({stream, info, failure}: ReplicaForecast, peer: string): CliError {
+    const wait = `wait until ${shellLine`nats stream info ${stream}`} shows another replica as current`
+    if (!info?.cluster?.leader) {
+      const text = `${peer} may have the only copy of Stream ${stream}: ${failure?.message ?? 'it has no leader'}`
+      return new CliError(this.changes.withTarget(text), {
+        exitCode: failure?.exitCode,
+        hint: `start its servers, and ${wait}; if ${peer} is lost for good, --force removes it with any messages that only it has`,
+      })
+    }
+
+    const {messages} = info.state
+    const loss = messages > 0 ? `, with ${counted(messages, 'message')}` : ''
+    const isAlone = listPeers(info.cluster).length === 0
+    const copy = `run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or add replicas with ${shellLine`nats stream edit ${stream} --replicas 3`} and ${wait}`
+    const text = `${peer} has the only ${isAlone ? 'copy' : 'current copy'} of Stream ${stream}${loss}`
+    return new CliError(this.changes.withTarget(text), {
+      hint: `to keep the messages, ${isAlone ? copy : wait}; --force deletes the messages`,
+    })
   }
 
   private async pickPeer(stream: string): Promise<string> {
@@ -88,13 +107,18 @@ export default class StreamClusterPeerRemove extends NatsCommand {
         'pass the name of the server that holds the replica',
       )
     }
-    return pickName('Select a Peer', await this.peers(stream))
+    return pickName('Select a Peer', listMembers(await streamInfo(await this.jetstream(), stream)))
   }
+}
 
-  private async peers(stream: string): Promise<string[]> {
-    const {cluster} = await streamInfo(await this.jetstream(), stream)
-    const peers = listPeers(cluster)
-    if (!cluster?.name || !cluster.leader) throw new CliError(`stream "${stream}" is not clustered`)
-    return [cluster.leader, ...peers.map(({name}) => name)]
+function listMembers({config, cluster}: StreamInfo): string[] {
+  if (!cluster?.name) throw new CliError(`stream "${config.name}" is not clustered`)
+  return listServers(cluster)
+}
+
+function checkMember({stream, info, failure}: ReplicaForecast, peer: string): void {
+  if (!info) throw failure
+  if (!listMembers(info).includes(peer)) {
+    throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)
   }
 }

@@ -1,17 +1,27 @@
+import {groupBy} from '#core/base/group.ts'
 import type {Integer} from '#core/base/integers.ts'
+import {poll} from '#core/base/retry.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, shortList} from '#core/output/human.ts'
+import type {Answer} from '#core/system-api/answer.ts'
 import {conform} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
-const ACCOUNT = {
+const STREAM = {
   name: '',
-  stream_detail: [{name: '', state: {messages: 0 as Integer, consumer_count: 0}}],
+  state: {messages: 0 as Integer, last_seq: 0 as Integer, consumer_count: 0},
+  consumer_detail: [{name: '', cluster: {replicas: [{name: ''}]}}],
 }
+const ACCOUNT = {name: '', stream_detail: [STREAM]}
+const STREAMS = {accounts: true, streams: true}
+/** The replicas of a busy stream are behind for less than this. */
+const CATCH_UP_MS = 1000
+
+type Copy = ReturnType<typeof listCopies>[number]
 
 /**
- * Finds the streams of all accounts that no other running server has. Only a running server can
+ * Finds the streams and consumers of all accounts that no other running server has in full. Only a running server can
  * report its streams.
  */
 export async function forecastRemovedServer(
@@ -21,7 +31,7 @@ export async function forecastRemovedServer(
 ): Promise<{forecasts: Forecast[]; isEmpty: boolean}> {
   if (!isRunning) {
     const unknown =
-      'it is down, so its streams are not known: those with one replica are lost. `nats stream ls` shows them as unreachable in each account'
+      'it is down, so its streams are not known: those with one replica are lost, and consumers with one replica lose their position. `nats stream ls` shows them as unreachable in each account'
     const forecast = {
       title: `Server ${name}`,
       stream: ALL_STREAMS,
@@ -33,34 +43,62 @@ export async function forecastRemovedServer(
 
   const {answers} = await collectAnswers(servers, {
     kind: 'JSZ',
-    options: {accounts: true, streams: true},
+    options: {...STREAMS, consumer: true},
+    select: {name},
+    expect: 1,
   })
-  const {domain} = answers.find(({server}) => server.name === name)?.server ?? {}
+  const copies = answers.flatMap(listCopies)
+  const only = await poll(() => findOnlyCopies(servers, answers), {
+    timeout: 0,
+    minAttempts: 2,
+    interval: CATCH_UP_MS,
+    until: (found) => !found.some(({hasOthers}) => hasOthers),
+  })
 
-  const copies = answers
-    .filter(({server}) => server.domain === domain)
-    .flatMap(({server, data}) =>
-      listCopies(data.account_details).map((copy) => ({...copy, server: server.name})),
-    )
-
-  const elsewhere = new Set(copies.filter(({server}) => server !== name).map(({title}) => title))
-  const forecasts = copies
-    .filter(({title}) => !elsewhere.has(title))
-    .map(({title, state: {messages, consumer_count: positions}}) => ({
+  const lost = new Set(only.map(({title}) => title))
+  const forecasts = [
+    ...only.map(({title, hasOthers, state: {messages, consumer_count: positions}}) => ({
       title,
       stream: ALL_STREAMS,
       loss: {messages, positions},
-      descriptions: [`its only copy is on ${name}, with ${counted(messages, 'message')}`],
-    }))
-  const hasAnswered = answers.some(({server}) => server.name === name)
-  return {forecasts, isEmpty: hasAnswered && !copies.some(({server}) => server === name)}
+      descriptions: [
+        `its only ${hasOthers ? 'complete copy' : 'copy'} is on ${name}, with ${counted(messages, 'message')}`,
+      ],
+    })),
+    ...copies
+      .filter(({title}) => !lost.has(title))
+      .flatMap((copy) => forecastConsumers(copy, name)),
+  ]
+  return {forecasts, isEmpty: answers.length > 0 && copies.length === 0}
 }
 
-function listCopies(details: unknown) {
-  return conform(details, [ACCOUNT]).flatMap((account) =>
-    account.stream_detail.map(({name, state}) => ({
-      title: `Stream ${name} of account ${account.name}`,
-      state,
+/** The streams in the answers of one server whose last sequence no other server has reached. */
+async function findOnlyCopies(servers: Servers, own: Answer[]) {
+  const {name, domain} = own[0]?.server ?? {}
+  const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: STREAMS})
+  const others = answers.filter(({server}) => server.name !== name && server.domain === domain)
+  const byTitle = groupBy(others.flatMap(listCopies), ({title}) => title)
+  const isCopied = ({title, state}: Copy) =>
+    byTitle.get(title)?.some((other) => other.state.last_seq >= state.last_seq)
+  return own
+    .flatMap(listCopies)
+    .filter((copy) => !isCopied(copy))
+    .map((copy) => ({...copy, hasOthers: byTitle.has(copy.title)}))
+}
+
+function forecastConsumers({title, consumer_detail: consumers}: Copy, server: string): Forecast[] {
+  const names = consumers.filter(({cluster}) => cluster.replicas.length === 0).map(({name}) => name)
+  if (names.length === 0) return []
+  const loss = {messages: 0, positions: names.length}
+  const text = `these consumers are only on ${server}, and can lose their position: ${shortList(names.sort()).join(', ')}`
+  return [{title, stream: ALL_STREAMS, loss, descriptions: [text]}]
+}
+
+function listCopies({data}: Answer) {
+  return conform(data.account_details, [ACCOUNT]).flatMap((account) =>
+    account.stream_detail.map((stream) => ({
+      ...stream,
+      title: `Stream ${stream.name} of account ${account.name}`,
     })),
   )
 }

@@ -1,50 +1,87 @@
 import {CliError} from '#core/base/errors.ts'
-import {isNotFound, isOffline, type JetStreamApi} from '../api/api.ts'
+import {poll, retry} from '#core/base/retry.ts'
+import {delay} from '#core/base/timer.ts'
+import {shortList} from '#core/output/human.ts'
+import {
+  ELECTION_MS,
+  isNotFound,
+  isOffline,
+  isTemporary,
+  isUnreachable,
+  type JetStreamApi,
+} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
 import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {listPeers} from '../cluster/cluster-info.ts'
+import {toServerHash} from '../cluster/hash.ts'
+import {listServers} from '../cluster/move/peers.ts'
 import {estimateMove} from './retention.ts'
 
-/**
- * Short, because a stream without a leader never responds, and removing a replica can be the way to
- * repair it.
- */
+/** Until a stream has noticed that its leader has crashed, nobody responds. */
+const ASKING = {timeout: ELECTION_MS + 4000, interval: 100}
 const MAX_WAIT_MS = 2000
+/** The only follower of a busy stream is often behind for a moment. */
+const SAMPLING = {timeout: 1000, interval: 100}
+/** An empty new replica is `current` for less than this. */
+const CONFIRM_MS = 1000
 
 export type ReplicaForecast = Forecast & {
-  /** Whether the stream has no other copy of its messages. */
+  /** Whether no other server is known to have all messages. */
   isOnlyCopy: boolean
+  /** Undefined if the stream cannot be read. */
+  info?: StreamInfo
+  failure?: CliError
 }
 
 /**
  * Finds out what is lost if a stream loses its replica on a server. The cluster replaces it with an
  * empty one, which catches up from the other replicas, if there are any.
  *
+ * @param peer a name or a peer ID
+ * @param force whether it is removed in any case, so that waiting for an election is useless
  * @throws ApiError (3) if the stream does not exist
  */
 export async function forecastRemovedReplica(
   api: JetStreamApi,
   stream: string,
   peer: string,
+  force = false,
 ): Promise<ReplicaForecast> {
-  const describe = (loss: Loss, isOnlyCopy: boolean) => ({
-    ...toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss),
-    isOnlyCopy,
-  })
+  const describe = (loss: Loss) => toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss)
+  const isSilent = (error: unknown) => isUnreachable(error) || isTemporary(error)
+  const ask = () =>
+    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * MAX_WAIT_MS)), {
+      ...ASKING,
+      shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
+    })
+  const read = () => poll(ask, {...SAMPLING, until: (info) => !hasOnlyCopy(info.cluster, peer)})
 
+  let info: StreamInfo | undefined
   try {
-    const info = await streamInfo(api, stream, Math.min(api.timeout, MAX_WAIT_MS))
-    const {messages, consumer_count: positions} = info.state
-    if (hasOnlyCopy(info.cluster, peer)) return describe({messages, positions}, true)
-    const lost = await countLostConsumers(api, info, peer)
-    return describe({...(await estimateMove(api, info)), positions: lost}, false)
+    let latest = await read()
+    if (isPeer(latest.cluster?.leader, peer) && !hasOnlyCopy(latest.cluster, peer)) {
+      await delay(CONFIRM_MS)
+      latest = await read()
+    }
+    info = latest
+    if (hasOnlyCopy(info.cluster, peer)) {
+      const {messages, consumer_count: positions} = info.state
+      return {...describe({messages, positions}), isOnlyCopy: true, info}
+    }
+
+    const consumers = await findLostConsumers(api, info, peer)
+    return {
+      ...describe({...(await estimateMove(api, info)), ...consumers}),
+      isOnlyCopy: false,
+      info,
+    }
   } catch (error) {
     if (isNotFound(error) || !(error instanceof CliError)) throw error
-    // If all servers of the stream are down, no new replica can get its messages.
-    return describe({...NO_LOSS, unchecked: `what is lost: ${error.message}`}, isOffline(error))
+    const loss = {...NO_LOSS, unchecked: `what is lost: ${error.message}`}
+    return {...describe(loss), isOnlyCopy: !info && isSilent(error), info, failure: error}
   }
 }
 
@@ -63,25 +100,30 @@ export async function forecastMove(
   return toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss ?? unknown)
 }
 
-/**
- * @param peer a name or a peer ID. Servers do not report the ID of the leader, which has eight
- *   characters
- */
-function hasOnlyCopy(cluster: ClusterInfo | null | undefined, peer: string): boolean {
-  if (!cluster?.name || !cluster.leader) return false
-  const others = listPeers(cluster)
-  if (others.length === 0) return peer === cluster.leader || /^[A-Za-z0-9]{8}$/.test(peer)
-  return peer === cluster.leader && others.every(({offline}) => offline)
+const isPeer = (server: string | undefined, peer: string): boolean =>
+  server !== undefined && (server === peer || toServerHash(server) === peer)
+
+function hasOnlyCopy(cluster: ClusterInfo | undefined, peer: string): boolean {
+  // The server refuses to remove anything else.
+  const isMember =
+    listServers(cluster).some((name) => isPeer(name, peer)) ||
+    listPeers(cluster).some((replica) => replica.peer === peer)
+  if (!cluster?.name || !isMember) return false
+  if (cluster.leader && !isPeer(cluster.leader, peer)) return false
+  return !listPeers(cluster).some(
+    ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),
+  )
 }
 
 /** Consumers can have fewer replicas than their stream. */
-async function countLostConsumers(
-  api: JetStreamApi,
-  {config, state}: StreamInfo,
-  peer: string,
-): Promise<number> {
-  if (state.consumer_count === 0) return 0
-  const {items} = await listReachableConsumers(api, config.name)
-  return items.filter(({cluster}) => cluster?.leader === peer && listPeers(cluster).length === 0)
-    .length
+async function findLostConsumers(api: JetStreamApi, {config, state}: StreamInfo, peer: string) {
+  if (state.consumer_count === 0) return {}
+  const {items, missing} = await listReachableConsumers(api, config.name)
+  const positions = items
+    .map(({cluster}) => listServers(cluster))
+    .filter((servers) => servers.length === 1 && isPeer(servers[0], peer)).length
+  const silent = missing.filter((name) => !items.some((item) => item.name === name))
+  if (silent.length === 0) return {positions}
+  const unchecked = `consumers that do not respond, which lose their position if they are only on ${peer}: ${shortList(silent).join(', ')}`
+  return {positions, unchecked}
 }
