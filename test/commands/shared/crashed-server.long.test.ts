@@ -18,7 +18,7 @@ test('after a crash, nothing counts as empty or as copied', async () => {
     app('stream find --empty --names'),
     app('kv del CONFIG --dry-run'),
     app.fails(`${remove('KV_CONFIG')} --yes`, 6, 'may have the only copy'),
-    app.fails(`${remove('THREE')} --dry-run`, 10, `if they are only on ${victim.name}: WORKER`),
+    app.fails(`${remove('THREE')} --dry-run`, 10, 'lose their position: WORKER'),
     app.fails('backup restore stream saved --dry-run', 10, 'source it: KV_CONFIG', {cwd}),
     app.fails('export THREE', 9, 'THREE > WORKER cannot be reached'),
   ])

@@ -57,7 +57,7 @@ test('errors name the stream or consumer that is offline', async () => {
 
 test('a stream or consumer that is offline can be deleted', async () => {
   expect(await run('consumer rm S K1')).toMatchObject({
-    stderr: expect.stringContaining('Really delete Consumer S > K1?'),
+    stderr: expect.stringContaining('Really delete Consumer S > K1 (offline, position unknown)?'),
   })
   expect(await run('stream rm GONE')).toMatchObject({
     stderr: expect.stringContaining('] Really delete Stream GONE?"'),

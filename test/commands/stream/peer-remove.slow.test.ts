@@ -44,3 +44,13 @@ test('server cluster peer-remove names a consumer only on its own server', async
   expect((await preview(victim.name)).stderr).toContain('can lose their position: WORKER')
   expect((await preview(leader)).stderr).not.toContain('THREE')
 })
+
+test('keeps the leader just after its only follower has crashed', async () => {
+  const {app, client, servers} = await prepareOutage()
+  await client.createStream('PAIR', {num_replicas: 2})
+  const {cluster} = await client.api('STREAM.INFO.PAIR')
+  const find = (wanted: string) => servers.find(({name}) => name === wanted)!
+  await find(cluster.replicas[0].name).kill()
+  const nats = app.on(() => find(cluster.leader).url.replace('://', '://app:p@'))
+  await nats.fails(`stream cluster peer-remove PAIR ${cluster.leader}`, 1, 'copy of Stream PAIR')
+})

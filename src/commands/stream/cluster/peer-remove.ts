@@ -25,7 +25,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   readonly impact = 'deletes'
   static override summary = 'Move a stream replica off a server'
   static override description =
-    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. Needs --force unless another server is the leader or has a current replica, because the only complete copy is not moved but lost. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
+    'The cluster moves the replica to another server if one is available. Asks for confirmation only in a terminal. Needs --force unless another server is the leader or has a current replica, because the only complete copy is not moved but lost. That is not checked if you may not read the stream. With nats-server 2.15, prefer `nats stream cluster evacuate`, which copies the replica before it removes it.'
   static override aliases = ['stream:cluster:pr']
   static override examples = examples('ORDERS east-2')
   static override args = {
@@ -52,7 +52,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     const check = async () => {
       const found = await forecastRemovedReplica(api, stream, peer, flags.force)
       if (flags['dry-run']) checkMember(found, peer)
-      else if (found.isOnlyCopy && !flags.force) throw this.refuse(found, peer)
+      if (!found.isOnlyCopy || flags.force) return found
+      const refusal = this.refuse(found, peer)
+      if (!flags['dry-run']) throw refusal
+      this.notice(`This needs --force: ${refusal.hint}`)
       return found
     }
     const recheck = async () => {
@@ -83,10 +86,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
   private refuse({stream, info, failure}: ReplicaForecast, peer: string): CliError {
     const wait = `wait until ${shellLine`nats stream info ${stream}`} shows another replica as current`
     if (!info?.cluster?.leader) {
-      const text = `${peer} may have the only copy of Stream ${stream}: ${failure?.message ?? 'it has no leader'}`
+      const text = `${peer} may have the only copy of Stream ${stream}: it ${failure ? 'cannot be reached' : 'has no leader'}`
       return new CliError(this.changes.withTarget(text), {
         exitCode: failure?.exitCode,
-        hint: `start its servers, and ${wait}; if ${peer} is lost for good, --force removes it with any messages that only it has`,
+        hint: `start the servers that are down (\`nats server doctor\` names them), wait, and try again; --force deletes any messages that only ${peer} has`,
       })
     }
 

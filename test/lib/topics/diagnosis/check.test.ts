@@ -1,4 +1,5 @@
 import {expect, test} from 'vitest'
+import {markOffline} from '#core/jetstream/api/offline.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
 import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {type Answer, readAnswer} from '#core/system-api/answer.ts'
@@ -156,7 +157,11 @@ test('checks the replicas of all streams', () => {
   ]
 
   const verdict = checkReplicas({items, missing: ['GONE'], offline: {}}, {lag: 200, silence: 5000})
-  const listedTwice = {items, missing: ['GONE', 'HEADLESS'], offline: {}}
+  const listedTwice = {
+    items: items.with(-1, markOffline(items.at(-1)!) as never),
+    missing: ['GONE', 'HEADLESS'],
+    offline: {},
+  }
   expect(checkReplicas(listedTwice, {lag: 200, silence: 5000})).toEqual(verdict)
   expect(summary(verdict)).toEqual({
     statuses: [

@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {poll, retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import {shortList} from '#core/output/human.ts'
 import {
   ELECTION_MS,
@@ -25,7 +26,7 @@ const ASKING = {timeout: ELECTION_MS + 4000, interval: 100}
 const MAX_WAIT_MS = 2000
 /** The only follower of a busy stream is often behind for a moment. */
 const SAMPLING = {timeout: 1000, interval: 100}
-/** An empty new replica is `current` for less than this. */
+/** An empty new replica is `current` for less than this. Followers answer their leader this often. */
 const CONFIRM_MS = 1000
 
 export type ReplicaForecast = Forecast & {
@@ -57,12 +58,15 @@ export async function forecastRemovedReplica(
       ...ASKING,
       shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
     })
-  const read = () => poll(ask, {...SAMPLING, until: (info) => !hasOnlyCopy(info.cluster, peer)})
+  const isAlone = ({cluster}: StreamInfo) => listPeers(cluster).length === 0
+  const read = () =>
+    poll(ask, {...SAMPLING, until: (info) => isAlone(info) || !hasOnlyCopy(info.cluster, peer)})
 
   let info: StreamInfo | undefined
   try {
     let latest = await read()
-    if (isPeer(latest.cluster?.leader, peer) && !hasOnlyCopy(latest.cluster, peer)) {
+    const isLeader = !isAlone(latest) && isPeer(latest.cluster?.leader, peer)
+    if (isLeader && !hasOnlyCopy(latest.cluster, peer)) {
       await delay(CONFIRM_MS)
       latest = await read()
     }
@@ -110,9 +114,12 @@ function hasOnlyCopy(cluster: ClusterInfo | undefined, peer: string): boolean {
     listPeers(cluster).some((replica) => replica.peer === peer)
   if (!cluster?.name || !isMember) return false
   if (cluster.leader && !isPeer(cluster.leader, peer)) return false
-  return !listPeers(cluster).some(
-    ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),
-  )
+  // A follower that has crashed stays `current` for some seconds.
+  return !listPeers(cluster)
+    .filter(({active = 0}) => !cluster.leader || active < CONFIRM_MS * NS_PER_MS)
+    .some(
+      ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),
+    )
 }
 
 /** Consumers can have fewer replicas than their stream. */
@@ -124,6 +131,6 @@ async function findLostConsumers(api: JetStreamApi, {config, state}: StreamInfo,
     .filter((servers) => servers.length === 1 && isPeer(servers[0], peer)).length
   const silent = missing.filter((name) => !items.some((item) => item.name === name))
   if (silent.length === 0) return {positions}
-  const unchecked = `consumers that do not respond, which lose their position if they are only on ${peer}: ${shortList(silent).join(', ')}`
+  const unchecked = `whether these unreachable consumers lose their position: ${shortList(silent).join(', ')}`
   return {positions, unchecked}
 }
