@@ -38,6 +38,10 @@ import {
 
 const URL = 'nats://127.0.0.1:4222'
 
+// With `store_dir` in the file, `nats-server -c FILE -sd DIR` would fail.
+const JETSTREAM = `# Start with --store_dir FOLDER, or streams are kept in the temporary folder.
+jetstream: enabled`
+
 type Part = {kind: string; name: string}
 
 export default class AuthInit extends NatsCommand {
@@ -157,7 +161,7 @@ export default class AuthInit extends NatsCommand {
     for (const problem of untrustedAccounts(accounts)) this.inform(problem)
     const keepsConfig = !isStdout(output) && existsSync(output) && !flags.force
     await add('Configuration', output, keepsConfig, () =>
-      writeNew(output, `server_name: ${name}-1\njetstream: enabled\n\n${config}`, true),
+      writeNew(output, `server_name: ${name}-1\n${JETSTREAM}\n\n${config}`, true),
     )
 
     const sections = Object.entries({Created: toRows(created), Unchanged: toRows(unchanged)})
@@ -174,7 +178,10 @@ export default class AuthInit extends NatsCommand {
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)}, or to try it: ${shellLine`nats server run --operator ${name}`}`,
+      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)} --store_dir data, or to try it: ${shellLine`nats server run --operator ${name}`}`,
+    )
+    this.notice(
+      'without --store_dir, streams are kept in the temporary folder, which a reboot can empty',
     )
     this.notice(`then log in: ${shellLine`nats rtt --context ${name}`}`)
 

@@ -6,6 +6,7 @@ import {
   accountFlags,
   accountGroups,
   applyAccountFlags,
+  describeTighterLimits,
   removeTier,
   tierFlag,
 } from '#topics/auth/account/limits.ts'
@@ -23,7 +24,7 @@ import {AccountCommand} from '#topics/auth/command.ts'
 import {tagFlag, withTags} from '#topics/auth/flags.ts'
 import type {AccountClaims} from '#topics/auth/jwt/claims.ts'
 import {renderAccount, storedAccount} from '#topics/auth/show/render.ts'
-import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
+import {accountArg, isSystem, operatorFlag} from '#topics/auth/store/select.ts'
 
 const defaultPermissionFlags = {...permissionFlags, 'clear-permissions': clearPermissions}
 
@@ -77,6 +78,8 @@ Permissions are the defaults for users that have none of their own. With --callo
     )
 
     this.log(renderAccount(changed))
+    const warning = describeTighterLimits(account.claims.nats.limits, changed.claims.nats.limits)
+    if (warning && !isSystem(account)) this.warn(`account ${account.name}: ${warning}`)
     this.changes.conclude(`Account ${account.name} was updated`)
     if (flags.revoke) {
       this.notice(

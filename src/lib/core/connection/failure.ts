@@ -245,8 +245,9 @@ function explainJwt(jwt: string): {fact?: string; hint: string} {
   const cause =
     restrictions.length > 0
       ? `the user is limited to certain ${joinWithAnd(restrictions)}`
-      : 'the user may be revoked, or its account expired or unknown to the server'
-  return {hint: `${cause}; \`nats-server --debug\` logs the reason`}
+      : 'the user may be revoked, or its account expired'
+  const push = 'a new account or signing key must be pushed first (`nats auth account push`)'
+  return {hint: `${cause}; ${push}; \`nats-server --debug\` logs the reason`}
 }
 
 function explainRefusal({error, login, certificate}: FailedAttempt): Explanation {

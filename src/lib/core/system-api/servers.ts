@@ -96,6 +96,8 @@ export type ServerSource = {archive?: string; monitor?: string[]}
 
 /** The servers of a system: by the system account, by monitoring ports, or in an archive. */
 export type Servers = {
+  /** Only of an archive. */
+  metadata?: {left_out: string[]}
   /**
    * Passes on each response as it arrives. A server sends a long list in several responses.
    *

@@ -1,10 +1,10 @@
-import {quote} from '#core/base/text.ts'
+import {quote, shellLine} from '#core/base/text.ts'
 import {covers} from '#core/message/subject.ts'
 import {statIfExists} from '#core/os/files.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {duration} from '#core/output/human.ts'
 import type {Finding} from '#core/output/layout/findings.ts'
-import {checkNumbers} from './account/limits.ts'
+import {checkNumbers, hasJetStream} from './account/limits.ts'
 import {hasPermissions, splitSubjects} from './account/user-limits.ts'
 import {checkCallout} from './callout/settings.ts'
 import {localSubject} from './change/exports.ts'
@@ -12,6 +12,7 @@ import {checkRenaming} from './change/imports.ts'
 import {cleanTag} from './flags.ts'
 import type {Claims, Export, Permissions, UserLimits} from './jwt/claims.ts'
 import {isCurrent, readJwt} from './jwt/jwt.ts'
+import {isSystem} from './store/select.ts'
 import {
   type Account,
   credsFile,
@@ -108,6 +109,12 @@ function* checkAccount(account: Account, accounts: Account[], expiry: number): I
 
   if (!isTrusted(account)) yield critical('signers', object, `signed by ${account.claims.iss}`)
   for (const evidence of rejectedSettings(account)) yield critical('rejected', object, evidence)
+  if (isSystem(account) && hasJetStream(account.claims.nats.limits)) {
+    const evidence =
+      'the system account has JetStream, so servers cannot start; turn it off, and push'
+    const command = shellLine`nats auth account edit ${account.name} --no-jetstream --operator ${account.operator.name}`
+    yield {...critical('rejected', object, evidence), command}
+  }
   for (const evidence of lostImports(account, accounts)) yield critical('imports', object, evidence)
   for (const {severity, evidence} of checkCallout(account, accounts)) {
     yield {check: 'callout', severity, object, evidence}

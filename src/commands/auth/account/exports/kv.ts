@@ -9,7 +9,7 @@ export default class AuthAccountExportsKv extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Export a key-value bucket to other accounts'
   static override description =
-    'Other accounts can read and write keys, but not change or delete the bucket. They import it with `nats auth account imports kv`.'
+    'Other accounts can read and write keys, but not change or delete the bucket. They import it with `nats auth account imports kv`. Applications cannot watch or list the keys, because client libraries use push consumers: `nats help accounts` has the export that allows it.'
   static override examples = examples('CONFIG SHOP')
   static override args = {bucket: bucketArg, account: accountArg}
 

@@ -368,7 +368,7 @@ const HINTS: Record<number, string> = {
   [ErrorCode.ClusterNotAvail]:
     'the cluster, stream or consumer has no leader; an election needs most of its servers',
   [ErrorCode.NotEnabledForAccount]:
-    'enable JetStream for this account, in the configuration of the server or in its JWT; the system account cannot have it',
+    'if this is the system account, which cannot have JetStream, log in to another one; otherwise enable JetStream for the account, in the configuration of the server or in its JWT',
   [ErrorCode.NotEnabled]:
     'start the server with --jetstream; if it was, its log says why JetStream has stopped',
 }

@@ -39,6 +39,7 @@ export class Permissions {
   readonly isMinimal: boolean
   /** Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. */
   readonly hasLogin: boolean
+  readonly hasJwt: boolean
   private readonly answered = new Set<string>()
   /** By subject, and by kind. */
   private readonly refused = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
@@ -48,6 +49,7 @@ export class Permissions {
   constructor(settings?: Settings) {
     this.isMinimal = settings?.['minimal-requests']?.value ?? false
     this.hasLogin = !settings || hasLogin(settings)
+    this.hasJwt = Boolean(settings?.creds || settings?.nsc || settings?.jwt)
   }
 
   /** @throws CliError (4), or the error of the earlier refusal, if the request is not sent */

@@ -19,6 +19,8 @@ const NO_META_LEADER = `the cluster has no JetStream leader: most of its servers
 const SILENT_META_LEADER = `the JetStream leader of the cluster does not answer: try again in 10s, when the servers have elected another one. ${SEE_SERVERS}`
 /** A meta leader that has lost its quorum answers for some seconds, but changes nothing. */
 const NOT_CREATED = `the cluster has not created the stream yet, which needs most of its servers; if they are up, raise --timeout. ${SEE_SERVERS}`
+const NOT_GRANTED =
+  'enable JetStream on the server, or name its domain with --js-domain. An account also has no JetStream if its storage limits (`nats auth account edit --js-disk`) are more than the server can grant: see the log of the server'
 
 type Response = {cluster?: ClusterInfo; streams?: string[] | null}
 /** The result of a request: its response, its error, or `silent`. */
@@ -112,7 +114,8 @@ export async function explainNoResponders(failure: Failure): Promise<string | un
   const {api, subject} = failure
   // The servers of the stream subscribe to these subjects.
   const outage = subject.startsWith('DIRECT.') ? await findOutage(failure) : undefined
-  if (outage || !api.isForeign) return outage
+  if (outage) return outage
+  if (!api.isForeign) return api.permissions.hasJwt ? NOT_GRANTED : undefined
 
   const domain = readDomain(api.prefix)
   if (!domain) {

@@ -31,6 +31,8 @@ export const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
 export const ifSuccessful = <T>(response: Promise<T>): Promise<T | undefined> =>
   response.catch(() => undefined)
 
+export const RESERVED = 'even an empty stream reserves its whole size limit'
+
 /** Joins the remedies that there are: `a, or b`. */
 export const either = (...remedies: (string | false | undefined)[]): string =>
   remedies.filter(Boolean).join(', or ')

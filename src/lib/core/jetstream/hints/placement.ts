@@ -3,7 +3,7 @@ import {lacksTier} from '../api/account-limits.ts'
 import {accountInfo} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {findOutage} from './availability.ts'
-import {either, type Failure, inTime, isRestore, isUpdate} from './failure.ts'
+import {either, type Failure, inTime, isRestore, isUpdate, RESERVED} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 import {findServerLimit, readStreamConfig} from './size.ts'
 
@@ -44,7 +44,7 @@ function listReasons(failure: Failure, config: StreamConfig): string[] {
 
   const reasons = {
     'peer offline': 'servers are offline: start those that `nats server doctor` names',
-    'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${findServerLimit(config)} of the servers`)}`,
+    'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${findServerLimit(config)} of the servers`)}; ${RESERVED}`,
     'server tag not unique':
       'each replica needs a server with a different value of the unique_tag: add such servers',
     'exclude tag set':

@@ -13,7 +13,7 @@ import {isOnline} from '../api/offline.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../api/requirements.ts'
 import {findReservable} from '../api/reservation.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
-import {either, type Failure, ifSuccessful, isRestore, isUpdate} from './failure.ts'
+import {either, type Failure, ifSuccessful, isRestore, isUpdate, RESERVED} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
 type Backup = {config: StreamConfig; state?: {bytes?: number}}
@@ -160,7 +160,7 @@ function explainUnknown(failure: Failure, isShort: boolean, wanted: number): str
   if (!isShort) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
 
   const remedy = either(wanted > 0 && change, 'lower the size limit of another stream or bucket')
-  return `the account or the server has too little storage left: ${remedy}; ${SEE_LIMITS}`
+  return `the account or the server has too little storage left: ${remedy}; ${RESERVED}; ${SEE_LIMITS}`
 }
 
 /**
@@ -182,5 +182,5 @@ function explainUsage(failure: Failure, config: StreamConfig, {account, stored}:
     flag ? `lower ${flag}` : 'lower the size limit of a stream',
     `raise ${findServerLimit(config)} in its configuration`,
   )
-  return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}`
+  return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}; ${RESERVED}`
 }

@@ -193,7 +193,8 @@ export class Attempt implements OrderedReader {
     this.ended.signal.throwIfAborted()
 
     // Our subscription cannot reach the server of the consumer, or has not reached it yet.
-    if (plan.mode.isPush && !created.bound && !plan.mode.isPullDenied && !api.isMinimal) {
+    const mayPull = !plan.mode.isPullDenied && (!api.isMinimal || api.isForeign)
+    if (plan.mode.isPush && !created.bound && mayPull) {
       plan.mode.fallBackToPull()
       return this.end({kind: 'again'})
     }

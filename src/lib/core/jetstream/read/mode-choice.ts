@@ -1,4 +1,5 @@
 import type {NatsConnection} from '@nats-io/nats-core'
+import {inboxPrefix} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
 import {isBucket} from '../api/stream-state.ts'
 import type {Mode, OrderedConsumer} from './ordered.ts'
@@ -23,7 +24,8 @@ export class ModeChoice {
 
   constructor(session: ReadSession, slice: Slice) {
     this.session = session
-    this.mode = session.api.isForeign || slice.batch ? 'pull' : 'push'
+    const isReached = !session.api.isForeign || hasSharedInbox(session)
+    this.mode = isReached && !slice.batch ? 'push' : 'pull'
     // An interest stream deletes messages between two consumers.
     this.fallback = session.state?.retention === 'interest' ? 'never' : 'possible'
   }
@@ -73,8 +75,13 @@ export class ModeChoice {
   noteSilence(consumer: OrderedConsumer): void {
     if (this.isPush) this.mode = 'pull'
     else if (consumer.isCutShort()) this.mode = 'single'
+    else if (this.hasFallenBack && hasSharedInbox(this.session)) this.notePullDenied()
   }
 }
+
+/** The Go client shares a bucket with this inbox for push consumers, and without pull requests. */
+const hasSharedInbox = ({api, stream}: ReadSession): boolean =>
+  inboxPrefix(api.connection) === `_INBOX.${stream}`
 
 /** With --minimal-requests, streams are pulled and buckets are pushed, as in the Go client. */
 const prefersPull = ({api, stream}: ReadSession): boolean =>

@@ -110,8 +110,9 @@ async function requestConsumer(
     ...(single ? {filter_subject: single} : {}),
     ...(subjects.length > 0 && !single ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
+    // The Go client does not share the subject for flow control with other accounts.
     ...(deliver
-      ? {deliver_subject: deliver, flow_control: true, idle_heartbeat: HEARTBEAT_MS * 1e6}
+      ? {deliver_subject: deliver, flow_control: !api.isForeign, idle_heartbeat: HEARTBEAT_MS * 1e6}
       : {}),
     ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * 1e6} : {}),
     ack_policy: 'none',

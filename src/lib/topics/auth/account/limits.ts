@@ -42,7 +42,7 @@ export const accountFlags = {
     summary: 'Allow bearer users, who authenticate with only their JWT',
   }),
   connections: count({summary: 'Maximum connections'}),
-  subscriptions: count({summary: 'Maximum subscriptions'}),
+  subscriptions: count({summary: 'Maximum subscriptions of each connection'}),
   payload: size({summary: 'Maximum message size'}),
   leafnodes: count({summary: 'Maximum leafnode connections'}),
   imports: count({summary: 'Maximum imports'}),
@@ -63,8 +63,10 @@ export const accountFlags = {
     summary: 'Maximum unacknowledged messages of a consumer',
     helpValue: 'MESSAGES',
   }),
-  'js-disk-stream': size({summary: 'Maximum size of a file stream'}),
-  'js-memory-stream': size({summary: 'Maximum size of a memory stream'}),
+  'js-disk-stream': size({summary: 'Maximum size that a file stream may declare with --max-bytes'}),
+  'js-memory-stream': size({
+    summary: 'Maximum size that a memory stream may declare with --max-bytes',
+  }),
   'js-stream-size-required': Flags.boolean({
     allowNo: true,
     summary: 'Require a size limit for streams',
@@ -206,6 +208,29 @@ export const hasJetStream = ({
   tiered_limits,
 }: AccountLimits = {}): boolean =>
   Boolean(mem_storage || disk_storage || Object.keys(tiered_limits ?? {}).length)
+
+/** The limits that a server also applies to existing streams and consumers when it starts. */
+const CHECKED_AT_START = [
+  'js-stream-size-required',
+  'js-max-pending',
+  'js-disk-stream',
+  'js-memory-stream',
+] as const
+
+/** The warning about what new limits do to existing streams and consumers, if anything. */
+export function describeTighterLimits(before: AccountLimits = {}, after: AccountLimits = {}) {
+  if (!hasJetStream(before)) return undefined
+  if (!hasJetStream(after)) return 'a push without JetStream deletes all its memory streams'
+
+  const toLimit = (value: unknown) => (Number(value) > 0 ? Number(value) : Infinity)
+  const isTighter = (field: keyof JetStreamLimits) =>
+    Object.entries(before.tiered_limits ?? {all: before}).some(
+      ([tier, old]) => toLimit((after.tiered_limits?.[tier] ?? after)[field]) < toLimit(old[field]),
+    )
+  const flags = CHECKED_AT_START.filter((flag) => isTighter(JETSTREAM[flag]))
+  if (flags.length === 0) return undefined
+  return `after the next restart of a server, existing streams and consumers that violate --${flags.join(' or --')} are "not found"; edit them before you push`
+}
 
 /** Servers read a missing limit as 0. */
 export const shownLimit = (value: Integer = 0, show: (value: Integer) => string = number) =>

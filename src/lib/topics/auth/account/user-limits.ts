@@ -64,7 +64,7 @@ export const NO_PERMISSIONS: Permissions = {pub: {}, sub: {}, resp: undefined}
 
 export const userFlags = {
   ...permissionFlags,
-  subscriptions: limit(-1)({summary: 'Maximum subscriptions'}),
+  subscriptions: limit(-1)({summary: 'Maximum subscriptions of each connection'}),
   payload: sizeLimit(-1)({summary: 'Maximum message size'}),
   data: limit(-1)({summary: 'Maximum total bytes sent by the user (ignored by servers)'}),
   bearer: Flags.boolean({

@@ -12,12 +12,13 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
 import {findUnreachedUsers} from '../access/unreached.ts'
-import {checkNumbers, UNLIMITED} from '../account/limits.ts'
+import {checkNumbers, hasJetStream, UNLIMITED} from '../account/limits.ts'
 import {withTags} from '../flags.ts'
 import type {AccountClaims, Claims, OperatorClaims, Type} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
 import {newKey} from '../jwt/nkeys.ts'
 import {recordEdit} from '../store/lineage.ts'
+import {isSystem} from '../store/select.ts'
 import {
   type Account,
   accountFile,
@@ -256,6 +257,14 @@ export async function changeAccount(
         change(claims)
         keys.push(...addRequiredKey(operator, claims.nats))
         checkNumbers(claims.nats, saved)
+        const getsJetStream =
+          hasJetStream(claims.nats.limits) && !hasJetStream(saved.claims.nats.limits)
+        if (getsJetStream && isSystem(saved)) {
+          throw new UsageError(
+            `${saved.name} is the system account: with JetStream, its servers could not start`,
+            'enable JetStream for another account',
+          )
+        }
       },
       (claims) => signJwt(claims, findAccountSigner(saved)),
       {isAccepted: isTrusted(saved), keys},
