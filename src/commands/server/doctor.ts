@@ -29,6 +29,7 @@ import {
   addAddresses,
   addUnchecked,
   omitTooLarge,
+  omitUngathered,
   readMonitoredSystem,
 } from '#topics/diagnosis/doctor/unchecked.ts'
 import type {System} from '#topics/diagnosis/system/system.ts'
@@ -106,7 +107,7 @@ export default class ServerDoctor extends NatsCommand {
 
     const isConnected = flags.archive === undefined && flags.monitor === undefined
     const others = isConnected ? await this.findOtherContexts() : {}
-    const servers =
+    const servers: Servers =
       others.system === undefined
         ? await this.servers(flags)
         : await this.connectServers(others.system)
@@ -121,6 +122,7 @@ export default class ServerDoctor extends NatsCommand {
       ? await readMonitoredSystem(servers, read)
       : {system: await read(servers), unchecked: []}
     const omitted = omitTooLarge(system)
+    if (servers.metadata) omitted.push(...omitUngathered(system, servers.metadata.left_out, checks))
     if (isConnected && checks.includes('offline')) {
       system.own = await this.readAccount(system, others)
     }

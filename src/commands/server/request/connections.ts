@@ -45,7 +45,10 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       options: Object.keys(STATES),
       summary: 'Only connections in this state (default open)',
     }),
-    'filter-user': optionalTextFlag('USER', 'Only connections of this user'),
+    'filter-user': optionalTextFlag(
+      'USER',
+      'Only connections of this user; in operator mode, its public key',
+    ),
     'filter-account': optionalTextFlag('ACCOUNT', 'Only connections of this account'),
     'filter-subject': optionalTextFlag(
       'SUBJECT',

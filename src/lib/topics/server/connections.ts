@@ -5,6 +5,7 @@ import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {objectType} from '#core/expression/types.ts'
 import {Flags, optionalTextFlag} from '#core/flags/flags.ts'
+import {overlap} from '#core/message/subject.ts'
 import {bytes, number, span} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {join} from '#core/output/sanitize.ts'
@@ -41,7 +42,10 @@ type State = keyof typeof STATES
 export const connectionFlags = {
   sort: sortFlag(SORTS, 'subs'),
   subject: optionalTextFlag('SUBJECT', 'Only connections with a subscription to this subject'),
-  username: optionalTextFlag('USER', 'Only connections of this user'),
+  username: optionalTextFlag(
+    'USER',
+    'Only connections of this user; in operator mode, its public key',
+  ),
   state: Flags.option({options: Object.keys(STATES) as State[]})({
     summary: 'Open connections, closed ones, or both (default open)',
   }),
@@ -58,6 +62,7 @@ type Criteria = {
   'closed-reason'?: string
   account?: string
   filter?: string
+  archive?: string
 }
 
 type Options = Criteria & {
@@ -98,10 +103,14 @@ function selectConnections(options: Criteria) {
   if (reason && state === 'open') {
     throw new UsageError('--closed-reason needs --state closed or all')
   }
+  if (options.archive && state !== 'open') {
+    throw new UsageError('an archive has no closed connections', 'omit --state and --closed-reason')
+  }
 
   const condition = filter === undefined ? undefined : compileCondition(filter)
 
   const matches = (connection: Json, server: ServerInfo): boolean => {
+    if (options.archive && !matchesArchived(connection, options)) return false
     const hasReason = !reason || conform(connection.reason, '').toLowerCase().includes(reason)
     if (!condition) return hasReason
 
@@ -123,6 +132,24 @@ function selectConnections(options: Criteria) {
     matches,
     condition,
   }
+}
+
+/** Archives of the Go client have the details of subscriptions, and no users. */
+const SUBSCRIPTIONS = {subscriptions_list: [''], subscriptions_list_detail: [{subject: ''}]}
+
+/** The filters that a running server applies itself. */
+function matchesArchived(connection: Json, {username, subject}: Criteria): boolean {
+  if (username && connection.authorized_user !== username) return false
+  if (!subject) return true
+  const {subscriptions_list: list, subscriptions_list_detail: details} = conform(
+    connection,
+    SUBSCRIPTIONS,
+  )
+  const subjects = [...list, ...details.map((one) => one.subject)]
+  if (connection.subscriptions && subjects.length === 0) {
+    throw new UsageError('--subject: the archive does not have the subscriptions of connections')
+  }
+  return subjects.some((one) => overlap(one, subject))
 }
 
 type Row = ReturnType<typeof toConnectionRow>
@@ -190,6 +217,7 @@ export function connectionReport(
     const found = topRows<Row & {whole?: ConnectionRecord}>({...order, top})
     const totals = {count: 0, ...integers(...SUMS)}
     const servers = new Map<string, {server: string; cluster: string; connections: number}>()
+    let hasUsers: boolean | undefined
 
     await ask(
       'CONNZ',
@@ -202,6 +230,7 @@ export function connectionReport(
         }
 
         for (const given of conform(data.connections, [{}]) as Json[]) {
+          hasUsers ||= Boolean(given.authorized_user)
           if (!matches(given, server)) continue
           const row = toConnectionRow(given, server, data.now)
           found.add(json ? {...row, whole: {...(given as Connection), server}} : row)
@@ -213,6 +242,10 @@ export function connectionReport(
         if (own.connections > 0) servers.set(server.id, own)
       },
     )
+
+    if (options.archive && options.username && hasUsers === false) {
+      throw new UsageError('--username: the archive does not have the users of connections')
+    }
 
     const warnings: string[] = []
     condition?.confirm(

@@ -98,7 +98,7 @@ export abstract class ReplicaCheck extends NatsCommand {
       return flags.monitor ? markUnchecked(group, answered) : group
     }
 
-    const {histories, answered, faults, lost, unchecked} = await sampleReplicas(servers, {
+    const {histories, answered, faults, lost, unchecked, absent} = await sampleReplicas(servers, {
       read: (answer) => kind.read(answer).filter(isSelected),
       expected,
       needsAnother: (sample, names) =>
@@ -138,6 +138,7 @@ export abstract class ReplicaCheck extends NatsCommand {
       const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
       throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
     }
+    if (differing.length === 0) requireAllServers(shown, absent, answered.size)
     if (isEmpty) this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
     if (differing.length === 0) return shown
 

@@ -1,11 +1,14 @@
 import {delay} from '#core/base/timer.ts'
-import {type Answer, type AnswerFault, mayBeTooLarge} from '#core/system-api/answer.ts'
+import {type Answer, type AnswerFault, mayBeTooLarge, NO_ANSWER} from '#core/system-api/answer.ts'
+import {conform} from '#core/system-api/conform.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
 import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
 
 /** Before each further sample. Most differences end at once, but a busy replica gets 3 seconds. */
 const PAUSES_MS = [100, 200, 400, 800, 1500]
+
+const META = {leader: '', cluster_size: 0, replicas: [{name: ''}]}
 
 type Options = {
   /** Returns the replicas to compare. */
@@ -18,7 +21,7 @@ type Options = {
 
 /** Reads the replicas from all servers, and again for some seconds while they differ. */
 export async function sampleReplicas(servers: Servers, {read, expected, needsAnother}: Options) {
-  const {samples, answered, faults, unchecked} = await readSamples(servers, read, expected)
+  const {samples, answered, faults, unchecked, absent} = await readSamples(servers, read, expected)
   const histories = new Map<string, History>([...samples].map(([key, sample]) => [key, [sample]]))
   let lost: AnswerFault[] = []
 
@@ -40,15 +43,23 @@ export async function sampleReplicas(servers: Servers, {read, expected, needsAno
     }
   }
 
-  return {histories: [...histories.values()], answered, faults, lost, unchecked}
+  return {histories: [...histories.values()], answered, faults, lost, unchecked, absent}
 }
 
 async function readSamples(servers: Servers, read: Options['read'], expect?: number) {
   const answered = new Set<string>()
   const reports: ReplicaReport[][] = []
+  let leaderless = conform({}, META)
   const outcome = await servers.ask({kind: 'JSZ', options: ALL_REPLICAS, expect}, (answer) => {
     answered.add(answer.server.name)
     reports.push(read(answer))
+    const meta = conform(answer.data.meta_cluster, META)
+    if (!meta.leader && meta.cluster_size > 0) leaderless = meta
   })
-  return {...outcome, answered, samples: groupReplicas(reports.flat())}
+
+  // A server that has started without its cluster reports itself as the only replica.
+  const names = leaderless.replicas.map(({name}) => name).filter((name) => !answered.has(name))
+  const length = Math.max(names.length, leaderless.cluster_size - answered.size)
+  const absent = Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
+  return {...outcome, answered, absent, samples: groupReplicas(reports.flat())}
 }

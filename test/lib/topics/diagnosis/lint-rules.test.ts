@@ -145,6 +145,8 @@ function adviceOf(rule: StreamCheckName, change: Change, version = '2.15.0') {
   return completeAdvice(findProblems(setup, [rule], IDLE)[0]!, setup, version)
 }
 
+const PAIR = {name: 'C1', leader: 'N1', replicas: [{name: 'N2', current: true}]}
+
 /** Problems of each rule, with the evidence and the commands that fix them. */
 const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
   [
@@ -190,6 +192,7 @@ const FOUND: [StreamCheckName, Change, evidence: string, ...fix: string[]][] = [
     },
     'has an outdated replica: N2, 1,000 operations behind',
   ],
+  ['missing-replicas', {config: {num_replicas: 3}, cluster: PAIR}, 'has 2 of its 3 replicas'],
   [
     'stuck-moves',
     {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2', offline: true}]}}},
@@ -514,6 +517,8 @@ const HEALTHY: [StreamCheckName, Change][] = [
     },
   ],
   ['stuck-moves', {cluster: {name: 'C1', leader: 'N1', desired: {replicas: [{name: 'N2'}]}}}],
+  ['missing-replicas', {config: {num_replicas: 2}, cluster: PAIR}],
+  ['missing-replicas', {config: {num_replicas: 3}, cluster: {...PAIR, desired: {}}}],
   ['no-client', {}],
   ['no-client', {consumers: [{num_waiting: 0, num_ack_pending: 0}]}],
   [

@@ -21,6 +21,7 @@ import {
   stuckMoveWarning,
 } from '#core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted, number, serverClock} from '#core/output/human.ts'
+import {NOT_CHECKED} from '#core/output/layout/findings.ts'
 import {
   hasUnsettled,
   listDownReplicas,
@@ -85,6 +86,10 @@ export const jetstream = defineCheck({
       streams: readLimits(options, 'streams-warn', 'streams-critical'),
       consumers: readLimits(options, 'consumers-warn', 'consumers-critical'),
     }
+    const given = {
+      memory: options['mem-warn'] || options['mem-critical'],
+      storage: options['store-warn'] || options['store-critical'],
+    }
 
     return ready('JetStream', async (target) => {
       const api = await target.jetstream()
@@ -95,7 +100,7 @@ export const jetstream = defineCheck({
       const list = options.replicas ? listReachableStreams : listStreams
       const listing = needsStreams ? await readSettled(() => list(api), hasUnsettled) : undefined
       return merged([
-        checkUsage(info, listing?.items.filter(isOnline), limits),
+        checkUsage(info, listing?.items.filter(isOnline), limits, given),
         ...(options.replicas ? [checkReplicas(listing!, {lag, silence})] : []),
       ])
     })
@@ -114,15 +119,21 @@ type UsageLimits = {
  * Compares the JetStream usage of an account with its limits.
  *
  * @param streams all streams, if their consumers are to be checked
+ * @param given thresholds that are not defaults, so that the user relies on them
  */
 export function checkUsage(
   info: AccountInfo,
   streams: StreamInfo[] | undefined,
   limits: UsageLimits,
+  given: {memory?: number; storage?: number} = {},
 ): CheckVerdict {
   const tiers = listTiers(info)
   const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
+  const unchecked = (['memory', 'storage'] as const)
+    .filter((name) => given[name] && !fullest(usages, name))
+    .map((name) => criticalUnless(true, `${name} ${NOT_CHECKED}: the account has no limit`))
   return merged([
+    {statuses: unchecked, measures: []},
     used('memory', info.memory, fullest(usages, 'memory'), limits.memory, bytes),
     used('storage', info.storage, fullest(usages, 'storage'), limits.storage, bytes),
     used('streams', info.streams, fullest(usages, 'streams'), limits.streams, number),

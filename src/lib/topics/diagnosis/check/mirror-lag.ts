@@ -2,23 +2,20 @@
 // that is 0 while most messages are still in transit.
 import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {readOrigin, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readSettled} from '../thresholds/replicas.ts'
 
 /** The messages of its origin that a mirror lacks; undefined if the two cannot be compared. */
 export async function measureMirrorLag(
   api: JetStreamApi,
   info: StreamInfo,
+  origin: StreamInfo,
   limit: Integer,
 ): Promise<Integer | undefined> {
   const {name, mirror} = info.config
   const isFiltered = mirror?.filter_subject || mirror?.subject_transforms?.length
   const isBeforeStart = mirror?.opt_start_time && info.state.last_seq === 0
   if (isFiltered || isBeforeStart) return undefined
-
-  // The answer waits behind the messages on the same link.
-  const origin = await readOrigin(api, info, mirror, api.timeout / 2)
-  if (!origin) return undefined
 
   const {first_seq: first, last_seq: last, messages} = origin.state
   const countLater = ({state}: StreamInfo) => {

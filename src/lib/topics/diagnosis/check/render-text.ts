@@ -1,6 +1,7 @@
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {bytes, duration, number} from '#core/output/human.ts'
+import {NOT_CHECKED} from '#core/output/layout/findings.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, type Styles, styled, styles, type Text} from '#core/output/sanitize.ts'
 import type {Level, Measure} from '../thresholds/status.ts'
@@ -45,8 +46,8 @@ function inUnit(value: Integer, unit: Measure['unit']): string {
 
 async function renderSummary(results: CheckResult[]): Promise<Text> {
   const rows = results.map(({name = '', item, statuses}) => {
-    const wrong = statuses.filter(({level}) => level !== 'ok').map(({text}) => text)
-    return [name, formatStatus(statuses), item, wrong.join('\n')]
+    const shown = statuses.filter(({level, text}) => level !== 'ok' || text.includes(NOT_CHECKED))
+    return [name, formatStatus(statuses), item, shown.map(({text}) => text).join('\n')]
   })
   const {text} = summarizeResults(results)
   const status = painted(await styles(), findWorstLevel(results.flatMap(({statuses}) => statuses)))

@@ -4,9 +4,10 @@ import {readPattern} from '#core/flags/pattern.ts'
 import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
-import {streamInfo} from '#core/jetstream/api/streams.ts'
+import {readOrigin, streamInfo} from '#core/jetstream/api/streams.ts'
 import {Bucket, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
+import {mirrorProblems} from '#core/jetstream/health/mirror.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -51,10 +52,15 @@ export const stream = defineCheck({
         readSettled(() => streamInfo(api, name), isUnsettled),
       )
       const limit = findLagLimit(info, options)
-      const lag = limit ? await measureMirrorLag(api, info, limit) : undefined
+      // The answer waits behind the messages on the same link.
+      const origin = limit
+        ? await readOrigin(api, info, info.config.mirror, api.timeout / 2)
+        : undefined
+      const lag = limit && origin ? await measureMirrorLag(api, info, origin, limit) : undefined
+      const [problem] = mirrorProblems(info, origin)
       return merged([
         checkLeader(info, options['peer-seen-critical']),
-        monitorStream(info, options, lag),
+        monitorStream(info, options, lag, problem?.evidence),
         checkMove(info),
       ])
     })

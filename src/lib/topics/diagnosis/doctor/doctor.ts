@@ -15,7 +15,7 @@ import type {Servers} from '#core/system-api/servers.ts'
 import {ACCOUNT_CHECKS, LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
 import * as rules from '../system/rules.ts'
 import {formatMetaTitle, formatStreamTitle, readSystem, type System} from '../system/system.ts'
-import {readSettled} from '../thresholds/replicas.ts'
+import {lacksReplicas, readSettled} from '../thresholds/replicas.ts'
 import {findCause} from './cause.ts'
 import {CHECK_REMOTES, listUncheckedRemotes, missingRemotes} from './leaf-nodes.ts'
 import {offlineStreams} from './offline.ts'
@@ -120,6 +120,7 @@ export const CHECKS = {
     'stream-check --unsynced',
     rules.laggingReplicas,
   ),
+  'missing-replicas': fromLintRule('missing-replicas'),
   'stuck-moves': fromLintRule('stuck-moves'),
   moves: {
     severity: 'warning',
@@ -183,6 +184,11 @@ export const CHECKS = {
     'request jetstream',
     rules.wrongFolders,
   ),
+  'store-dir': warning(
+    'Streams in the temporary folder, which a reboot can empty',
+    'request jetstream',
+    rules.temporaryFolders,
+  ),
   versions: warning('Servers of different versions', 'list', rules.differentVersions),
   monitoring: warning(
     'Monitoring pages that every network can reach',
@@ -214,6 +220,9 @@ const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
   api: advise('find the clients that create or list streams and consumers in a loop'),
   clocks: advise('check NTP on these machines'),
   folders: advise('give each server a store_dir of its own, and move old data away'),
+  'store-dir': advise(
+    'stop the server, move the folder jetstream into a permanent one, and set store_dir to that',
+  ),
   versions: advise('finish the upgrade, one server at a time'),
   monitoring: advise('set `http` to an address like 127.0.0.1:8222, or block the port'),
 }
@@ -225,8 +234,9 @@ const GENERAL_ADVICE: {[check in DoctorCheckName]?: Advice} = {
 export const readWholeSystem = (servers: Servers): Promise<System> =>
   readSettled(() => readSystemOnce(servers), hasUnseenReplica)
 
-/** Whether a leader has never seen a member whose server answers: see `isUnsettled`. */
+/** Whether a leader lacks a member, or has never seen one whose server answers: see `isUnsettled`. */
 function hasUnseenReplica({servers, meta, streams}: System): boolean {
+  if (streams.some(({info}) => info && lacksReplicas(info))) return true
   const answered = new Set(servers.map(({name}) => name))
   const peers = [...meta.values(), ...streams].flatMap(({leader, peers}) => (leader ? peers : []))
   return peers.some(({name, silence}) => silence === Infinity && answered.has(name))
@@ -262,7 +272,7 @@ export type Diagnosis = {
 }
 
 /** Checks whose findings are advice, and no problem of a running system. */
-const ADVICE: DoctorCheckName[] = ['moves', 'no-dead-letters']
+const ADVICE: DoctorCheckName[] = ['moves', 'no-dead-letters', 'store-dir']
 
 /** @param options.countsAdvice whether advice is a finding, instead of a note */
 export function diagnose(

@@ -2,7 +2,7 @@ import {quoteForShell} from '#core/base/text.ts'
 import {type AnswerFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from '#core/system-api/answer.ts'
 import {parseAddresses, showAddress} from '#core/system-api/monitoring/addresses.ts'
 import type {Servers} from '#core/system-api/servers.ts'
-import type {StreamCheckName} from '../lint/catalog.ts'
+import {LINT_CHECKS, type StreamCheckName} from '../lint/catalog.ts'
 import {
   formatStreamTitle,
   type RaftGroup,
@@ -52,6 +52,26 @@ export function omitTooLarge(system: System): string[] {
 
   system.faults = system.faults.filter(({server = ''}) => !names.has(server))
   return [...[...names].map((name) => `${name}: ${MAY_BE_TOO_LARGE}`), ...omitUnseen(system, names)]
+}
+
+/**
+ * Names what the flags of `audit gather` have kept out of an archive, if the checks need it.
+ *
+ * @param leftOut the names of those flags, except --cluster
+ */
+export function omitUngathered(system: System, leftOut: string[], checks: string[]): string[] {
+  const remotes = [...system.gateways.values()].flatMap((outbound) => [...outbound.keys()])
+  const parts = [...new Set(remotes)]
+    .filter((name) => !system.servers.some(({cluster}) => cluster === name))
+    .map((name) => `cluster ${name}`)
+
+  const needsStreams = checks.some((name) => name in LINT_CHECKS || name === 'streams')
+  if (needsStreams && system.servers.some(({jetstream}) => jetstream)) {
+    if (leftOut.includes('streams') || leftOut.includes('details')) parts.push('streams')
+    if (leftOut.includes('consumers')) parts.push('consumers')
+  }
+  if (parts.length === 0) return []
+  return [...parts.map((part) => `${part}: not in the archive`), ...omitUnseen(system, new Set())]
 }
 
 /** Leaves out what only the other servers can tell, and returns its names. */

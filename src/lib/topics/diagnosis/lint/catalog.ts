@@ -33,6 +33,7 @@ const ORDER: StreamCheckName[] = [
   'full',
   'mirrors',
   'lagging-replicas',
+  'missing-replicas',
   'stuck-moves',
   'no-client',
   'behind',

@@ -9,6 +9,7 @@ import {streamProblems} from '#core/jetstream/health/stream.ts'
 import {pick} from '#core/system-api/conform.ts'
 import type {Orphan} from '#topics/object/contents.ts'
 import {monitorConsumer, monitorStream} from '../thresholds/monitor.ts'
+import {lacksReplicas} from '../thresholds/replicas.ts'
 import type {CheckVerdict} from '../thresholds/status.ts'
 
 const TRANSFORM = {src: '', dest: ''}
@@ -115,6 +116,7 @@ export type Twin = {
 
 /** A stream with everything that the rules need. */
 export type LintSetup = {
+  lacksReplicas: boolean
   stream: LintedStream
   consumers: Consumer[]
   /** The names of the server's own consumers, which copy messages to mirrors and sources. */
@@ -160,6 +162,7 @@ export function createLintSetup(
 
   return {
     stream: pick(info as unknown as LintedStream, STREAM),
+    lacksReplicas: lacksReplicas(info),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
     sourcing: consumers.filter(({config}) => config.sourcing).map(({name}) => name),
     health: [

@@ -356,6 +356,14 @@ export function wrongFolders({servers, routes, meta}: System): ObjectProblem[] {
   })
 }
 
+/** The server may run on another system. The temporary folder of macOS is `/var/folders/…/T`. */
+const DEFAULT_STORE = /[\\/](tmp|temp|SystemTemp|var\/folders\/.+\/T)[\\/](nats[\\/])?jetstream$/i
+
+export const temporaryFolders = (system: System): ObjectProblem[] =>
+  checkEachServer(system, ({jetstream: {folder} = {folder: ''}}) => {
+    return DEFAULT_STORE.test(folder) && `stores in ${folder}`
+  })
+
 /** The oldest version among the servers of a stream. */
 function findVersion({servers}: Servers, {members}: SystemStream): string {
   const own = servers.filter(({name}) => members.some((member) => member.name === name))

@@ -123,13 +123,14 @@ export function monitorStream(
   info: StreamInfo,
   given: StreamThresholds = {},
   mirrorLag?: Integer,
+  mirrorProblem?: string,
 ): CheckVerdict {
   const {thresholds, problems} = readThresholds(STREAM_THRESHOLDS, info.config, given)
   return merged([
     {statuses: problems, measures: []},
     checkContent(info, thresholds),
     checkPeers('stream', info, thresholds),
-    checkSources(info, thresholds, mirrorLag),
+    checkSources(info, thresholds, mirrorLag, mirrorProblem),
   ])
 }
 
@@ -181,6 +182,7 @@ function checkSources(
   {mirror: reported, sources}: StreamInfo,
   thresholds: StreamThresholds,
   mirrorLag: Integer | undefined,
+  mirrorProblem: string | undefined,
 ): CheckVerdict {
   const mirror = reported && {...reported, lag: greatest(reported.lag ?? 0, mirrorLag ?? 0)}
   const {
@@ -197,7 +199,10 @@ function checkSources(
 
   // The lag of a source that has never connected is not 0, but unknown.
   const unheard = followers.filter((one) => one.silence === Infinity).map(({name}) => name)
-  const statuses = found.filter(({level}) => level !== 'ok' || unheard.length === 0)
+  const statuses = found.filter(
+    ({level}) => level !== 'ok' || (unheard.length === 0 && !mirrorProblem),
+  )
+  if (mirrorProblem) statuses.push(criticalUnless(false, `the mirror ${mirrorProblem}`))
   if (lag && !silence && unheard.length > 0) {
     statuses.push(
       criticalUnless(

@@ -23,7 +23,7 @@ import {
   readFollower,
 } from './status.ts'
 
-type Replicated = {cluster?: ClusterInfo | null; ts?: string}
+type Replicated = {config?: {num_replicas?: number}; cluster?: ClusterInfo | null; ts?: string}
 
 /** The time is in milliseconds. */
 type PeerThresholds = {
@@ -56,9 +56,18 @@ export const isUnsettled = ({cluster}: Replicated): boolean =>
   Boolean(leaderWarning(cluster)) ||
   listPeers(cluster).some(({active, offline, pending}) => active === 0 && !offline && !pending)
 
+/** Before 2.15, this is also true for a moment while replicas are added. */
+export function lacksReplicas({config, cluster}: Replicated): boolean {
+  const others = listPeers(cluster).length
+  // A server that has started without its cluster does not know the group yet.
+  const isKnown = Boolean(cluster?.leader && (cluster.raft_group || others > 0))
+  return isKnown && !cluster?.desired && others + 1 < (config?.num_replicas ?? 1)
+}
+
 /** Servers take seconds for a list with unreachable streams, which raises an alert anyway. */
 export const hasUnsettled = (listing: Listing<Replicated>): boolean =>
-  unreachable(listing).length === 0 && listing.items.some(isUnsettled)
+  unreachable(listing).length === 0 &&
+  listing.items.some((item) => isUnsettled(item) || lacksReplicas(item))
 
 /** Reads a second time if the first answer would raise an alert that may be false. */
 export const readSettled = <T>(read: () => Promise<T>, isDoubtful: (value: T) => boolean) =>

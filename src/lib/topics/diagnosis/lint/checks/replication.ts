@@ -38,6 +38,18 @@ export const REPLICATION_CHECKS = {
     ),
   },
 
+  'missing-replicas': {
+    severity: 'warning',
+    title: 'Streams with too few replicas',
+    why: 'They tolerate fewer failures than their configuration says.',
+    isAboutState: true,
+    find: inStream(({config, cluster}, {lacksReplicas}) => {
+      if (!lacksReplicas) return
+      return [`has ${cluster.replicas.length + 1} of its ${config.num_replicas} replicas`]
+    }),
+    generalAdvice: advise('add a server with JetStream that matches the placement of the stream'),
+  },
+
   'stuck-moves': {
     severity: 'warning',
     title: 'Moves of replicas that are stuck',
