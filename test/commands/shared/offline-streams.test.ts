@@ -60,7 +60,7 @@ test('a stream or consumer that is offline can be deleted', async () => {
     stderr: expect.stringContaining('Really delete Consumer S > K1 (offline, position unknown)?'),
   })
   expect(await run('stream rm GONE')).toMatchObject({
-    stderr: expect.stringContaining('] Really delete Stream GONE?"'),
+    stderr: expect.stringContaining('] Really delete Stream GONE (offline, content unknown)?"'),
   })
   expect(await run('stream rm GONE --dry-run')).toMatchObject({
     stdout: 'Would delete Stream GONE\n',
