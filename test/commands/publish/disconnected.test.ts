@@ -1,4 +1,5 @@
 import type {Socket} from 'node:net'
+import {headers} from '@nats-io/nats-core'
 import {describe, expect, test} from 'vitest'
 import {startProxy} from '#support/proxies/proxy.ts'
 import {connectTo, until} from '#support/servers/client.ts'
@@ -115,6 +116,20 @@ describe('a request without responders', () => {
     })
     expect((await running.whole()).stderr).toContain('1 of 3 requests not answered')
     expect(received).toEqual(['two', 'three'])
+  })
+
+  test('is not repeated if only a header of the reply says so', async () => {
+    const pipe = await startPipe('request busy --send-on newline --timeout 5s')
+    const status = headers()
+    status.set('Status', '503')
+    const service = client.nc.subscribe('busy', {
+      callback: (_, request) => void request.respond('', {headers: status}),
+    })
+    await client.nc.flush()
+    await pipe.writeDuringOutage('two\n')
+    pipe.link.isDown = false
+    await pipe.running.whole()
+    expect(service.getReceived()).toBe(1)
   })
 
   test('fails after --timeout if its service does not come back', async () => {

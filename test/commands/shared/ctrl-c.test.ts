@@ -38,6 +38,22 @@ describe('Ctrl+C stops a script', () => {
     expect(code).toBe(130)
   })
 
+  test.each([
+    'nats job',
+    'nats consumer next JOBS WORKER --command nats-job',
+    'nats stream get JOBS 1 --translate nats-job',
+  ])('if the program of %s dies from it', async (line) => {
+    await nats('stream add JOBS --subjects jobs --defaults')
+    await nats('consumer add JOBS WORKER --pull --defaults')
+    await nats('pub jobs job --count 5 --jetstream')
+    const job = `printf '#!/bin/sh\\necho Subscribing >&2; exec sleep 60' >nats-job; chmod +x nats-job`
+    // Whether its exit or our signal comes first is a matter of chance.
+    for (let i = 0; i < 5; i++) {
+      const {stdout} = await interrupt(`${job}; PATH=$PWD:$PATH ${line}; echo went on`)
+      expect(stdout).not.toContain('went on')
+    }
+  })
+
   test.each(['sh', 'zsh'])('of %s', async (shell) => {
     needProgram(shell)
     expect((await interrupt(`nats ${WAITING}; echo went on`, shell)).stdout).not.toContain(

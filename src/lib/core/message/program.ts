@@ -1,6 +1,7 @@
 import {CliError, UsageError} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'
+import {waitForOwnSignal} from '#core/os/signals.ts'
 import type {Message} from './headers.ts'
 
 /**
@@ -95,8 +96,9 @@ export async function runProgram(
         if (child.exitCode !== null || child.signalCode !== null) end(OUTPUT_LEFT_OPEN)
       }
       options.signal?.addEventListener('abort', abandon, {once: true})
-      child.on('close', (code, signal) => {
+      child.on('close', async (code, signal) => {
         options.signal?.removeEventListener('abort', abandon)
+        await waitForOwnSignal(code, signal)
         end(describeFailure(code, signal))
       })
 

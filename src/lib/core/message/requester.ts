@@ -1,4 +1,4 @@
-import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
+import {createInbox, type Msg, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
 import {RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
@@ -64,6 +64,7 @@ export class Requester {
   private readonly inbox: string
   private count = 0
   private lastSubject = ''
+  private lastReply: Msg | undefined
   /** The subscription of the last request, if it was answered. */
   private subscription: Subscription | undefined
 
@@ -109,7 +110,9 @@ export class Requester {
         return yield* this.requestOnce(request, options)
       } catch (error) {
         const hasNoResponders = (error as CliError).exitCode === ExitCode.NoResponders
-        if (!hasNoResponders || performance.now() + REPEAT_MS > deadline) throw error
+        // A service can send the header `Status: 503`, but `code` comes from the status line.
+        const isUnreceived = hasNoResponders && this.lastReply?.headers?.code === 503
+        if (!isUnreceived || performance.now() + REPEAT_MS > deadline) throw error
       }
       await delay(REPEAT_MS)
     }
@@ -120,7 +123,10 @@ export class Requester {
     const pending = new PendingRequest(this.nc, request, options)
     this.unsubscribe()
     const subscription = this.nc.subscribe(inbox, {
-      callback: (error, msg) => (error ? pending.fail(error) : pending.add(fromMsg(msg))),
+      callback: (error, msg) => {
+        this.lastReply = msg
+        return error ? pending.fail(error) : pending.add(fromMsg(msg))
+      },
     })
 
     try {

@@ -1,7 +1,7 @@
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '#core/base/errors.ts'
-import {MAX_TIMER_MS} from '#core/base/timer.ts'
+import {delay, MAX_TIMER_MS} from '#core/base/timer.ts'
 import {signalState} from './write.ts'
 
 /** How long (ms) an interrupted command may take to drain. */
@@ -58,6 +58,14 @@ export function withDefaultSignals<T>(call: () => T): T {
       for (const listener of listeners) process.on(signal, listener)
     }
   }
+}
+
+/**
+ * Call this when a program has exited. Ctrl+C reaches it and us together, but its exit can be
+ * reported before our own signal, and would then count as a failure.
+ */
+export async function waitForOwnSignal(code: number | null, signal: string | null): Promise<void> {
+  if (code !== 0) await delay(signal === 'SIGINT' || code === CODES.SIGINT ? 50 : 1)
 }
 
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */

@@ -1,4 +1,5 @@
 import {spawn} from 'node:child_process'
+import {once} from 'node:events'
 import {existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
 import {constants, tmpdir} from 'node:os'
 import {dirname, join} from 'node:path'
@@ -7,7 +8,7 @@ import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, describeError, UsageError} from '#core/base/errors.ts'
 import {waitForReaders} from '#core/os/pipe-queue.ts'
 import {defaultEditor, isWindows, shellCommand} from '#core/os/platform.ts'
-import {IGNORES_HANGUP} from '#core/os/signals.ts'
+import {IGNORES_HANGUP, waitForOwnSignal} from '#core/os/signals.ts'
 import {askYes} from './prompt/ask.ts'
 import {shouldAsk} from './prompt/questions.ts'
 import {writeError} from './stdout.ts'
@@ -85,13 +86,11 @@ async function runEditor(editor: string, path: string, onExit: () => void): Prom
   }
 
   process.once('exit', stop)
-  const code = await new Promise<number | string>((resolve, reject) => {
-    child.on('error', reject)
-    child.on('close', (status, signal) => resolve(status ?? signal ?? 'unknown'))
-  }).finally(() => process.removeListener('exit', stop))
+  const [code, signal] = await once(child, 'close').finally(() => process.off('exit', stop))
+  await waitForOwnSignal(code, signal)
   const hint =
     code === NOT_FOUND ? 'set EDITOR to another editor, for example: EDITOR=nano' : undefined
-  if (code !== 0) throw new CliError(`the editor failed (${code}): ${editor}`, {hint})
+  if (code !== 0) throw new CliError(`the editor failed (${code ?? signal}): ${editor}`, {hint})
 }
 
 /** Exit codes of shells. */
@@ -129,10 +128,11 @@ export async function runCommand(
     if (!isWindows && (signal !== 'SIGINT' || !atTerminal)) child.kill(signal)
   })
 
-  return new Promise((resolve, reject) => {
-    child.once('error', (error) => reject(startError(command, error)))
-    child.once('exit', (code, signal) => resolve(code ?? 128 + constants.signals[signal!]))
+  const [code, signal] = await once(child, 'exit').catch((error) => {
+    throw startError(command, error)
   })
+  await waitForOwnSignal(code, signal)
+  return code ?? 128 + constants.signals[signal as NodeJS.Signals]
 }
 
 function startError(command: string, {code, message}: NodeJS.ErrnoException): CliError {

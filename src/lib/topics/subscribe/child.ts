@@ -4,6 +4,7 @@ import spawn from 'cross-spawn'
 import {after, within} from '#core/base/timer.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'
+import {waitForOwnSignal} from '#core/os/signals.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import {isErrorTerminal, isInputTerminal} from '#core/output/terminal.ts'
 
@@ -66,8 +67,9 @@ export function runChild(
       release()
       reject(new Error(START_ERRORS[error.code ?? ''] ?? error.message))
     })
-    child.on('exit', (code, signal) => {
+    child.on('exit', async (code, signal) => {
       release()
+      await waitForOwnSignal(code, signal)
       // A process that it has left in the background keeps its output open.
       void within(COPY_MS, copied).then(() => resolve({code, signal}))
     })

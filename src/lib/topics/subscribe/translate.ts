@@ -1,5 +1,4 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {delay} from '#core/base/timer.ts'
 import {Translation} from '#core/message/program.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -73,18 +72,12 @@ export class TranslatingSink implements MessageSink {
     )
   }
 
-  /** Ctrl+C also kills the program, whose exit can be reported just before our own signal. */
-  private async isInterrupted(): Promise<boolean> {
-    await delay(1)
-    return this.interrupt.aborted
-  }
-
   private async work(): Promise<void> {
     for (let received = this.queue.shift(); received; received = this.queue.shift()) {
       const {message} = received
       const size = message.data.length
       const {stdout, failure} = await this.translation.run(message, this.stop.signal)
-      if (failure && (await this.isInterrupted())) this.stop.abort()
+      if (failure && this.interrupt.aborted) this.stop.abort()
 
       if (this.stop.signal.aborted) {
         this.queue.unshift(received)

@@ -82,6 +82,8 @@ export class Pull implements Listener {
   private readonly waitLimit: WaitLimit
   private readonly lookUp: LookUp
   private readonly outage: Outage
+  private readonly ackWaitMs: number
+  private readonly blockedRequestMs: number
   private subscription: Subscription | undefined
   private requests: PullRequests | undefined
   private sid = -1
@@ -104,6 +106,8 @@ export class Pull implements Listener {
     this.info = info
     this.receiver = receiver
     this.options = options
+    this.ackWaitMs = Number(info.config.ack_wait ?? Infinity) / NS_PER_MS
+    this.blockedRequestMs = Math.min(BLOCKED_REQUEST_MS, this.ackWaitMs / 4)
     this.silence = new Wait(api.connection)
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
@@ -186,8 +190,7 @@ export class Pull implements Listener {
 
   /** Whether the ack wait of a message from that time would end during another request. */
   private isRedeliveryDue(delivered: number): boolean {
-    const ackWait = Number(this.info.config.ack_wait ?? Infinity) / NS_PER_MS
-    return performance.now() + BLOCKED_REQUEST_MS >= delivered + ackWait
+    return performance.now() + this.blockedRequestMs >= delivered + this.ackWaitMs
   }
 
   private get wantsMore(): boolean {
@@ -216,7 +219,7 @@ export class Pull implements Listener {
       timeLeft: Math.min(
         this.waitLimit.left,
         options.drain ? DRAIN_REQUEST_MS : Infinity,
-        options.untilBlocked ? BLOCKED_REQUEST_MS : Infinity,
+        options.untilBlocked ? this.blockedRequestMs : Infinity,
       ),
       maxPayload,
       window,
