@@ -165,7 +165,7 @@ export default class Apply extends NatsCommand {
     }
   }
 
-  private report({change, status, error, deleted}: ApplyOutcome): void {
+  private report({change, status, error, hint, deleted}: ApplyOutcome): void {
     const done = `${DONE[change.action]} ${formatAssetTitle(change)}`
     if (status === 'done' && (change.action === 'delete' || isLoss(change))) {
       this.changes.logDeletion(done)
@@ -173,7 +173,7 @@ export default class Apply extends NatsCommand {
       this.log(done)
     } else if (error !== 'interrupted') {
       // Interrupted changes are only counted, in the final error.
-      this.inform(`${formatAssetTitle(change)}: ${error}`)
+      this.inform(`${formatAssetTitle(change)}: ${error}${hint ? `; ${hint}` : ''}`)
     }
 
     if (deleted) {

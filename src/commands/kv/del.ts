@@ -9,11 +9,12 @@ import {counted} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {checkMarker} from '#topics/kv/check.ts'
 import {checkKey} from '#topics/kv/entry.ts'
-import {inspectKey} from '#topics/kv/removal.ts'
+import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkRevision, deleteKey} from '#topics/kv/write.ts'
 import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
-const PATTERN_HINT = 'give one key; `nats kv purge` takes wildcards, but also removes the history'
+const PATTERN_HINT =
+  'give one key; `nats kv purge` takes wildcards, but also removes the history, and watchers see nothing'
 
 export default class KvDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -54,15 +55,15 @@ export default class KvDel extends NatsCommand {
     if (flags['dry-run']) {
       checkMarker(bucket)
       if (flags.revision !== undefined) await checkRevision(bucket, key, flags.revision)
-      const effect = `${hasValue ? 'delete' : 'write a delete marker for'} key ${name} > ${key}`
+      const effect = `${hasValue ? 'delete' : 'write a delete marker for'} ${describeKey(bucket, key)}`
       return this.changes.preview(effect, {bucket: name, key}, isSeen || 'unknown')
     }
 
-    await this.changes.confirm(`Delete key ${name} > ${key}?`, flags)
+    await this.changes.confirm(`Delete ${describeKey(bucket, key)}?`, flags)
 
     const revision = await deleteKey(bucket, key, flags.revision)
 
-    if (hasValue) this.changes.reportDeletion(`Deleted key ${name} > ${key}`)
+    if (hasValue) this.changes.reportDeletion(`Deleted ${describeKey(bucket, key)}`)
     return {bucket: name, key, revision}
   }
 

@@ -11,7 +11,7 @@ import {hasWildcard} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
 import {checkMarker, checkPurgeable} from '#topics/kv/check.ts'
 import {patternArg, ttl} from '#topics/kv/entry.ts'
-import {inspectKey} from '#topics/kv/removal.ts'
+import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkAllowsTtl, purgeKey, purgeMatching, refuseMirror} from '#topics/kv/write.ts'
 
 export default class KvPurge extends NatsCommand {
@@ -41,7 +41,7 @@ export default class KvPurge extends NatsCommand {
     const api = await this.jetstream()
     const {bucket, revisions, hasValue, isSeen} = await inspectKey(api, name, key, options)
     const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
-    const purged = `key ${bucket.name} > ${key} and its history${count}`
+    const purged = `${describeKey(bucket, key)} and its history${count}`
     const result = {bucket: bucket.name, key}
     if (flags['dry-run']) {
       if (flags.ttl) await checkAllowsTtl(bucket)
@@ -53,7 +53,7 @@ export default class KvPurge extends NatsCommand {
       )
     }
 
-    const question = `Purge key ${bucket.name} > ${key}?`
+    const question = `Purge ${describeKey(bucket, key)}?`
     const announcement = await this.changes.confirmLoss(
       {effect: `purge ${purged}`, question, streams: [bucket.stream]},
       flags,

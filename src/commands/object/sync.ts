@@ -135,17 +135,19 @@ Symbolic links are skipped. Objects whose names lead out of the folder are not d
       reporter.inform('Skipping --delete, because some objects cannot be read')
     }
 
-    const objects = new Map(
-      [...contents.deleted, ...contents.live]
-        .filter(({meta}) => !isExcluded(meta.name))
-        .map((stored) => [stored.meta.name, stored]),
-    )
     const onPartial = (path: string) => {
       if (flags.down && !flags['dry-run'] && isAbandoned(path)) rmSync(path, {force: true})
     }
+    const links: string[] = []
     const files = isFolder(folder)
-      ? await listFiles(folder, reporter, isExcluded, onPartial)
+      ? await listFiles(folder, reporter, isExcluded, onPartial, (name) => links.push(`${name}/`))
       : new Map()
+    const isLinked = (name: string) => links.some((link) => `${name}/`.startsWith(link))
+    const objects = new Map(
+      [...contents.deleted, ...contents.live]
+        .filter(({meta}) => !isExcluded(meta.name) && (flags.down || !isLinked(meta.name)))
+        .map((stored) => [stored.meta.name, stored]),
+    )
     return flags.down
       ? planDownload(api, folder, files, objects, {deleting})
       : planUpload(files, objects, {deleting})

@@ -43,6 +43,15 @@ test('a client library lists the keys of a bucket that is shared as in the guide
   expect(keys).toEqual(['theme'])
 })
 
+test('the restore of an account explains a missing tier', async () => {
+  await add('PLAIN', '--jetstream')
+  await add('TIERED', '--js-tier 3 --js-disk 10MB')
+  await run(push('PLAIN'), push('TIERED'))
+  await run(`kv add K ${as('PLAIN')}`, `backup account saved --force ${as('PLAIN')}`)
+  const {stdout} = await server.nats(`backup restore account saved ${as('TIERED')}`, options)
+  expect(stdout).toContain('limits only for a replica count of 3: set --replicas 3')
+})
+
 test('auth check reports JetStream on the system account, and its command ends that', async () => {
   rewrite(({nats}) => Object.assign(nats.limits, {disk_storage: -1}), 'SYSTEM')
   const check = async () => (await server.nats('auth check', options)).stdout

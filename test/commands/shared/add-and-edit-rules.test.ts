@@ -335,7 +335,7 @@ describe('edit --config finds no difference', () => {
   const consumer = {durable_name: 'C', deliver_policy: 'all', ack_policy: 'explicit'}
 
   test.each([
-    ['stream add --config', {allow_msg_schedules: true}, {ack_wait: 45e9, backoff: [2e9, 9e9]}],
+    ['stream add --config', {allow_msg_schedules: true}, {ack_wait: 1e9, backoff: [2e9, 9e9]}],
     ['stream add --config', {consumer_limits: {max_ack_pending: 7, inactive_threshold: 6e10}}, {}],
     ['apply --yes -f', {subject_delete_marker_ttl: 5e9}, {}],
     ['apply --yes -f', {sources: [{name: 'ORIGIN'}]}, {}],

@@ -34,6 +34,7 @@ test('apply --prune does not delete the copies of what it has created', async ()
 
 test('stream copy warns if it republishes the messages of a source once more', async () => {
   const republish = {src: '>', dest: 'live.>'}
+  await client.createStream('NEWS')
   await client.createStream('FEED', {subjects: [], sources: [{name: 'NEWS'}], republish})
   await nats.fails('stream copy FEED LOUD', 0, 'also republishes to live.>')
   await nats.json('stream copy FEED QUIET --republish-destination other.>')

@@ -63,7 +63,7 @@ test('a stream or consumer that is offline can be deleted', async () => {
     stderr: expect.stringContaining('] Really delete Stream GONE (offline, content unknown)?"'),
   })
   expect(await run('stream rm GONE --dry-run')).toMatchObject({
-    stdout: 'Would delete Stream GONE\n',
+    stdout: 'Would delete Stream GONE (offline, content unknown)\n',
     code: 10,
   })
   expect(await run('stream rm GONE --force')).toMatchObject({code: 0})

@@ -66,7 +66,7 @@ export class Connections {
   target?: string
   /** The context that has the system account, if the command needs that and did not use it. */
   unusedSystemContext?: string
-  /** Says that NATS_URL has overruled the selected context, which matters only after a failure. */
+  /** Says that a variable has overruled the selected context, which matters only after a failure. */
   overruled?: string
   /** Whether the connection with the settings of the command could not be opened. */
   hasFailed = false
@@ -102,8 +102,9 @@ export class Connections {
 
   private async resolveOwn(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
-    if (this.context && settings.server.source.from === 'environment') {
-      const {describeOverruled} = await import('./settings/target.ts')
+    const names = ['server', 'creds', 'nkey', 'jwt', 'user', 'token'] as const
+    if (this.context && names.some((name) => settings[name]?.source.from === 'environment')) {
+      const {describeOverruled} = await import('./overruled.ts')
       const warning = describeOverruled(settings, this.context)
       if (!isContextNamed(this.flags)) this.overruled = warning
       else if (warning) this.options.events.reporter.warn(warning)

@@ -64,6 +64,7 @@ export async function parseWords(
 
     warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []).map(toWarning))
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
+    if (hasEmptyPlacement(command, parsed)) reporter.warn(EMPTY_PLACEMENT)
     if (command.keepsSettings && followsGoClient()) {
       const {dropGoDefaults} = await import('./go-defaults.ts')
       dropGoDefaults(typed, parsed.flags, reporter)
@@ -78,6 +79,13 @@ export async function parseWords(
     throw toUsageError(error as Error, command, {words, tokens, table}, hints?.explainSetting)
   }
 }
+
+const EMPTY_PLACEMENT =
+  'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file'
+
+const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>
+  /^(stream|kv|object):edit$/.test(id) &&
+  raw.some((one) => one.type === 'flag' && /^(tags?|cluster)$/.test(one.flag) && one.input === '')
 
 /** Most lines need not load altered-words.ts. */
 function mayBeAltered(token: Token): boolean {

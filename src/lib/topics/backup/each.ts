@@ -20,7 +20,7 @@ export async function eachStream<T>(
   api: JetStreamApi,
   streams: string[],
   work: (stream: string) => Promise<T>,
-  onFailure: (failure: FailedStream, error: unknown) => void,
+  onFailure: (failure: FailedStream, error: unknown) => void | Promise<void>,
   signal?: AbortSignal,
 ): Promise<BackupOutcome<T>> {
   const outcome: BackupOutcome<T> = {done: [], failed: [], hasEffect: false}
@@ -34,7 +34,7 @@ export async function eachStream<T>(
       const failure = {stream, reason: message}
       outcome.failed.push(failure)
       outcome.hasEffect ||= exitCode === ExitCode.Partial
-      onFailure(failure, error)
+      await onFailure(failure, error)
     }
   }
   return outcome

@@ -144,15 +144,17 @@ export function readDescription(folder: string): BackupDescription {
 }
 
 /**
- * The folders that `account backup` created in a directory, sorted.
+ * The folders that `account backup` created in a directory, sorted. Streams have no dot in their
+ * name. A link without a target counts, so that its restore fails.
  *
  * @throws NotFoundError if it does not exist
  */
 export function backupFolders(directory: string): string[] {
   checkFolder(directory)
   return listEntries(directory)
-    .filter((entry) => entry.isDirectory())
     .map(({name}) => name)
+    .filter((name) => !name.startsWith('.'))
+    .filter((name) => statIfExists(join(directory, name))?.isDirectory() ?? true)
     .sort()
 }
 

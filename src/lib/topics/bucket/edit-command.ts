@@ -1,3 +1,4 @@
+import {followsGoClient} from '#core/base/compat.ts'
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -27,7 +28,8 @@ export abstract class BucketEditCommand extends NatsCommand {
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const change = {...update, ...loss, differences, fixed: []}
     const isChange = differences.length > 0
-    this.log(isChange ? `Would edit ${describeChange(change)}` : 'No difference in configuration')
+    if (isChange) this.log(`Would edit ${describeChange(change)}`)
+    else if (!followsGoClient()) this.log('No difference in configuration')
     const result = {differences, ...toLossRecord(loss), dry_run: true}
     throw new Exit(isChange ? ExitCode.Different : ExitCode.Done, result)
   }

@@ -1,13 +1,14 @@
 import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
+import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {countSubject, infoWithSubject} from '#core/jetstream/read/getter.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {currentValue, noKey} from './read.ts'
 
-/** `revisions` is undefined if the user may not read the state of the bucket. */
+/** `revisions` is undefined if the user may not read the state of the bucket, and for a mirror. */
 type CountedKey = {bucket: Bucket; revisions?: Integer}
 
 /**
@@ -23,6 +24,8 @@ export async function inspectKey(
   {isDryRun, reporter}: {isDryRun?: boolean; reporter: Reporter},
 ): Promise<CountedKey & {hasValue: boolean; isSeen: boolean}> {
   const {bucket, revisions} = await countRevisions(api, name, key)
+  // A mirror does not show what its origin has.
+  if (bucket.info?.config.mirror) return {bucket, hasValue: true, isSeen: false}
   try {
     if (revisions === 0) throw noKey(bucket, key)
     const value = isDryRun && (await api.optional((api) => currentValue({...bucket, api}, key)))
@@ -33,6 +36,14 @@ export async function inspectKey(
     reporter.notice(hint ? `${error.message}; ${hint}` : error.message)
     return {bucket, revisions, hasValue: false, isSeen: true}
   }
+}
+
+/** `key CONFIG > theme`. A mirror passes a deletion on to its origin. */
+export function describeKey({name, info}: Bucket, key: string): string {
+  const mirror = info?.config.mirror
+  if (!mirror) return `key ${name} > ${key}`
+  const origin = formatOrigin({...mirror, name: toBucketName(KV, mirror.name) ?? mirror.name})
+  return `key ${origin} > ${key} (the origin of ${name})`
 }
 
 async function countRevisions(api: JetStreamApi, name: string, key: string): Promise<CountedKey> {

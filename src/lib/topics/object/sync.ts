@@ -41,6 +41,7 @@ export async function listFiles(
   reporter: Reporter,
   isExcluded: IsExcluded = () => false,
   onPartial: (path: string) => void = () => {},
+  onSkipped: (name: string) => void = () => {},
 ): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
@@ -59,6 +60,7 @@ export async function listFiles(
         files.set(name, {path, size, modified})
       } else {
         reporter.inform(`Left out: ${path} is neither a file nor a folder`)
+        onSkipped(name)
       }
     }
   }

@@ -1,8 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {quoteForShell} from '#core/base/text.ts'
 import {formatAddress} from '#core/wire/server.ts'
-import type {SavedContext} from '../context-store/store.ts'
-import {parseServers} from './servers.ts'
 import type {Setting, Settings} from './settings.ts'
 
 const isOverride = (setting: Setting<unknown> | undefined): boolean =>
@@ -22,27 +20,6 @@ export function describeTarget(settings: Settings): string {
   if (prefix && isOverride(prefix)) return `${server}, API ${prefix.value}`
   if (domain && isOverride(domain)) return `${server}, domain ${domain.value}`
   return server
-}
-
-/** A warning if NATS_URL names other servers than the context that the user asked for. */
-export function describeOverruled(
-  {server}: Settings,
-  {name, context}: SavedContext,
-): string | undefined {
-  if (server.source.from !== 'environment' || context.url === '') return undefined
-  const saved = savedAddresses(context.url)
-  const used = server.value.map(formatAddress)
-  if (used.every((address) => saved.includes(address))) return undefined
-  return `NATS_URL takes precedence over context "${name}": using ${used.join(', ')}; unset it to use the context`
-}
-
-/** An invalid URL is no error here, because it is not used. */
-function savedAddresses(url: string): string[] {
-  try {
-    return parseServers(url, 'context').map(formatAddress)
-  } catch {
-    return []
-  }
 }
 
 /**

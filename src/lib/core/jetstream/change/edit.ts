@@ -111,7 +111,8 @@ export async function changeConfig<T extends Json, Info>(
     const {info, differences, forecast, announcement} = await save(config)
     if (announcement) return info
     if (!forecast) {
-      changes.show('No difference in configuration', flags)
+      const isSilent = flags['dry-run'] && followsGoClient()
+      if (!isSilent) changes.show('No difference in configuration', flags)
       return undefined
     }
 

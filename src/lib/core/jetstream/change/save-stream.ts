@@ -27,7 +27,12 @@ import {createStream, toOverwritten, updateStream, updateSubjects} from './send.
 import {checkAddedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
 import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
-import {findOfflineConsumers, findOrphanedConsumers, findStreamWarnings} from './warnings.ts'
+import {
+  findMissingOrigins,
+  findOfflineConsumers,
+  findOrphanedConsumers,
+  findStreamWarnings,
+} from './warnings.ts'
 
 /**
  * Creates a stream or bucket. An existing one with the same configuration is left unchanged.
@@ -56,18 +61,20 @@ export async function addStream(
   const config = needsAccount ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
-  const skipped = existing ? [] : await checkAddedSources(api, title, config)
-  const expired = existing ? [] : await checkMirrorTtl(api, title, config)
+  const checks = existing ? [] : [findMissingOrigins, checkAddedSources, checkMirrorTtl]
+  const [forecast, ...warnings] = await Promise.all([
+    forecastNewStream(api, title, config, existing !== undefined),
+    ...checks.map((check) => check(api, title, config)),
+  ])
   const plan = {
     effect: `create ${title}`,
     operation: existing ? undefined : operation,
     fields: getFields(given),
     warnings: [
       ...findStreamWarnings(title, {...config, ...chooseDuplicateWindow(given)}),
-      ...skipped,
-      ...expired,
+      ...warnings.flat(),
     ],
-    forecast: await forecastNewStream(api, title, config, existing !== undefined),
+    forecast,
   }
   const announcement = await reviewAddition(changes, api, plan, flags)
   if (isKept) return {info: existing, isNew: false}
@@ -151,6 +158,7 @@ export async function editStream(
     ),
     findOrphanedConsumers(api, title, existing, after),
     findOfflineConsumers(api, title, existing, after),
+    findMissingOrigins(api, title, after, before),
     checkAddedSources(api, title, after, existing),
     checkMirrorTtl(api, title, after, {before}),
   ])

@@ -1,8 +1,8 @@
 // Changes that servers accept, but that can hardly be meant.
-import {smallest} from '#core/base/integers.ts'
+import {isInteger, smallest} from '#core/base/integers.ts'
 import {covers} from '#core/message/subject.ts'
-import {bytes, shortList} from '#core/output/human.ts'
-import type {JetStreamApi} from '../api/api.ts'
+import {bytes, shortList, span} from '#core/output/human.ts'
+import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {
   type ConsumerConfig,
   listFilters,
@@ -11,10 +11,16 @@ import {
 } from '../api/consumers.ts'
 import {formatOrigin} from '../api/domains.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {listStoredSubjects, type StreamConfig, type StreamInfo} from '../api/streams.ts'
+import {
+  checkExists,
+  listStoredSubjects,
+  type StreamConfig,
+  type StreamInfo,
+} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
 import {defaultWindow, getsFirstSubjects, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
+import {listAddedOrigins} from '../loss/origins.ts'
 import {findUnlikelyInConsumer, findUnlikelyInStream, isOutside} from './plausibility.ts'
 
 /** Omits the warnings that applied before the change. */
@@ -93,6 +99,31 @@ function checkRedelivery(config: ConsumerConfig): string[] {
   return [
     `${fields.join(' and ')} cannot cause a redelivery with the ack policy none; create the consumer with --ack explicit`,
   ]
+}
+
+export function describeReplacedWait({ack_wait: wait, backoff}: ConsumerConfig) {
+  const first = backoff?.[0]
+  // The values of a file are checked later.
+  if (!isInteger(first) || !isInteger(wait) || wait <= first) return undefined
+  return `the first delay of the backoff (${span(first)}) replaces the ack_wait of ${span(wait)}, so longer jobs are redelivered; raise that delay, or remove the backoff`
+}
+
+/** @param planned the streams that the same command creates */
+export async function findMissingOrigins(
+  api: JetStreamApi,
+  title: string,
+  after: StreamConfig,
+  before?: StreamConfig,
+  planned = [after.name],
+): Promise<string[]> {
+  const added = listAddedOrigins(after, before).filter(({external}) => !external?.api)
+  const names = [...new Set(added.map(({name}) => name))].filter((name) => !planned.includes(name))
+  const isMissing = await Promise.all(names.map((name) => checkExists(api, name).catch(isNotFound)))
+  return names
+    .filter((_, i) => isMissing[i])
+    .map(
+      (name) => `${title}: its origin, stream ${name}, does not exist; check the name and domain`,
+    )
 }
 
 export const hasSubjects = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>

@@ -6,9 +6,8 @@ import type {FieldKind, Fields} from './fields.ts'
 /** Fields that earlier servers had, and that their `info --json` printed. */
 const RETIRED = ['template_owner']
 
-/** JSON has no comments, so people write `_comment`; editors read `$schema`. */
-const isIgnored = (name: string) =>
-  name === '$schema' || name.startsWith('_') || RETIRED.includes(name)
+/** JSON has no comments, so people write `_comment`, `$comment` or `// …`; editors read `$schema`. */
+export const isCommentKey = (name: string): boolean => /^(_|\/\/|\$(comment|schema)$)/.test(name)
 
 /**
  * Removes the keys of a file that are no settings. With NATS_COMPAT=go, all unknown fields are
@@ -33,7 +32,7 @@ export function dropIgnoredFields(file: Json, all: Fields): {config: Json; dropp
     for (const [written, value] of Object.entries(object)) {
       // Go reads the names in JSON without regard to case.
       const name = followsGoClient() ? written.toLowerCase() : written
-      if (isIgnored(name)) continue
+      if (isCommentKey(name) || RETIRED.includes(name)) continue
 
       const field = Object.hasOwn(fields, name) ? fields[name] : undefined
       if (field) kept[name] = cleanValue(value, field.kind, path + name)

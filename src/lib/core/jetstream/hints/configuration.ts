@@ -13,6 +13,11 @@ export function explainInvalidStream(failure: Failure): string | undefined {
   if (STORES_API.test(description)) {
     return "begin each subject with a prefix, such as 'orders.>'; with no-ack on all subjects, publishers get no acknowledgements, and no bucket or other stream can be added"
   }
+  if (description.includes('detected cycle')) {
+    const flag = 'mirror-domain' in (failure.command.flags ?? {})
+    const domain = flag ? '--mirror-domain DOMAIN' : '{"name":"ORIGIN","domain":"DOMAIN"}'
+    return `it would copy from itself; for an origin of the same name in another domain, name that: ${domain}`
+  }
   if (isUpdate(failure) && IS_FIXED.test(description) && !findBucketKind(stream)) {
     return `this setting needs a new stream: create one with \`nats stream add\`, on subjects that ${stream} does not store`
   }

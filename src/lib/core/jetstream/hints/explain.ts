@@ -10,7 +10,14 @@ import {ErrorCode} from '../api/error-codes.ts'
 import {AckTimeoutError} from '../publish/outcome.ts'
 import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
 import {explainInvalidStream, explainWorkQueue} from './configuration.ts'
-import {type Failure, ifSuccessful, inTime, type RunningCommand} from './failure.ts'
+import {
+  type Failure,
+  ifSuccessful,
+  inTime,
+  isBenchmark,
+  type RunningCommand,
+  USE_OWN_STREAM,
+} from './failure.ts'
 import {explainConsumerLimit, explainFull, explainTier, suggestLimit} from './limits.ts'
 import {explainOverlap, findOverlap, suggestConsumer, suggestStream} from './names.ts'
 import {
@@ -66,6 +73,18 @@ const PUBLISH_HINTS: Record<number, string> = {
     '`nats stream edit STREAM --allow-batch` allows atomic batches',
 }
 
+/** These replace the hints that advise a change to an existing stream. */
+const BENCH_HINTS: Record<number, string> = {
+  [ErrorCode.StreamSubjectOverlap]: 'use a subject or bucket that no other stream stores',
+  [ErrorCode.ConsumerWQMultipleUnfiltered]: USE_OWN_STREAM,
+  [ErrorCode.ConsumerWQConsumerNotUnique]: USE_OWN_STREAM,
+  [ErrorCode.AtomicPublishDisabled]: USE_OWN_STREAM,
+  [ErrorCode.MaximumConsumersLimit]: `use fewer clients, or ${USE_OWN_STREAM}`,
+  [ErrorCode.MaximumStreamsLimit]: `raise the limit of the account; ${SEE_LIMITS}`,
+  [ErrorCode.AccountResourcesExceeded]: `send fewer or smaller messages; ${SEE_LIMITS}`,
+  [ErrorCode.StreamStoreFailed]: 'send fewer or smaller messages, or use a new stream or bucket',
+}
+
 /** "not found" and "is offline", whose descriptions lack the name. */
 const ABOUT_STREAM: number[] = [ErrorCode.StreamNotFound, ErrorCode.StreamOffline]
 const ABOUT_CONSUMER: number[] = [ErrorCode.ConsumerNotFound, ErrorCode.ConsumerOffline]
@@ -97,6 +116,7 @@ export async function explainApiError(
     return
   }
 
+  if (error instanceof ApiError && isBenchmark(command)) error.hint ??= BENCH_HINTS[error.causeCode]
   const request = findFailedRequest(error)
   if (request) return explainRequest(error, request, command)
   if (error instanceof ApiError) {
@@ -110,6 +130,14 @@ export async function explainApiError(
     await explainApiError(cause, command, isMinimal)
     error.hint = cause.hint
   }
+}
+
+/** The hint for a change of `apply`, which has no flags for settings. */
+export async function findApplyHint(error: unknown): Promise<string | undefined> {
+  if (!(error instanceof ApiError)) return undefined
+  error.hint = undefined
+  await explainApiError(error, {id: 'apply'})
+  return error.hint
 }
 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {

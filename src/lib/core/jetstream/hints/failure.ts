@@ -37,5 +37,9 @@ export const RESERVED = 'even an empty stream reserves its whole size limit'
 export const either = (...remedies: (string | false | undefined)[]): string =>
   remedies.filter(Boolean).join(', or ')
 
+export const isBenchmark = ({id}: RunningCommand): boolean => id?.split(':')[0] === 'bench'
+export const USE_OWN_STREAM =
+  'give the benchmark its own stream on an unused subject: nats bench js pub sync SUBJECT --create --stream NAME'
+
 export const isUpdate = ({action}: Failure): boolean => action === 'update'
 export const isRestore = ({action}: Failure): boolean => action === 'restore'

@@ -36,6 +36,7 @@ export function suggestValue(
 ): string | undefined {
   const flag = findFlag(failure, field)
   if (flag) return `set ${flag} ${value}`
+  if (failure.command.id === 'apply') return `set ${field} to ${value}`
   if (!isRestore(failure)) return undefined
 
   const restore =

@@ -13,7 +13,15 @@ import {isOnline} from '../api/offline.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion} from '../api/requirements.ts'
 import {findReservable} from '../api/reservation.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
-import {either, type Failure, ifSuccessful, isRestore, isUpdate, RESERVED} from './failure.ts'
+import {
+  either,
+  type Failure,
+  ifSuccessful,
+  isBenchmark,
+  isRestore,
+  isUpdate,
+  RESERVED,
+} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
 type Backup = {config: StreamConfig; state?: {bytes?: number}}
@@ -124,7 +132,7 @@ function suggestSize(failure: Failure, config: StreamConfig, room: Required<Room
   const storage = config.storage ?? 'file'
   const largest = Math.min(perStream, reservable)
   const makeRoom =
-    perStream <= reservable
+    perStream <= reservable || isBenchmark(failure.command)
       ? 'raise the limit of the account'
       : 'lower the size limit of another stream or bucket, or raise the limit of the account'
   if (largest === 0) {
@@ -159,7 +167,11 @@ function explainUnknown(failure: Failure, isShort: boolean, wanted: number): str
   const change = flag && `${wanted > 0 ? 'lower' : 'set'} ${flag}`
   if (!isShort) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
 
-  const remedy = either(wanted > 0 && change, 'lower the size limit of another stream or bucket')
+  const other = 'lower the size limit of another stream or bucket'
+  const remedy = either(
+    wanted > 0 && change,
+    isBenchmark(failure.command) ? 'raise its limit' : other,
+  )
   return `the account or the server has too little storage left: ${remedy}; ${RESERVED}; ${SEE_LIMITS}`
 }
 
@@ -179,7 +191,7 @@ function explainUsage(failure: Failure, config: StreamConfig, {account, stored}:
 
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
   const remedy = either(
-    flag ? `lower ${flag}` : 'lower the size limit of a stream',
+    flag ? `lower ${flag}` : !isBenchmark(failure.command) && 'lower the size limit of a stream',
     `raise ${findServerLimit(config)} in its configuration`,
   )
   return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}; ${RESERVED}`

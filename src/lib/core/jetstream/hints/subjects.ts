@@ -3,6 +3,7 @@ import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {covers} from '#core/message/subject.ts'
 import {shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
+import {getOwnDomain} from '../api/domains.ts'
 import {isName} from '../api/name.ts'
 import {streamInfo, streamNames} from '../api/streams.ts'
 import {findStreamBySubject} from '../publish/outcome.ts'
@@ -11,6 +12,9 @@ import {inTime} from './failure.ts'
 /** Why a message got no acknowledgement, if the streams of the account explain it. */
 export async function explainMissingAck(api: JetStreamApi, subject: string) {
   const stream = await findStreamBySubject(api, subject, true)
+  if (stream instanceof CliError && (api.isForeign || getOwnDomain(api))) {
+    return `the message may be stored in another domain, although no stream of this one stores "${subject}"; check that before you publish it again, and raise --timeout`
+  }
   if (stream instanceof CliError) {
     return `no stream of this account stores "${subject}", but a subscriber has received the message; ${stream.hint}`
   }

@@ -2,6 +2,7 @@ import {describeError, ExitCode} from '#core/base/errors.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
+import {findApplyHint} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {type Change, type ConsumerChange, isScaled, isStreamChange} from '../plan/change.ts'
 import {fitsReplicas} from './needs.ts'
@@ -17,6 +18,7 @@ export type ApplyOutcome = {
   change: Change
   status: 'done' | 'failed' | 'skipped'
   error?: string
+  hint?: string
   /** Whether another run can succeed. */
   isTemporary?: boolean
   /** Whether it can succeed after other changes of this run. */
@@ -132,6 +134,7 @@ async function attempt(
       change,
       status: 'failed',
       error: describeError(error).message,
+      hint: await findApplyHint(error),
       isTemporary: isTemporary(error),
       isPostponed: canBePostponed(error),
       deleted,

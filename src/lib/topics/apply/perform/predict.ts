@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
+import {findApplyHint} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change, ConsumerChange, StreamChange} from '../plan/change.ts'
 import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
@@ -30,6 +31,7 @@ export async function predictProblems(
       if (!(error instanceof CliError) || api.connection.isClosed()) throw error
       change.problem =
         error instanceof ApiError ? `${error.description} (${error.errCode})` : error.message
+      change.hint = await findApplyHint(error)
       return canBePostponed(error) ? 'postponed' : 'finished'
     }
   }

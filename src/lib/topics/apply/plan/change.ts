@@ -18,6 +18,7 @@ type Planned = Loss & {
   forbidden?: 'prevent_update' | 'prevent_delete'
   /** Why the server will refuse the change. */
   problem?: string
+  hint?: string
 }
 
 export type StreamChange = Planned &

@@ -3,6 +3,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
+import {quoteForShell} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
@@ -12,7 +13,9 @@ import {KV} from '#core/jetstream/bucket/kind.ts'
 import {checkMirrorTtl} from '#core/jetstream/change/mirror-ttl.ts'
 import {checkAddedSources} from '#core/jetstream/change/skipped-sources.ts'
 import {
+  describeReplacedWait,
   findConsumerWarnings,
+  findMissingOrigins,
   findOfflineConsumers,
   findOrphanedConsumers,
   findStreamWarnings,
@@ -20,7 +23,9 @@ import {
 } from '#core/jetstream/change/warnings.ts'
 import {type Difference, differences} from '#core/jetstream/config/fields.ts'
 import {isFixed} from '#core/jetstream/config/fixed.ts'
+import {ownMetadata, SET} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
+import {shortList} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.ts'
@@ -82,6 +87,7 @@ export async function planChanges(
     completeStreams(api, wanted, streams, reporter),
     findLeftovers(api, wanted),
   ])
+  const unmarked: string[] = []
   await forEachConcurrently(
     listAssets(limited, streams),
     CONCURRENCY.requests,
@@ -91,6 +97,11 @@ export async function planChanges(
       const existing =
         consumer === undefined || !info ? info : await ifFound(consumerInfo(api, stream, consumer))
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
+      const title = formatAssetTitle(asset)
+      const planned: Json = compared?.after ?? existing!.config
+      if (ownMetadata(planned)[SET] !== set) unmarked.push(title)
+      const replaced = describeReplacedWait({...planned, ...config})
+      if (replaced) reporter.warn(`${title}: ${replaced}`)
       if (!compared) return
       for (const warning of await findWarnings(api, compared, wanted, streams, parent)) {
         reporter.warn(warning)
@@ -104,6 +115,11 @@ export async function planChanges(
       changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
     },
   )
+  if (set !== undefined && unmarked.length > 0) {
+    reporter.warn(
+      `not in set ${set}, so --prune will not delete them: ${shortList(unmarked.sort()).join(', ')}. To adopt one, edit it with --metadata ${quoteForShell(`${SET}=${set}`)}, and repeat its other metadata`,
+    )
+  }
   if (prune) changes.push(...(await findObsolete(api, wanted, set!, changes)))
   await protectAffected(api, changes, wanted, streams)
   await markOverlaps(api, changes)
@@ -188,6 +204,7 @@ async function findWarnings(
     ...findStreamWarnings(title, change.after, change.before),
     ...orphans,
     ...(info ? await findOfflineConsumers(api, title, info, change.after) : []),
+    ...(await findMissingOrigins(api, title, change.after, change.before, [...wanted.keys()])),
     ...skipped,
     ...expired,
   ]

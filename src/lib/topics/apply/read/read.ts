@@ -1,10 +1,12 @@
 import {dirname, resolve} from 'node:path'
 import {CliError, UsageError} from '#core/base/errors.ts'
+import {groupBy} from '#core/base/group.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {YamlDocument} from '#core/documents/yaml.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
+import {sameValue} from '#core/jetstream/config/fields.ts'
 import {ownMetadata} from '#core/jetstream/config/metadata.ts'
 import {inputName, readInputText} from '#core/message/stdin.ts'
 import {readNamedBytes} from '#core/os/files.ts'
@@ -100,7 +102,30 @@ export async function readManifests(paths: string[], options: Options): Promise<
     )
   }
 
+  for (const warning of describeOverrides(chosen, paths)) options.reporter.warn(warning)
   return merge(chosen)
+}
+
+/** In a folder, only the order of the names decides which file wins, unless one has its own -f. */
+function describeOverrides(all: Found[], paths: string[]): string[] {
+  const isNamed = ({file}: Found) => paths.some((path) => resolve(path) === resolve(file))
+  const groups = groupBy(all, (one) => `${one.argument} ${formatAssetTitle(one)}`)
+  return [...groups.values()].flatMap((same) =>
+    same.flatMap((later, i) => {
+      const loser = same.slice(0, i).find((earlier) => hasOtherValue(earlier, later))
+      if (!loser || isNamed(later)) return []
+      return `${formatAssetTitle(later)}: ${later.file} overrides ${loser.file}; move it to another folder, or give it its own -f`
+    }),
+  )
+}
+
+function hasOtherValue(earlier: Found, {config, keys = new Map()}: Found): boolean {
+  // Files rarely name the default storage.
+  const old: Json = {storage: 'file', ...earlier.config}
+  return (
+    Object.keys(config).some((field) => field in old && !sameValue(old[field], config[field])) ||
+    [...keys].some(([key, value]) => earlier.keys?.get(key)?.equals(value) === false)
+  )
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */

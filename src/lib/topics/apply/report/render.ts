@@ -111,6 +111,7 @@ function renderDetails(change: Change): string {
     previousOwners && !forbidden && !problem && movedFrom(previousOwners),
     forbidden && `not applied, because ${forbidden} is set`,
     problem && `not possible: ${problem}`,
+    problem && change.hint,
   ].filter(Boolean)
   return parts.length > 0 ? `: ${parts.join('; ')}` : ''
 }

@@ -5,7 +5,7 @@ import {Args, Flags, optionalTextFlag, repeatable, splitList} from '#core/flags/
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {streamNames} from '#core/jetstream/api/streams.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
-import {addConnectionFlags} from '#core/jetstream/hints/explain.ts'
+import {addConnectionFlags, explainApiError} from '#core/jetstream/hints/explain.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import type {Text} from '#core/output/sanitize.ts'
@@ -57,8 +57,9 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const log = (text: Text) => this.log(text)
     /** The streams that are not restored. */
     const lacking = new Set<string>()
-    const report = ({stream, reason}: FailedStream, error: unknown) => {
+    const report = async ({stream, reason}: FailedStream, error: unknown) => {
       lacking.add(tryDescription(join(directory, stream))?.config.name ?? stream)
+      await explainApiError(error, this.ctor, api.isMinimal)
       addConnectionFlags(error, flags, true)
       const {hint} = error as {hint?: string}
       log(
@@ -150,7 +151,7 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
         restored.done = restored.done.filter(({config}) => config.name !== failure.stream)
         result.streams = restored.done
         failed.push(failure)
-        report(failure, error)
+        await report(failure, error)
       }
       if (failed.length === 0) {
         checkQuorum(unconfirmed, result)

@@ -2,7 +2,6 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
-import {shellLine} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {
@@ -17,6 +16,7 @@ import {
   streamInfo,
   streamNames,
 } from '#core/jetstream/api/streams.ts'
+import {USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
@@ -30,8 +30,8 @@ const ATOMIC: Requirement = toRequirement('an atomic batch', 'atomicBatch')
 const FAST: Requirement = toRequirement('a fast batch', 'fastBatch')
 
 const BATCHES = {
-  atomic: {needs: ATOMIC, field: 'allow_atomic', flag: '--allow-batch'},
-  fast: {needs: FAST, field: 'allow_batched', flag: '--allow-fast'},
+  atomic: {needs: ATOMIC, field: 'allow_atomic'},
+  fast: {needs: FAST, field: 'allow_batched'},
 }
 
 /**
@@ -91,7 +91,7 @@ async function checkServer(
 function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
   if (!batch || config[BATCHES[batch].field]) return
   throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
-    hint: `${shellLine`nats stream edit ${config.name} ${BATCHES[batch].flag}`} allows them`,
+    hint: USE_OWN_STREAM,
   })
 }
 

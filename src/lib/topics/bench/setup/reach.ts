@@ -66,7 +66,7 @@ const wrongStream = ({subjects = [], name}: StreamConfig, subject: string): CliE
     `stream ${name} does not store ${subject}; its subjects are ${subjects.join(', ') || 'none'}`,
     {
       exitCode: ExitCode.NoResponders,
-      hint: 'publish to one of them, or create another stream with --create --stream NAME',
+      hint: 'create another stream with --create --stream NAME',
     },
   )
 

@@ -12,7 +12,7 @@ import {
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
-import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
+import {ifSuccessful, USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '#core/jetstream/read/direct-message.ts'
 import {parseMicroseconds} from '#core/jetstream/read/position.ts'
 import {SILENT} from '#core/output/reporter.ts'
@@ -118,9 +118,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
   const {name} = info.config
   const facts = collectFacts(info)
   if (!facts.direct) {
-    throw new CliError(`stream ${name} does not allow direct gets`, {
-      hint: `${shellLine`nats stream edit ${name} --allow-direct`} allows them`,
-    })
+    throw new CliError(`stream ${name} does not allow direct gets`, {hint: USE_OWN_STREAM})
   }
 
   const [filter = '>'] = plan.consumer?.filter ?? []
@@ -197,7 +195,7 @@ async function findConsumer({
   if (!found) {
     throw new NotFoundError(
       `consumer ${name} does not exist in stream ${stream}`,
-      `omit --consumer to create one automatically, or run: ${shellLine`nats consumer add ${stream} ${name} --pull`}`,
+      'omit --consumer to create one automatically',
       async () => didYouMean(name, await consumerNames(api, stream)),
     )
   }

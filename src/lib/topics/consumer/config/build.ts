@@ -1,12 +1,14 @@
 import {UsageError} from '#core/base/errors.ts'
-import {type Integer, minus, times, toInteger} from '#core/base/integers.ts'
+import {type Integer, minus, toInteger} from '#core/base/integers.ts'
 import {metadataMap, splitList} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
+import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {PUSH_FIELDS} from '#core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '#core/jetstream/config/metadata.ts'
+import {span} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
@@ -40,6 +42,11 @@ export function buildConsumer(
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
   dropBackoffFlags(base, options, reporter)
+  const {backoff, 'backoff-min': min = MIN_DELAY, 'backoff-max': max = MAX_DELAY} = options
+  const swapped = `--backoff-min (${span(min)}) is above --backoff-max (${span(max)}), so they are swapped`
+  if (backoff === 'linear' && min > max) reporter.warn(swapped)
+  const replaced = !backoff && describeReplacedWait(base)
+  if (replaced) reporter.warn(replaced)
   return applyOptions(base, options, now)
 }
 
@@ -104,7 +111,8 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
 }
 
 /** In nanoseconds. */
-const MINUTE = 60_000_000_000
+const MIN_DELAY = 60_000_000_000
+const MAX_DELAY = 20 * MIN_DELAY
 
 const BACKOFF_STEPS = 10
 
@@ -123,12 +131,7 @@ export function backoffSteps(
 }
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
-  const {
-    backoff,
-    wait,
-    'backoff-min': min = MINUTE,
-    'backoff-max': max = times(20, MINUTE),
-  } = options
+  const {backoff, wait, 'backoff-min': min = MIN_DELAY, 'backoff-max': max = MAX_DELAY} = options
 
   if (backoff === 'none') {
     // The server set `ack_wait` to the first wait of the backoff.

@@ -54,7 +54,7 @@ export function dropBackoffFlags(
       `${why}, so add --backoff none`,
     )
   }
-  if (!wait || backoff !== 'linear') return
+  if (!wait || backoff !== 'linear' || wait === options['backoff-min']) return
 
   const redundancy = {
     flag: 'wait',

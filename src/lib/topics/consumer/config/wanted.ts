@@ -3,6 +3,7 @@ import {parseDuration} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import type {ConfigFile} from '#core/jetstream/change/edit.ts'
 import type {WantedConsumer} from '#core/jetstream/change/wanted.ts'
+import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {INDIRECT_FLAGS} from '#core/jetstream/config/indirect-flags.ts'
@@ -70,9 +71,11 @@ export function fromFile(
 ): NewConsumer {
   const {config} = file
   const name = consumer || (config.name || config.durable_name ? undefined : file.name)
-  return {
-    config: buildConsumer(reporter, name ? withName(config, name, flags.ephemeral) : config, flags),
-  }
+  const named = name ? withName(config, name, flags.ephemeral) : config
+  const built = buildConsumer(reporter, named, flags)
+  const replaced = flags.backoff && describeReplacedWait(built)
+  if (replaced) reporter.warn(replaced)
+  return {config: built}
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   withFallbacks,
   withVariable,
 } from '#core/flags/flags.ts'
+import {isCommentKey} from '#core/jetstream/config/ignored-fields.ts'
 import {readNamedFile} from '#core/os/files.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -244,8 +245,7 @@ function mergeFields<T extends object>(
 
   const merged = {...defaults} as {[field: string]: unknown}
   for (const [field, value] of Object.entries(given)) {
-    // JSON has no comments, so people write them as fields.
-    if (field === '$schema' || field.startsWith('_')) continue
+    if (isCommentKey(field)) continue
 
     const name = [...path, field].join('.')
     if (!Object.hasOwn(defaults, field)) {
