@@ -8,7 +8,7 @@ export default class Completion extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Install or print shell completion'
   static override description =
-    `Tab then completes commands, flags, values and existing names: contexts, streams, consumers, buckets, keys, objects and subjects. Names come from the server in use and are cached for 10 seconds; lookups time out after 0.4 seconds.
+    `Tab then completes commands, flags, values and existing names: contexts, streams, consumers, buckets, keys, objects and subjects. Names come from the server in use and are cached for 10 seconds; lookups time out after 1.5 seconds, or 0.4 if older names are cached.
 
 --install writes the script to the right place, which its first lines name. Shell aliases work too, in bash after \`complete -F _nats ALIAS\`.`
   static override examples = ['nats completion bash --install', 'eval "$(nats completion bash)"']

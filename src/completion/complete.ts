@@ -107,6 +107,8 @@ export async function findCandidates(
   const kind = findNameKind(node.id, name, helpValue)
   if (kind === 'file') return 'files'
   if (kind === 'folder') return 'folders'
+  const isPath = /^(\.\.?|~)?[/\\]/.test(word)
+  if (isPath && kind !== 'key' && kind !== 'object') return 'files'
   if (kind === 'topic') return select(suggestCommands({...line, node: root}, []), word)
   if (!kind || kind === 'new') return select(commands, word)
 

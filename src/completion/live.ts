@@ -32,8 +32,10 @@ import {type Info, Services, withLabels} from '#topics/service/services.ts'
 import type {NameQuery} from './kinds.ts'
 import type {GivenWords} from './line.ts'
 
-/** Maximum time that the user waits after pressing Tab. */
-const MAX_WAIT_MS = 400
+/** Maximum time that the user waits after pressing Tab. It includes connecting. */
+const MAX_WAIT_MS = 1500
+/** The same if the cache has a name that matches. */
+const CACHED_WAIT_MS = 400
 /** Names in the cache are used without a request for this time. */
 const FRESH_MS = 10_000
 const DAY_MS = 86_400_000
@@ -70,9 +72,11 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   const cached = readCache(file)
   if (cached && cached.age < FRESH_MS) return cached.names
 
+  // Otherwise, the cache of a distant server would never get a new name.
+  const isCached = cached?.names.some((name) => name.toLowerCase().startsWith(word.toLowerCase()))
   const found = new Set<string>()
   const isComplete = await within(
-    MAX_WAIT_MS,
+    isCached ? CACHED_WAIT_MS : MAX_WAIT_MS,
     requestNames(settings, kind, place, found).catch(() => false),
   )
   const names = [...found].filter(Boolean)

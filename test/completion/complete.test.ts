@@ -59,6 +59,9 @@ describe('without names', () => {
     ['object put FILES ', 'files'],
     ['stream add --config=', 'files'],
     ['pub --creds ', 'files'],
+    ['sub a --command ./', 'files'],
+    ['pub --context ../', 'files'],
+    ['stream cat ./', 'files'],
     ['stream add ', []],
   ])('%s', async (line, found) => {
     expect(await complete(line)).toEqual({found, asked: []})

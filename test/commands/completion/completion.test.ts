@@ -2,6 +2,7 @@ import {mkdirSync, readdirSync, statSync, utimesSync, writeFileSync} from 'node:
 import {join} from 'node:path'
 import {beforeAll, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
+import {startDelayingProxy} from '#support/proxies/delay.ts'
 import type {Options} from '#support/run/cli.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
@@ -100,4 +101,15 @@ test('completed names for scripts of the Go client contain no shell code', async
     stdout: 'info\n',
     code: 0,
   })
+})
+
+test('waits for a distant server', async () => {
+  const {url} = await startDelayingProxy(controls, (_, now) => now + 170)
+  // On a busy machine, the lookup may time out.
+  await expect.poll(() => complete(['stream', 'info', '-s', url, 'OR'])).toEqual(['ORDERS'])
+})
+
+test('a key that looks like a path is still completed', async () => {
+  await run.shell('nats kv add PATHS && nats kv put PATHS /etc/a x')
+  await expect.poll(() => complete(['kv', 'get', 'PATHS', '/e'])).toEqual(['/etc/a'])
 })
