@@ -156,3 +156,14 @@ test('kv put reads a value from the terminal, and can be interrupted', async () 
   other.write('\u0003')
   expect((await other.done).code).toBe(130)
 })
+
+test('at 80 columns, kv ls omits the time before it cuts a value', async () => {
+  const {name, kv} = await createBucket()
+  await kv.put('service.checkout.database', 'postgres://db.example/shop')
+  const list = (cols: number) => nats.shownInTerminal(`kv ls ${name} -v --display-value`, {cols})
+
+  const narrow = await list(80)
+  expect(narrow.stdout).toContain('postgres://db.example/shop')
+  expect(narrow.stdout).not.toContain('Created')
+  expect((await list(120)).stdout).toMatch(/Created.*postgres:\/\/db\.example\/shop/s)
+})

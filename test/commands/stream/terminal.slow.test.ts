@@ -152,7 +152,11 @@ describe('stream add at a terminal', () => {
       ['Allow message Roll-ups', `?${ENTER}`],
       ['--allow-rollup: Allow roll-ups', ''],
       ['Allow message Roll-ups', `y${ENTER}`],
+      ['Allow message deletion', `?${ENTER}`],
+      ['"no" sets --deny-delete, which cannot be undone', ''],
       ['Allow message deletion', `n${ENTER}`],
+      ['Allow purging subjects or the entire stream', `?${ENTER}`],
+      ['"no" sets --deny-purge, which cannot be undone', ''],
       ['Allow purging subjects or the entire stream', ENTER],
     ])
 

@@ -424,7 +424,7 @@ async function oneValue(
   if (text === undefined) return undefined
 
   if (flag.type === 'boolean') {
-    if (text === 'true' || text === 'false') return text === 'true'
+    if (/^(true|false)$/i.test(text)) return text.toLowerCase() === 'true'
     document.fault(at, `${key} must be true or false, not ${quote(text)}`)
     return undefined
   }

@@ -139,6 +139,7 @@ export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListO
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
   const table = renderTable(`Contents for bucket '${bucket.name}'`, head, [...rows.values()], {
     shorten: ['Value'],
+    preferredWidth: 32,
     drop: ['Delta', 'Created'],
     key: 'Key',
   })

@@ -76,18 +76,18 @@ export function readIfSaved(name: string): Context | undefined {
 
 /** Finds a context by its name or, like the Go client, by a .json file anywhere. */
 export function findContext(named: string): SavedContext {
-  const text = named.endsWith('.json')
+  const text = /\.json$/i.test(named)
     ? reading(`the context ${quote(named)}`, () => readIfExists(named))
     : undefined
 
   if (text === undefined) {
-    if (/[/\\].*\.json$/s.test(named)) {
+    if (/[/\\].*\.json$/is.test(named)) {
       throw new NotFoundError(`context not found: there is no file ${quote(named)}`)
     }
     return {name: named, path: contextPath(named), context: readContext(named)}
   }
 
-  const name = basename(named, '.json')
+  const name = basename(named).replace(/\.json$/i, '')
   return {
     name,
     path: named,

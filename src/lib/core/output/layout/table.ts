@@ -14,6 +14,8 @@ export type TableOptions = {
   right?: string[]
   /** Columns that may be shortened to fit the terminal, in this order. */
   shorten?: string[]
+  /** They keep this width as long as another column can be omitted. */
+  preferredWidth?: number
   /** Columns that may be omitted if that is not enough, in this order. */
   drop?: string[]
   /** The column that identifies a row. It is shortened last, and only if its cells still differ. */
@@ -159,10 +161,11 @@ function fitWidths(
     )
 
     const isLastTry = dropped === drop.length
+    const least = (!isLastTry && options.preferredWidth) || MIN_CELL_WIDTH
     for (const column of isLastTry ? [...shorten, ...key] : shorten) {
       const width = widths[column]
       if (width === undefined) continue
-      const shortest = Math.max(MIN_CELL_WIDTH, textWidth(head[column]!))
+      const shortest = Math.max(least, textWidth(head[column]!))
       widths[column] = Math.min(width, Math.max(shortest, width - Math.max(0, excess)))
       excess -= width - widths[column]
     }

@@ -35,9 +35,11 @@ export const askName = (): Promise<string> =>
     'CONSUMER: Name of the consumer',
   )
 
+const helpOn = (option: Option) => `--${option}: ${consumerFlags[option].summary}`
+
 /** Asks for the value of a flag, and shows its help for the answer `?`. */
 const askFlag = (question: string, option: Option, initial?: string, check?: AnswerCheck) =>
-  askText(question, `--${option}`, initial, check, `--${option}: ${consumerFlags[option].summary}`)
+  askText(question, `--${option}`, initial, check, helpOn(option))
 
 /**
  * Asks for the deliver subject, also with --defaults. Without one, it is a pull consumer.
@@ -115,11 +117,13 @@ const QUESTIONS: Question[] = [
   {
     option: 'flow-control',
     when: choosesFlow,
-    ask: (option) => askYes('Enable Flow Control, ie --flow-control', `--${option}`),
+    ask: (option) =>
+      askYes('Enable Flow Control, ie --flow-control', `--${option}`, false, helpOn(option)),
   },
   {
     option: 'headers-only',
-    ask: () => askYes('Deliver headers only without bodies', '--no-headers-only'),
+    ask: (option) =>
+      askYes('Deliver headers only without bodies', `--no-${option}`, false, helpOn(option)),
   },
   {option: 'backoff', when: isAcknowledged, ask: askBackoff},
   {
@@ -189,13 +193,10 @@ async function askMaxPending(option: Option, _options: ConsumerOptions, place?: 
 
 /** Also sets the other options of a backoff, unless they are given. */
 async function askBackoff(option: Option, options: ConsumerOptions): Promise<'linear' | undefined> {
-  if (!(await askYes('Add a Retry Backoff Policy', `--${option}`))) return undefined
-  if (
-    (await askChoice('Backoff policy', `--${option}`, choices('linear', 'none'), 'linear')) ===
-    'none'
-  ) {
-    return undefined
-  }
+  const flag = `--${option}`
+  if (!(await askYes('Add a Retry Backoff Policy', flag, false, helpOn(option)))) return undefined
+  const policy = await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')
+  if (policy === 'none') return undefined
 
   const isWait: AnswerCheck = (answer) =>
     readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'

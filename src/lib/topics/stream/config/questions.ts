@@ -77,7 +77,7 @@ const askOne = (
 }
 /** Asks whether to allow what the option denies. */
 const askAllowed = (question: string) => async (option: Option) =>
-  !(await askYes(question, `--no-${option}`, true, helpOn(option)))
+  !(await askYes(question, `--no-${option}`, true, `"no" sets --${option}, which cannot be undone`))
 
 /** All questions, in the order of the Go client. */
 const QUESTIONS = (openApi: OpenApi): Question[] => [

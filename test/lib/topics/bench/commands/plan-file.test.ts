@@ -49,6 +49,16 @@ stages:
     ])
   })
 
+  test.each([
+    ['TRUE', true],
+    ['True', true],
+    ['FALSE', false],
+  ])('reads %s as %s', async (text, create) => {
+    const job = `{kind: js pub sync, subject: b, create: ${text}}`
+    const [stage] = await stagesOf(`stages: [{name: a, jobs: [${job}]}]`)
+    expect(stage!.jobs[0]!.plan.stream!.create ?? false).toBe(create)
+  })
+
   test('an agent reads the same plan from the flags of a job', async () => {
     const [stage] = await stagesOf(`
 defaults: {purge: true, doubleack: true}
