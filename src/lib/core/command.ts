@@ -264,7 +264,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /**
    * Connection settings from flags, variables, the context and defaults.
    *
-   * @param other the name of another context, to which only --timeout and --trace apply
+   * @param other the name of another context; `Connections.loadSettings` says which flags apply
    * @throws NotFoundError (3) if that does not exist
    */
   protected settings(other?: string): Promise<Settings> {

@@ -60,18 +60,15 @@ function invalidLine(bytes: Uint8Array): number {
  * Converts a stream to UTF-8 without a byte order mark. It does not check whether UTF-8 input is
  * valid.
  */
-export async function* toUtf8(
-  input: AsyncIterable<Uint8Array>,
-  name = 'the input',
-): AsyncGenerator<Uint8Array> {
+export async function* toUtf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let decoder: Decoder | undefined
   for await (const {chunk, isFirst} of withWholeStart(input)) {
     const encoding = isFirst ? detectEncoding(chunk) : undefined
     if (encoding && encoding !== 'utf-8') decoder = new TextDecoder(encoding, {fatal: true})
-    if (decoder) yield Buffer.from(decodeUtf16(decoder, chunk, name, true))
+    if (decoder) yield Buffer.from(decodeUtf16(decoder, chunk, 'the input', true))
     else yield isFirst && startsWithMark(chunk) ? chunk.subarray(3) : chunk
   }
-  if (decoder) decodeUtf16(decoder, undefined, name)
+  if (decoder) decodeUtf16(decoder, undefined, 'the input')
 }
 
 const startsWithMark = ([first, second, third]: Uint8Array) =>

@@ -58,9 +58,9 @@ export function largest(values: Iterable<number>, least = 0): number {
   return most
 }
 
-/** The smallest value, at most `most`. */
-export function smallest(values: Iterable<number>, most = Infinity): number {
-  let least = most
+/** The smallest value; Infinity without any. */
+export function smallest(values: Iterable<number>): number {
+  let least = Infinity
   for (const value of values) if (value < least) least = value
   return least
 }

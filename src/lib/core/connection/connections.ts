@@ -119,10 +119,10 @@ export class Connections {
    * @throws NotFoundError (3) if the context does not exist
    */
   loadSettings(name: string): Promise<Settings> {
-    const {timeout, trace, 'minimal-requests': minimal} = this.flags
+    const {timeout, 'minimal-requests': minimal} = this.flags
     const {NATS_TIMEOUT, NATS_READ_ONLY, NATS_MINIMAL_REQUESTS} = process.env
     return this.resolve(
-      {timeout, trace, 'minimal-requests': minimal},
+      {timeout, 'minimal-requests': minimal},
       {NATS_TIMEOUT, NATS_READ_ONLY, NATS_MINIMAL_REQUESTS},
       () => findContext(name),
     )

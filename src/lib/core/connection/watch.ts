@@ -54,10 +54,8 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
 
 type WatchedWork = Omit<LifeEvents, 'closed'> & {
   interrupt?: AbortSignal
-  /** Called regularly, to notice missing responses. An error ends the work. */
+  /** Called four times a second, to notice missing responses. An error ends the work. */
   check?(): unknown
-  /** Milliseconds between the checks. */
-  interval?: number
 }
 
 /**
@@ -70,13 +68,13 @@ export async function whileConnected(
   work: Promise<void>,
   options: WatchedWork,
 ) {
-  const {interrupt, check, interval = 250, ...events} = options
+  const {interrupt, check, ...events} = options
   const {failed, fail} = deferredRejection()
   const closed = () =>
     fail(new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}))
   const stopWatching = watchConnection(connection, {...events, closed})
   const runCheck = async () => check?.()
-  const timer = check && setCheckInterval(() => runCheck().catch(fail), interval)
+  const timer = check && setCheckInterval(() => runCheck().catch(fail), 250)
   let end = () => {}
   const interrupted = new Promise<void>((resolve) => {
     end = resolve

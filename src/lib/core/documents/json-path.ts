@@ -20,14 +20,10 @@ function toStep([, index, quoted, name]: RegExpMatchArray): PathStep {
  * `["odd name"].x`, to a function that returns the values there. `[-1]` is the last element. A
  * leading `$` is allowed, and the first dot is optional.
  *
- * @param where the flag, for errors
  * @throws UsageError for an invalid path
  */
-export function compileJsonPath(
-  path: string,
-  where = '--json-path',
-): (document: unknown) => unknown[] {
-  const steps = parseJsonPath(path, where)
+export function compileJsonPath(path: string): (document: unknown) => unknown[] {
+  const steps = parseJsonPath(path, '--json-path')
   return (document) => followPath(document, steps)
 }
 

@@ -151,7 +151,7 @@ export const OPERATORS: {[operator: string]: Operator} = {
   startsWith: search((text, wanted) => text.startsWith(wanted)),
   endsWith: search((text, wanted) => text.endsWith(wanted)),
   matches: search((text, pattern) => toRegExp(pattern).test(text)),
-  // check.ts uses these for `+` and `-` if it knows the types.
+  // check-arithmetic.ts uses these for `+` and `-` if it knows the types.
   addNumbers,
   addDuration,
 }

@@ -7,10 +7,10 @@ export type Tree =
   | {type: 'value'; value: unknown; pattern?: string; at: number}
   | {type: 'name'; name: string; fallback?: unknown; at: number}
   | {type: 'list'; items: Tree[]; at: number}
-  /** check.ts adds `fallback`, the value of a field that the object omits, and `presence`. */
+  /** The type check adds `fallback`, the value of a field that the object omits, and `presence`. */
   | {type: 'member'; object: Tree; key: Tree; fallback?: unknown; presence?: Presence; at: number}
   | {type: 'unary'; operator: string; operand: Tree; at: number}
-  /** Only from check.ts: an object as it is printed, without default values and second names. */
+  /** Only from the type check: an object as it is printed, without default values and second names. */
   | {type: 'printed'; operand: Tree; at: number}
   | {type: 'binary'; operator: string; left: Tree; right: Tree; onList?: OnList; at: number}
   | {type: 'choice'; test: Tree; yes: Tree; no: Tree; at: number}
@@ -22,7 +22,7 @@ export type Tree =
  */
 export type Presence = {isEnum: boolean}
 
-/** Only from check.ts: called with the result of each search in a list. */
+/** Only from list-search.ts: called with the result of each search in a list. */
 type OnList = (list: unknown[], wanted: unknown, isFound: boolean) => void
 
 /** The precedence of operators. Only `**` is right-associative. */

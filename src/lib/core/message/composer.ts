@@ -1,3 +1,8 @@
+// The constructor fixes the source: the argument, all of stdin, its lines, or its records. `bodies`
+// does all waiting, and loads the decoders before it yields a record that needs them. So `messages`
+// is synchronous. Only it advances `bodiesRead`, which numbers lines and records, skipped ones too.
+// `usesCount` and `ignoredHeaders` only decide about warnings, and never change a message.
+
 import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
@@ -57,10 +62,7 @@ export type DecodedCheck = (message: Message, decoded: unknown) => void
 /** A body from stdin, the JSON of a record, or undefined for the argument. */
 type Body = Buffer | string | undefined
 
-/**
- * Creates the messages of a command line, which is checked before anything is sent. `bodies` reads
- * the input in groups, and `messages` turns each group into messages without waiting.
- */
+/** Creates the messages of a command line, which is checked before anything is sent. */
 export class Composer {
   readonly fromStdin: boolean
   readonly hasOneBody: boolean

@@ -53,7 +53,7 @@ export function encodeHeaders(list: HeaderList | undefined): Buffer | undefined 
 
 const ODD_BYTES = /([\udc80-\udcff]+)/u
 
-/** The bytes of a text from `toText`. */
+/** The bytes of a text from `decodeLosslessly`. */
 export function toBytes(text: string): Buffer {
   if (text.isWellFormed()) return Buffer.from(text)
   return Buffer.concat(

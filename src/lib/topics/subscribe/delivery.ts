@@ -1,3 +1,8 @@
+// A pipeline has one sink: a backup, a worker, or the output. The caller receives into it, and the
+// reception updates `limits`, which this file only checks at the end. A signal or a failed trigger
+// aborts `stop`. However receiving ends, `finish` stops the backup, the worker and the trigger, and
+// it returns a result only after the last message is written and the acknowledger has finished.
+
 import type {Printing} from '#core/codecs/printing.ts'
 import type {Acknowledger} from '#core/jetstream/consume/acknowledger.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'

@@ -65,7 +65,6 @@ export type Settings = {
   tlsfirst: Setting<boolean>
   'minimal-requests'?: Setting<boolean>
   'connection-name': Setting
-  trace: boolean
   /** A user in nsc: the older form of `creds` in contexts. */
   nsc?: Setting
   /** Name of the context in use. */
@@ -151,7 +150,6 @@ export function resolveSettings(
     'js-domain': check('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
     'js-api-prefix': prefix('js-api-prefix'),
     'js-event-prefix': prefix('js-event-prefix'),
-    trace: flags.trace === true,
   }
 }
 

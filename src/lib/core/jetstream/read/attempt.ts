@@ -1,3 +1,8 @@
+// An attempt reads with one consumer. It is opening, open (set by `open`), or ended: the consumer,
+// the timer, the connection and the signal can all call `end`, and the first outcome counts.
+// The plan and the session outlast it. Only `message` advances the position, and never backwards.
+// After the end, its requests fail and its consumer passes on nothing, so it changes neither.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
 import {within} from '#core/base/timer.ts'
@@ -78,9 +83,6 @@ function hasUnread({stream, state, position}: ReadSession, {subjects, start}: Sl
 }
 
 /**
- * Reads with one consumer. After its end, its requests fail and its consumer passes on nothing, so
- * that it cannot change the plan or the session.
- *
  * A read is done at the end of its slice, or when the receiver wants no more. That last message may
  * have been deleted, so `checkEnd` also runs when a count reaches 0:
  *

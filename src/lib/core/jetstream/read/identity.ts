@@ -1,3 +1,7 @@
+// Two things are known of a stream: its `state` at the last check that passed, and the `newest`
+// message that was read (`note`) or that a state has named (`check`). `newest` only moves forward,
+// and a check that throws changes neither. After one refused get, `canGet` stays false.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'

@@ -415,7 +415,7 @@ export function readTextValue(
   })
 }
 
-/** Writes a text so that `readText` returns it again. */
+/** Writes a text so that `readTextValue` returns it again. */
 export const escapeVariables = (text: string): string => text.replace(/\$\{/g, '$$$&')
 
 const UNITS = ['', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']

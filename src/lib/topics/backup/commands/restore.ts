@@ -1,3 +1,7 @@
+// While a restore is planned, a warning is printed at once, and without --json also kept in
+// `warnings`. `withWarningsLast` sets `hasBegun`: from then on, warnings are only kept. It prints
+// each kept one once at the end, also after a failure. Commands remove those that no longer apply.
+
 import {NatsCommand} from '#core/command.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
 import {count, Flags, lossFlags} from '#core/flags/flags.ts'

@@ -1,3 +1,8 @@
+// Each planned message is in the `pool` of all clients, expected by an `inbox`, `delayed`, or
+// handled, and then in `acks` until the server confirms it. Only `request` takes from the pool.
+// A duplicate, and the rest of a request that has ended or is lost, go back to it. So the clients
+// together receive the planned number, even if the server distributes the messages unevenly.
+
 import {NotFoundError} from '#core/base/errors.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {Delivery} from '#core/jetstream/read/protocol/delivery.ts'
@@ -81,13 +86,7 @@ class FetchTimer {
   }
 }
 
-/**
- * Takes messages from a durable consumer that all clients share.
- *
- * A client takes the messages that it requests from the pool, and gives back those that do not
- * arrive. So the clients together receive the planned number, even if the server distributes them
- * unevenly.
- */
+/** Takes messages from a durable consumer that all clients share. */
 class Puller implements Workload, Receiver<void> {
   private readonly options: PullerOptions
   private readonly mode: PullMode

@@ -107,7 +107,6 @@ describe('without flags, variables and context', () => {
       timeout: {value: 5000, source},
       tlsfirst: {value: false, source},
       'connection-name': {value: 'NATS CLI Version 1.2.3', source},
-      trace: false,
     })
   })
 })
