@@ -58,10 +58,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       this.notice(`This needs --force: ${refusal.hint}`)
       return found
     }
-    const recheck = async () => {
-      await check()
-    }
-    const forecast = {...(await check()), recheck}
+    const forecast = {...(await check()), recheck: check}
 
     const plan: LossPlan = {
       effect: `remove peer "${peer}" from Stream ${stream}`,

@@ -21,8 +21,8 @@ const CATCH_UP_MS = 1000
 type Copy = ReturnType<typeof listCopies>[number]
 
 /**
- * Finds the streams and consumers of all accounts that no other running server has in full. Only a running server can
- * report its streams.
+ * Finds the streams and consumers of all accounts that no other running server has in full. Only a
+ * running server can report its streams.
  */
 export async function forecastRemovedServer(
   servers: Servers,

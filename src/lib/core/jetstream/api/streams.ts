@@ -5,7 +5,7 @@ import {type JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
-import {checkComplete, describeMissing, type Listing} from './pages.ts'
+import {checkComplete, describeMissing, type Listing, unreachable} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
 
 export type Transform = {src?: string; dest?: string}
@@ -233,7 +233,7 @@ export async function listReachableStreams(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
-  const missing = new Set(listing.missing)
+  const missing = new Map(unreachable(listing))
   const items = listing.items
     .filter(isObject)
     .map(readStreamInfo)

@@ -27,12 +27,7 @@ import {createStream, toOverwritten, updateStream, updateSubjects} from './send.
 import {checkAddedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnored} from './verify.ts'
 import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
-import {
-  findMissingOrigins,
-  findOfflineConsumers,
-  findOrphanedConsumers,
-  findStreamWarnings,
-} from './warnings.ts'
+import {findHarmedConsumers, findMissingOrigins, findStreamWarnings} from './warnings.ts'
 
 /**
  * Creates a stream or bucket. An existing one with the same configuration is left unchanged.
@@ -156,8 +151,7 @@ export async function editStream(
       {...operation, after: derived},
       flags.interactive ? undefined : existing,
     ),
-    findOrphanedConsumers(api, title, existing, after),
-    findOfflineConsumers(api, title, existing, after),
+    findHarmedConsumers(api, title, existing, after),
     findMissingOrigins(api, title, after, before),
     checkAddedSources(api, title, after, existing),
     checkMirrorTtl(api, title, after, {before}),

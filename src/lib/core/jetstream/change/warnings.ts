@@ -129,47 +129,39 @@ export async function findMissingOrigins(
 export const hasSubjects = (consumer: ConsumerConfig, stream: StreamConfig): boolean =>
   listFilters(consumer).some((filter) => !isOutside(filter, stream))
 
+const NO_SUBJECTS =
+  'these consumers get no new messages, because no remaining subject matches their filter'
+const NO_POSITION =
+  'with fewer replicas, these offline consumers can lose their position, so start their servers first'
+
 /**
- * Warns of the consumers whose filters match only subjects that an update removes.
+ * Warns of the consumers whose filters match only subjects that an update removes, and of offline
+ * ones that fewer replicas can move to another server.
  *
  * @param skipped the consumers that get other filters at the same time
  */
-export async function findOrphanedConsumers(
+export async function findHarmedConsumers(
   api: JetStreamApi,
   title: string,
   {config: before, state}: StreamInfo,
   after: StreamConfig,
   skipped: string[] = [],
 ): Promise<string[]> {
+  if (state.consumer_count === 0) return []
   const isKept = (old: string) => listStoredSubjects(after).some((one) => covers(one, old))
-  if (state.consumer_count === 0 || listStoredSubjects(before).every(isKept)) return []
+  const losesSubjects = !listStoredSubjects(before).every(isKept)
+  const losesReplicas = (after.num_replicas || 1) < (before.num_replicas || 1)
+  const mayMove = losesReplicas && !(await jetstreamHas(api, 'keepsOfflineConsumers'))
+  if (!losesSubjects && !mayMove) return []
 
   const listing = await ifSuccessful(listReachableConsumers(api.asOptional, before.name))
-  const names = (listing?.items ?? [])
+  if (!listing) return []
+  const orphans = listing.items
     .filter(({config}) => hasSubjects(config, before) && !hasSubjects(config, after))
     .map(({name}) => name)
     .filter((name) => !skipped.includes(name))
-  if (names.length === 0) return []
-  return [
-    `${title}: these consumers get no new messages, because no remaining subject matches their filter: ${shortList(names).join(', ')}`,
-  ]
-}
-
-/** Warns of offline consumers that fewer replicas of their stream can move to another server. */
-export async function findOfflineConsumers(
-  api: JetStreamApi,
-  title: string,
-  {config: before, state}: StreamInfo,
-  after: StreamConfig,
-): Promise<string[]> {
-  const hasFewer = (after.num_replicas || 1) < (before.num_replicas || 1)
-  if (!hasFewer || state.consumer_count === 0) return []
-  if (await jetstreamHas(api, 'keepsOfflineConsumers')) return []
-
-  const listing = await ifSuccessful(listReachableConsumers(api.asOptional, before.name))
-  const names = listing ? listUnreachableDurables(listing).map(([name]) => name) : []
-  if (names.length === 0) return []
-  return [
-    `${title}: with fewer replicas, these offline consumers can lose their position, so start their servers first: ${shortList(names).join(', ')}`,
-  ]
+  const offline = mayMove ? listUnreachableDurables(listing).map(([name]) => name) : []
+  const describe = (problem: string, names: string[]) =>
+    names.length > 0 ? [`${title}: ${problem}: ${shortList(names).join(', ')}`] : []
+  return [...describe(NO_SUBJECTS, orphans), ...describe(NO_POSITION, offline)]
 }

@@ -15,9 +15,8 @@ import {checkAddedSources} from '#core/jetstream/change/skipped-sources.ts'
 import {
   describeReplacedWait,
   findConsumerWarnings,
+  findHarmedConsumers,
   findMissingOrigins,
-  findOfflineConsumers,
-  findOrphanedConsumers,
   findStreamWarnings,
   hasSubjects,
 } from '#core/jetstream/change/warnings.ts'
@@ -187,9 +186,7 @@ async function findWarnings(
     .filter(([, {config}]) => 'filter_subject' in config || 'filter_subjects' in config)
     .filter(([, {config}]) => hasSubjects(config, change.after))
     .map(([name]) => name)
-  const orphans = info
-    ? await findOrphanedConsumers(api, title, info, change.after, refiltered)
-    : []
+  const harmed = info ? await findHarmedConsumers(api, title, info, change.after, refiltered) : []
   // A stream that is created again continues its sequences.
   const continued = {...change.after, first_seq: Number(info?.state.last_seq) + 1}
   const skipped =
@@ -202,8 +199,7 @@ async function findWarnings(
   })
   return [
     ...findStreamWarnings(title, change.after, change.before),
-    ...orphans,
-    ...(info ? await findOfflineConsumers(api, title, info, change.after) : []),
+    ...harmed,
     ...(await findMissingOrigins(api, title, change.after, change.before, [...wanted.keys()])),
     ...skipped,
     ...expired,

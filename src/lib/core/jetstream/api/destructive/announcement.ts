@@ -14,7 +14,7 @@ export type Forecast = {
   /** `deletes 5 messages` */
   descriptions: string[]
   /** @throws CliError (8) if the forecast no longer holds */
-  recheck?: () => Promise<void>
+  recheck?: () => Promise<unknown>
 }
 
 export function toForecast(
