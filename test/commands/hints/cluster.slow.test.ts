@@ -25,7 +25,7 @@ describe.each(VERSIONS)('a cluster of servers %s', (version) => {
     expect(await readHint(nats, add('C', '--tag ssd'))).toMatch(/tag ssd .*other --tag,/)
     expect(await readHint(nats, 'kv add C --tags ssd')).toContain('other --tags,')
     expect(await readHint(nats, add('C', '--max-bytes 1GB'))).toBe(
-      'no server has 1.0 GiB of file storage left: lower --max-bytes, or raise max_file_store of the servers',
+      'no server has 1.0 GiB of file storage left: lower --max-bytes, or raise max_file_store of the servers; even an empty stream reserves its whole size limit',
     )
 
     // Each replica counts for the limit of an account, in another way in each version.

@@ -40,13 +40,20 @@ describe('the command in a hint works in a shell', () => {
     ['bench kv get --msgs 5', 3, '--msgs 5'],
     ['bench object get --msgs 2', 3, '--msgs 2'],
     ['bench js ordered --msgs 5 --stream FILLED', 3, '--msgs 5'],
-    ['bench js pub fast orders.a --stream ORDERS --msgs 5', 1, ''],
-    ['bench js pub atomic orders.a --stream ORDERS --msgs 5', 1, ''],
   ])('and then %s works', async (line, code, less) => {
     const hint = await readHint(nats, line, code)
     const command = /nats .*?(?= allows|$)/.exec(hint)![0]
     await expectSuccess(`${command} ${less || '--force'}`)
     await expectSuccess(`nats ${line}`)
+  })
+
+  test.each(['fast', 'atomic'])('bench js pub %s gets a stream of its own', async (mode) => {
+    const before = await nats.json('stream info ORDERS')
+    const hint = await readHint(nats, `bench js pub ${mode} orders.a --stream ORDERS --msgs 5`, 1)
+    const command = /nats .*/.exec(hint)![0].replace(/SUBJECT|NAME/g, mode)
+    await expectSuccess(`${command} --msgs 5`)
+    await expectSuccess(`nats bench js pub ${mode} ${mode} --stream ${mode} --msgs 5`)
+    expect((await nats.json('stream info ORDERS')).config).toEqual(before.config)
   })
 
   test('bench js pub without a mode', async () => {

@@ -23,7 +23,7 @@ testRefusals('server doctor', [
 test('reports no problems for a healthy system', async () => {
   await expect
     .poll(() => system.nats('server doctor'))
-    .toMatchObject({stdout: 'All is well: 3 servers, 2 streams, 43 checks\n', stderr: '', code: 0})
+    .toMatchObject({stdout: 'All is well: 3 servers, 2 streams, 45 checks\n', stderr: '', code: 0})
 })
 
 test('finds servers near their storage limit', async () => {
