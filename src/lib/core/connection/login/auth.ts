@@ -155,7 +155,7 @@ function addFromSettings(
 }
 
 /** Whether other credentials are used instead of those in the URL. */
-function overridesUrl({server, token}: Settings, pair?: UserAndPassword): boolean {
+export function overridesUrl({server, token}: Settings, pair?: UserAndPassword): boolean {
   const rank = rankSources(pair?.user, pair?.password, token)
   const urlRank = rankSources(server)
   return rank < urlRank || (rank === urlRank && pair?.user.source.from === 'context')
