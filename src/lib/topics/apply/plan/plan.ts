@@ -98,7 +98,8 @@ export async function planChanges(
       const compared = compareAsset(asset, existing?.config, config, own, {set, version, parent})
       const title = formatAssetTitle(asset)
       const planned: Json = compared?.after ?? existing!.config
-      if (ownMetadata(planned)[SET] !== set) unmarked.push(title)
+      const owner = ownMetadata(planned)[SET]
+      if (owner !== set) unmarked.push(owner ? `${title} (in set ${owner})` : title)
       const replaced = describeReplacedWait({...planned, ...config})
       if (replaced) reporter.warn(`${title}: ${replaced}`)
       if (!compared) return

@@ -109,23 +109,29 @@ export async function readManifests(paths: string[], options: Options): Promise<
 /** In a folder, only the order of the names decides which file wins, unless one has its own -f. */
 function describeOverrides(all: Found[], paths: string[]): string[] {
   const isNamed = ({file}: Found) => paths.some((path) => resolve(path) === resolve(file))
-  const groups = groupBy(all, (one) => `${one.argument} ${formatAssetTitle(one)}`)
-  return [...groups.values()].flatMap((same) =>
+  return [...groupBy(all, formatAssetTitle)].flatMap(([title, same]) =>
     same.flatMap((later, i) => {
-      const loser = same.slice(0, i).find((earlier) => hasOtherValue(earlier, later))
-      if (!loser || isNamed(later)) return []
-      return `${formatAssetTitle(later)}: ${later.file} overrides ${loser.file}; move it to another folder, or give it its own -f`
+      const rivals = same.slice(0, i).filter(({argument}) => argument === later.argument)
+      if (rivals.length === 0 || isNamed(later)) return []
+      const replaced = same.slice(i + 1).flatMap((other) => [...listValues(other).keys()])
+      const final = [...listValues(later)].filter(([field]) => !replaced.includes(field))
+      const loser = rivals.find((earlier) => {
+        // Files rarely name the default storage.
+        const old = new Map([['storage', 'file'], ...listValues(earlier)])
+        return final.some(([field, value]) => old.has(field) && !sameValue(old.get(field), value))
+      })
+      if (!loser) return []
+      return `${title}: ${later.file} overrides ${loser.file}; move it to another folder, or give it its own -f`
     }),
   )
 }
 
-function hasOtherValue(earlier: Found, {config, keys = new Map()}: Found): boolean {
-  // Files rarely name the default storage.
-  const old: Json = {storage: 'file', ...earlier.config}
-  return (
-    Object.keys(config).some((field) => field in old && !sameValue(old[field], config[field])) ||
-    [...keys].some(([key, value]) => earlier.keys?.get(key)?.equals(value) === false)
-  )
+/** Everything that a later file can override. */
+function listValues({config, keys, preventDelete, preventUpdate}: Found): Map<string, unknown> {
+  const {filter_subject: filter, filter_subjects: filters = filter && [filter], ...rest} = config
+  const values = new Map(Object.entries<unknown>({...rest, filters, preventDelete, preventUpdate}))
+  for (const [key, value] of keys ?? []) values.set(`key ${key}`, value.toString('base64'))
+  return new Map([...values].filter(([, value]) => value !== undefined))
 }
 
 /** Errors and notices are kept until it is known whether the file is configuration. */
