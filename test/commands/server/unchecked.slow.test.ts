@@ -24,6 +24,7 @@ test('a given threshold without a limit is not checked, and keeps the exit code'
   const expected = {code: 0, stdout: expect.stringContaining(text)}
   expect(await app('server check jetstream --store-critical 80')).toMatchObject(expected)
   expect((await app('server check jetstream --mem-warn 50')).stdout).toContain('memory not checked')
+  expect((await app('server check jetstream --streams-warn 9')).stdout).toContain('streams not')
   expect((await app('server check jetstream --mem-warn -1')).stdout).not.toContain('not checked')
 
   const cwd = temporaryFolder()
@@ -110,5 +111,5 @@ test('replicas are not in sync if one of three servers has started', async () =>
   for (const one of servers) await one.stop()
   await leader.restart()
   await sys.fails('server stream-check --unsynced', 9, '1 of 3 servers answered')
-  await sys.fails('server consumer-check', 9, '1 of 3 servers answered')
+  await sys.fails('server consumer-check', 9, '1 of 3 servers answered: peer ')
 })

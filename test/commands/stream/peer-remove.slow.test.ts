@@ -29,6 +29,11 @@ test.each([
   expect(code).toBe(1)
 })
 
+test('the loss is an upper bound if followers are behind', async () => {
+  const {stderr} = await runWithFollowers(`${leader} --dry-run`, [false, false])
+  expect(stderr).toContain('deletes messages, at most 50')
+})
+
 test('one current follower is enough, and so is the leader', async () => {
   for (const {code, stderr} of [
     await runWithFollowers(`${leader} --dry-run`, [true, false], [false, true]),

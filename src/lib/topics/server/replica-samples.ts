@@ -58,7 +58,9 @@ async function readSamples(servers: Servers, read: Options['read'], expect?: num
   })
 
   // A server that has started without its cluster reports itself as the only replica.
-  const names = leaderless.replicas.map(({name}) => name).filter((name) => !answered.has(name))
+  const names = leaderless.replicas
+    .map(({name}) => name.replace(/^Server name unknown.*peerID: (\w+)\)$/, 'peer $1'))
+    .filter((name) => !answered.has(name))
   const length = Math.max(names.length, leaderless.cluster_size - answered.size)
   const absent = Array.from({length}, (_, i) => ({server: names[i], problem: NO_ANSWER}))
   return {...outcome, answered, absent, samples: groupReplicas(reports.flat())}

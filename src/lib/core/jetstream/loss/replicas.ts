@@ -14,7 +14,7 @@ import {
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
-import {type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {listPeers} from '../cluster/cluster-info.ts'
 import {toServerHash} from '../cluster/hash.ts'
@@ -73,7 +73,9 @@ export async function forecastRemovedReplica(
     info = latest
     if (hasOnlyCopy(info.cluster, peer)) {
       const {messages, consumer_count: positions} = info.state
-      return {...describe({messages, positions}), isOnlyCopy: true, info}
+      // A replica that is not current may still have them.
+      const loss = isAlone(info) ? {messages} : atMost(messages, 'messages')
+      return {...describe({...loss, positions}), isOnlyCopy: true, info}
     }
 
     const consumers = await findLostConsumers(api, info, peer)

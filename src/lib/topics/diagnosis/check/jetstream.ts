@@ -89,6 +89,8 @@ export const jetstream = defineCheck({
     const given = {
       memory: options['mem-warn'] || options['mem-critical'],
       storage: options['store-warn'] || options['store-critical'],
+      streams: options['streams-warn'] || options['streams-critical'],
+      consumers: options['consumers-warn'] || options['consumers-critical'],
     }
 
     return ready('JetStream', async (target) => {
@@ -125,22 +127,25 @@ export function checkUsage(
   info: AccountInfo,
   streams: StreamInfo[] | undefined,
   limits: UsageLimits,
-  given: {memory?: number; storage?: number} = {},
+  given: {[name in keyof UsageLimits]?: number} = {},
 ): CheckVerdict {
   const tiers = listTiers(info)
   const usages = tiers.length > 0 ? tiers.map(([, usage]) => usage) : [info]
-  const unchecked = (['memory', 'storage'] as const)
-    .filter((name) => given[name] && !fullest(usages, name))
-    .map((name) => criticalUnless(true, `${name} ${NOT_CHECKED}: the account has no limit`))
+  const check = (name: keyof UsageLimits, share: Share | undefined, show: Show) => {
+    const verdict = used(name, info[name], share, limits[name], show)
+    const unchecked = criticalUnless(true, `${name} ${NOT_CHECKED}: the account has no limit`)
+    const isUnlimited = !share && (name !== 'consumers' || streams?.length)
+    return given[name] && isUnlimited ? {...verdict, statuses: [unchecked]} : verdict
+  }
   return merged([
-    {statuses: unchecked, measures: []},
-    used('memory', info.memory, fullest(usages, 'memory'), limits.memory, bytes),
-    used('storage', info.storage, fullest(usages, 'storage'), limits.storage, bytes),
-    used('streams', info.streams, fullest(usages, 'streams'), limits.streams, number),
-    used('consumers', info.consumers, fullestStream(info, streams), limits.consumers, number),
+    check('memory', fullest(usages, 'memory'), bytes),
+    check('storage', fullest(usages, 'storage'), bytes),
+    check('streams', fullest(usages, 'streams'), number),
+    check('consumers', fullestStream(info, streams), number),
   ])
 }
 
+type Show = (value: Integer) => string
 type Share = {value: Integer; limit: Integer}
 
 const percent = ({value, limit}: Share) => (Number(value) / Number(limit)) * 100
@@ -180,7 +185,7 @@ function used(
   total: Integer | undefined,
   share: Share | undefined,
   limits: CheckLimits,
-  show: (value: Integer) => string,
+  show: Show,
 ): CheckVerdict {
   const value = share ? Number(percent(share).toFixed(2)) : 0
   const unit = show === bytes ? {unit: 'B' as const} : {}
