@@ -81,7 +81,7 @@ export async function parseWords(
 }
 
 const EMPTY_PLACEMENT =
-  'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file'
+  'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
 
 const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>
   /^(stream|kv|object):edit$/.test(id) &&

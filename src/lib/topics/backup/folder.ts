@@ -14,7 +14,13 @@ import {CliError, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {parseDocument} from '#core/documents/json-file.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '#core/jetstream/api/streams.ts'
-import {LOST_AND_FOUND, makeFolder, readNamedFile, statIfExists} from '#core/os/files.ts'
+import {
+  followLink,
+  LOST_AND_FOUND,
+  makeFolder,
+  readNamedFile,
+  statIfExists,
+} from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
 import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
@@ -145,17 +151,21 @@ export function readDescription(folder: string): BackupDescription {
 
 /**
  * The folders that `account backup` created in a directory, sorted. Streams have no dot in their
- * name. A link without a target counts, so that its restore fails.
+ * name. A link counts unless it leads to another of them; without a target, its restore fails.
  *
  * @throws NotFoundError if it does not exist
  */
 export function backupFolders(directory: string): string[] {
   checkFolder(directory)
-  return listEntries(directory)
+  const entries = listEntries(directory).filter(({name}) => !name.startsWith('.'))
+  const folders = entries.filter((entry) => entry.isDirectory()).map(({name}) => name)
+  const follow = (name: string) => followLink(join(directory, name))
+  const known = new Set(['.', ...folders].map(follow))
+  const links = entries
     .map(({name}) => name)
-    .filter((name) => !name.startsWith('.'))
-    .filter((name) => statIfExists(join(directory, name))?.isDirectory() ?? true)
-    .sort()
+    .filter((name) => !known.has(follow(name)))
+    .filter((name) => statIfExists(follow(name))?.isDirectory() ?? true)
+  return [...folders, ...links].sort()
 }
 
 /** Omits the `lost+found` of a volume, but not the backup of a stream with that name. */

@@ -4,9 +4,9 @@ import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {type StreamInfo, streamNames} from '../api/streams.ts'
 import {requestSubjects} from '../api/subject-list.ts'
-import {describeOtherKind} from '../bucket/kind.ts'
+import {describeOtherKind, findBucketKind} from '../bucket/kind.ts'
 import {type Failure, inTime} from './failure.ts'
-import {findFlag} from './settings.ts'
+import {findFlag, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
 export async function suggestStream({api, stream, consumer}: Failure) {
@@ -62,9 +62,9 @@ export async function findOverlap(failure: Failure): Promise<Overlap | undefined
 export function explainOverlap(failure: Failure, overlap?: Overlap): string | undefined {
   const subjects = findFlag(failure, 'subjects')
   if (!subjects) {
-    return (
-      overlap && `change the subjects of stream ${overlap.owner}, so that none overlaps with it`
-    )
+    const own = !findBucketKind(failure.stream) && suggestValue(failure, 'subjects', 'unused ones')
+    if (own || !overlap) return own || undefined
+    return `change the subjects of stream ${overlap.owner}, so that none overlaps with it`
   }
 
   const source = findFlag(failure, 'sources')

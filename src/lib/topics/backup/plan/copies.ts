@@ -2,6 +2,7 @@
 
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {readOrigin, type StreamConfig} from '#core/jetstream/api/streams.ts'
+import {findMissingOrigins} from '#core/jetstream/change/warnings.ts'
 import {shortList} from '#core/output/human.ts'
 import {copiesFrom, sortByNeeds} from '../order.ts'
 import {describeSkipping, hasStarted} from './mirrors.ts'
@@ -21,6 +22,13 @@ export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promi
     const {config} = plan.backup
     const found = [await checkMirror(api, plan, plans)]
     for (const position of plan.sources) found.push(await planSource(api, position, plan, plans))
+
+    if (!found.some(Boolean)) {
+      const planned = configs.map(({name}) => name)
+      warnings.push(
+        ...(await findMissingOrigins(api, `Stream ${config.name}`, config, undefined, planned)),
+      )
+    }
 
     for (const text of new Set(found.filter(Boolean))) {
       const others = sortByNeeds([config], listCopies).filter((other) => other !== config)

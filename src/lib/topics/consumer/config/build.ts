@@ -10,7 +10,7 @@ import {PUSH_FIELDS} from '#core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '#core/jetstream/config/metadata.ts'
 import {span} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {ConsumerOptions} from './flags.ts'
+import {type ConsumerOptions, readDelays} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
 
@@ -41,11 +41,11 @@ export function buildConsumer(
   now = new Date(),
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
+  const {min, max} = readDelays(options)
+  const swapped = `--backoff-min (${span(min)}) is above --backoff-max (${span(max)}), so they are swapped, and delays grow towards ${span(min)}`
+  if (options.backoff === 'linear' && min > max) reporter.warn(swapped)
   dropBackoffFlags(base, options, reporter)
-  const {backoff, 'backoff-min': min = MIN_DELAY, 'backoff-max': max = MAX_DELAY} = options
-  const swapped = `--backoff-min (${span(min)}) is above --backoff-max (${span(max)}), so they are swapped`
-  if (backoff === 'linear' && min > max) reporter.warn(swapped)
-  const replaced = !backoff && describeReplacedWait(base)
+  const replaced = !options.backoff && describeReplacedWait(base)
   if (replaced) reporter.warn(replaced)
   return applyOptions(base, options, now)
 }
@@ -110,10 +110,6 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
   }
 }
 
-/** In nanoseconds. */
-const MIN_DELAY = 60_000_000_000
-const MAX_DELAY = 20 * MIN_DELAY
-
 const BACKOFF_STEPS = 10
 
 /**
@@ -131,7 +127,8 @@ export function backoffSteps(
 }
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
-  const {backoff, wait, 'backoff-min': min = MIN_DELAY, 'backoff-max': max = MAX_DELAY} = options
+  const {backoff, wait} = options
+  const {min, max} = readDelays(options)
 
   if (backoff === 'none') {
     // The server set `ack_wait` to the first wait of the backoff.

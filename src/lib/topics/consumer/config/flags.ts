@@ -228,3 +228,8 @@ export const consumerGroups = {
     'dry-run',
   ],
 }
+
+/** The range of a linear backoff in nanoseconds, by default 1 to 20 minutes. */
+export function readDelays(options: ConsumerOptions) {
+  return {min: options['backoff-min'] ?? 60e9, max: options['backoff-max'] ?? 20 * 60e9}
+}

@@ -1,10 +1,11 @@
 // Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
 
 import {UsageError} from '#core/base/errors.ts'
+import {least} from '#core/base/integers.ts'
 import {dropOrRefuse} from '#core/flags/redundant.ts'
 import {type ConsumerConfig, isPush} from '#core/jetstream/api/consumers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY} from './flags.ts'
+import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY, readDelays} from './flags.ts'
 
 /** Removes the flags of the other mode (push or pull), and of another priority policy. */
 export function dropModeFlags(
@@ -54,7 +55,8 @@ export function dropBackoffFlags(
       `${why}, so add --backoff none`,
     )
   }
-  if (!wait || backoff !== 'linear' || wait === options['backoff-min']) return
+  const {min, max} = readDelays(options)
+  if (!wait || backoff !== 'linear' || wait === least(min, max)) return
 
   const redundancy = {
     flag: 'wait',
