@@ -4,6 +4,7 @@ import {join} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
+import {delay} from '#core/base/timer.ts'
 import {type LocalServer, type ServerOptions, startServer} from './start.ts'
 
 class ClusterNotFormed extends CliError {}
@@ -21,6 +22,8 @@ export type ClusterOptions = ServerOptions & {
    * stopped.
    */
   findPorts?: (count: number) => Promise<number[]>
+  /** How long (ms) to wait after the cluster has formed. */
+  pause?: number
 }
 
 /** A member, with the options to restart it. */
@@ -54,6 +57,7 @@ export async function startCluster(
     try {
       if (started.length < size) throw failure.signal.reason
       await clusterFormed(started, attempt * FORMING_MS, options.signal)
+      await delay(options.pause ?? 0, options.signal)
       return started
     } catch (error) {
       await Promise.all(started.map((server) => server.stop('SIGKILL')))

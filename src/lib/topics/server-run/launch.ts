@@ -24,6 +24,8 @@ import {chooseStore} from './store.ts'
 import {type RestartPolicy, Supervisor} from './supervise.ts'
 
 const RESTART_DELAY_MS = 2000
+/** A leader places no replica on a server before it has its statistics. No monitoring page shows that. */
+const STATISTICS_MS = 1000
 
 type ServerFlags = Omit<Partial<Interfaces.InferredFlags<typeof serverFlags>>, 'json'>
 
@@ -56,7 +58,7 @@ export async function launch(
   const {storage, ...store} = await chooseStore({...given, cluster}, reporter)
   const options = {...given, ...store, ...more}
   const servers = cluster
-    ? await startCluster(cluster, options)
+    ? await startCluster(cluster, {...options, pause: STATISTICS_MS})
     : [{...(await startServer(options)), name}]
 
   const policy = chooseRestartPolicy(flags, restartsByDefault)
