@@ -38,7 +38,7 @@ export default class ObjectSync extends NatsCommand<
 
 Patterns of --exclude are written as in .gitignore: '*.tmp' and node_modules match at any depth, /build and 'docs/**/*.pdf' from DIR on.
 
-Symbolic links are skipped. Objects whose names lead out of the folder are not downloaded. If some files fail, the others are still transferred and the exit code is 9.`
+Symbolic links are skipped, and an upload keeps their objects. Objects whose names lead out of the folder are not downloaded. If some files fail, the others are still transferred and the exit code is 9.`
   static override examples = examples(
     'site FILES',
     `site FILES --delete --exclude '*.tmp'`,
