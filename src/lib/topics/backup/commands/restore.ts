@@ -64,7 +64,8 @@ export abstract class RestoreCommand extends NatsCommand {
     select: (plans: RestorePlan[]) => string[],
   ): Promise<string | undefined> {
     const api = await this.jetstream()
-    for (const warning of await planCopies(api, plans)) this.warn(warning)
+    const later = others.saved.map(({config}) => config.name)
+    for (const warning of await planCopies(api, plans, later)) this.warn(warning)
 
     const repeated = REPEATED.flatMap((name) =>
       [flags[name] ?? []].flat().flatMap((value) => [`--${name}`, String(value)]),

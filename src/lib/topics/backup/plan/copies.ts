@@ -13,8 +13,9 @@ import {describeHole, findOriginEnd, planSource} from './sources.ts'
  * Plans the sources of all streams, and returns the warnings about sources and mirrors.
  *
  * @param plans in the order of the restore
+ * @param later the streams whose backups may be restored next
  */
-export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promise<string[]> {
+export async function planCopies(api: JetStreamApi, plans: RestorePlan[], later: string[]) {
   const configs = plans.map(({backup}) => backup.config)
   const listCopies = (origin: StreamConfig) => configs.filter((one) => copiesFrom(one, origin))
   const warnings: string[] = []
@@ -24,9 +25,8 @@ export async function planCopies(api: JetStreamApi, plans: RestorePlan[]): Promi
     for (const position of plan.sources) found.push(await planSource(api, position, plan, plans))
 
     if (!found.some(Boolean)) {
-      const planned = configs.map(({name}) => name)
       warnings.push(
-        ...(await findMissingOrigins(api, `Stream ${config.name}`, config, undefined, planned)),
+        ...(await findMissingOrigins(api, `Stream ${config.name}`, config, undefined, later)),
       )
     }
 
