@@ -62,8 +62,9 @@ export default class ServerClusterEvacuate extends NatsCommand {
     const isAsking = flags['dry-run'] || !flags.force
     if (isAsking && streams.length > 0) this.changes.show(renderEvacuationPlan(plan), flags)
     const effect = `evacuate server ${server} with ${counted(streams.length, 'stream')}`
+    const forecasts = forecastEvacuation(plan, moving, leader?.server.ver ?? '')
     const announcement = await this.changes.confirmLoss(
-      {effect, streams: [ALL_STREAMS], forecasts: forecastEvacuation(plan, moving), result: plan},
+      {effect, streams: [ALL_STREAMS], forecasts, result: plan},
       flags,
     )
 

@@ -13,13 +13,14 @@ import {
 import {moveFlags, peerArg} from '#core/jetstream/cluster/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '#core/jetstream/cluster/move/peers.ts'
 import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
+import {checkMove} from '#core/jetstream/loss/interest-move.ts'
 import {forecastMove} from '#core/jetstream/loss/replicas.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {
   readonly impact = 'writes'
   static override summary = 'Move a stream and its consumers off a server'
   static override description =
-    'The replica is copied to another server before it is removed, so a stream with one replica keeps its messages. Interest streams and work queues can lose those that consumers gave up on; a warning says so. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
+    'The replica is copied to another server before it is removed, so a stream with one replica keeps its messages. Work queues can lose those that consumers gave up on, and interest streams also unread ones; a warning or refusal says so. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
   static override examples = examples('ORDERS east-2 --force')
   static override args = {stream: streamArg, peer: peerArg}
   static override flags = {all: offerAll, ...moveFlags}
@@ -34,6 +35,10 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const group = streamGroup(api, stream)
     const peer = await pickPeer(group.title, info.cluster, args.peer)
     const begun = {stream, peer, evacuated: false}
+    const hasBegun = isLeaving(info.cluster, peer)
+    const move = {kind: 'evacuate', server: peer} as const
+    const warnings = hasBegun ? [] : checkMove(`Stream ${stream}`, info, move)
+    for (const warning of warnings) this.warn(warning)
 
     const replacement = describeReplacement(info)
     this.notice(`This needs ${replacement}`)
@@ -43,7 +48,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
       flags,
     )
 
-    if (isLeaving(info.cluster, peer)) {
+    if (hasBegun) {
       this.notice(`Stream ${stream} is already leaving "${peer}"`)
     } else {
       await explainNoReplacement(

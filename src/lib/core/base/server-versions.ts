@@ -85,6 +85,12 @@ const BEHAVIOURS = {
   purgesMemoryWithGaps: ['2.15.0'],
   /** A source copies an origin from its start if that was created again, or restored. */
   detectsRecreatedSource: ['2.15'],
+  /** A fault: a new replica of an interest stream can lack unread messages. */
+  losesInterestInMoves: ['2.15.0'],
+  /** It nearly always does, because it starts without the consumers. */
+  movesConsumersLate: ['2.15.1'],
+  /** The first version that was not tried. */
+  mayHaveFixedMoves: ['2.15.5'],
 
   // Reading
   countsPendingFromMiddle: ['2.10.0'],

@@ -3,6 +3,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import type {Answer} from '#core/system-api/answer.ts'
 import {conform} from '#core/system-api/conform.ts'
@@ -10,6 +11,8 @@ import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const STREAM = {
   name: '',
+  config: {retention: '', num_replicas: 0},
+  cluster: {name: ''},
   state: {messages: 0 as Integer, last_seq: 0 as Integer, consumer_count: 0},
   consumer_detail: [{name: '', cluster: {replicas: [{name: ''}]}}],
 }
@@ -43,7 +46,7 @@ export async function forecastRemovedServer(
 
   const {answers} = await collectAnswers(servers, {
     kind: 'JSZ',
-    options: {...STREAMS, consumer: true},
+    options: {...STREAMS, consumer: true, config: true},
     select: {name},
     expect: 1,
   })
@@ -67,7 +70,7 @@ export async function forecastRemovedServer(
     })),
     ...copies
       .filter(({title}) => !lost.has(title))
-      .flatMap((copy) => forecastConsumers(copy, name)),
+      .flatMap((copy) => [...forecastConsumers(copy, name), ...forecastNewReplica(copy)]),
   ]
   return {forecasts, isEmpty: answers.length > 0 && copies.length === 0}
 }
@@ -94,11 +97,17 @@ function forecastConsumers({title, consumer_detail: consumers}: Copy, server: st
   return [{title, stream: ALL_STREAMS, loss, descriptions: [text]}]
 }
 
-function listCopies({data}: Answer) {
+function forecastNewReplica(copy: Copy): Forecast[] {
+  if (!judgeMove(copy, {kind: 'remove'}, copy.version)) return []
+  return [{title: copy.title, stream: ALL_STREAMS, loss: NO_LOSS, descriptions: [MOVE_WARNING]}]
+}
+
+function listCopies({server, data}: Answer) {
   return conform(data.account_details, [ACCOUNT]).flatMap((account) =>
     account.stream_detail.map((stream) => ({
       ...stream,
       title: `Stream ${stream.name} of account ${account.name}`,
+      version: server.ver,
     })),
   )
 }

@@ -10,6 +10,7 @@ import {differences, isZero, sameValue} from '../config/fields.ts'
 import {defaultWindow, deriveStream, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
+import {checkMove} from '../loss/interest-move.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
@@ -116,7 +117,7 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
  * Gives a stream or bucket another configuration.
  *
  * @param flags.interactive whether an editor was open, so that `existing` is outdated
- * @throws as reviewEdit and updateStream; CliError (8) if another client undoes the change at once
+ * @throws as checkMove, reviewEdit and updateStream; CliError (8) if another client undoes the change at once
  */
 export async function editStream(
   changes: ChangeDialog,
@@ -143,6 +144,7 @@ export async function editStream(
     return {info: existing, differences: []}
   }
 
+  const moveWarnings = checkMove(title, existing, {kind: 'edit', after})
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
   const [forecast, ...warnings] = await Promise.all([
     forecastLoss(
@@ -160,7 +162,7 @@ export async function editStream(
     operation,
     fields,
     differences: found,
-    warnings: [...findStreamWarnings(title, after, before), ...warnings.flat()],
+    warnings: [...findStreamWarnings(title, after, before), ...warnings.flat(), ...moveWarnings],
     forecast,
     isBucket: given.bucket !== undefined,
     isOutdated: flags.interactive,

@@ -16,7 +16,7 @@ type Planned = Loss & {
   fixed: string[]
   /** The field of the files that forbids the change. */
   forbidden?: 'prevent_update' | 'prevent_delete'
-  /** Why the server will refuse the change. */
+  /** Why the change is refused, or will be by the server. */
   problem?: string
   hint?: string
 }

@@ -24,6 +24,7 @@ import {type Difference, differences} from '#core/jetstream/config/fields.ts'
 import {isFixed} from '#core/jetstream/config/fixed.ts'
 import {ownMetadata, SET} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
+import {checkMove} from '#core/jetstream/loss/interest-move.ts'
 import {shortList} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {configure} from '../config/configure.ts'
@@ -111,6 +112,7 @@ export async function planChanges(
       }
 
       const change: Change = {...compared, ...(await estimateLoss(api, compared, info))}
+      reviewMove(change, info, reporter)
       if (change.kind === 'consumer') change.isInWorkQueue = parent?.retention === 'workqueue'
       changes.push({...change, forbidden: forbiddenBy(change, ownOrInherited(change, own, wanted))})
     },
@@ -165,6 +167,19 @@ function ownOrInherited(
     endangersConsumers &&
     [...wanted.get(stream)!.consumers.values()].some((inner) => inner.preventDelete)
   return isNeeded ? {...own, preventDelete: true} : own
+}
+
+/** A refused move does not stop the other changes, and `diff` still shows it. */
+function reviewMove(change: Change, info: StreamInfo | undefined, reporter: Reporter): void {
+  if (!info || change.kind !== 'stream' || change.action !== 'update') return
+  try {
+    const move = {kind: 'edit', after: change.after} as const
+    for (const warning of checkMove(formatAssetTitle(change), info, move)) reporter.warn(warning)
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    change.problem = error.message
+    change.hint = error.hint
+  }
 }
 
 type Compared = (StreamOperation | ConsumerOperation) & Pick<Change, 'differences' | 'fixed'>

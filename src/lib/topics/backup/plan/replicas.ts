@@ -33,16 +33,12 @@ export async function adviseOneReplica(
   }
   const live = existing.map(({config}) => config)
   const origins = listSourcedBy([...saved.map(({config}) => config), ...live])
-  const replicated = origins
-    .map(({backup}) => backup.config)
-    .filter(({num_replicas: count = 1}) => count > 1)
+  const raised = origins.filter(({backup}) => (backup.config.num_replicas ?? 1) > 1)
+  const replicated = raised.map(({backup}) => backup.config)
   if (replicated.length === 0) return undefined
   if (!(await jetstreamHas(api, 'detectsRecreatedSource'))) return undefined
 
-  const steps = [repeat(origins, 1)]
-  for (const {name, num_replicas: count} of replicated) {
-    steps.push(['stream', 'edit', name, '--replicas', String(count), '--force'])
-  }
+  const steps = [repeat(origins, 1), ...raised.flatMap(listEdits)]
   // A stream can stop copying when it gets more replicas, until its next leader.
   for (const {name} of replicated.filter(({mirror, sources}) => mirror || sources)) {
     steps.push(['stream', 'cluster', 'step-down', name, '--force'])
@@ -59,10 +55,25 @@ export async function adviseOneReplica(
   const names = shortList(replicated.map(({name}) => name)).join(', ')
   const risk = `after a restore with several replicas, the messages of ${names} may be copied a second time at the next change of a leader`
   const start = `${risk}. To avoid that,`
-  const before = `${start} restore with --replicas 1, and then raise the replicas:${render([], rest)}`
+  const end = raised.some(losesInMove)
+    ? '\nWait until each edit has ended; see "Move an interest stream" in `nats help servers`'
+    : ''
+  const before = `${start} restore with --replicas 1, and then raise the replicas:${render([], rest)}${end}`
   // Existing streams would copy everything once more after a second restore.
   if (listSourcedBy(live).length > 0) return {before, after: risk}
 
-  const after = `${start} repeat the restore before applications start:${render(removals.reverse(), copies)}`
+  const after = `${start} repeat the restore before applications start:${render(removals.reverse(), copies)}${end}`
   return {before, after}
+}
+
+/** New replicas of an interest stream can miss the messages that arrive while they start. */
+const losesInMove = ({backup, consumers}: RestorePlan): boolean =>
+  backup.config.retention === 'interest' && consumers.length > 0
+
+function listEdits(plan: RestorePlan): string[][] {
+  const {name, num_replicas: count} = plan.backup.config
+  const edit = (...flags: string[]) => ['stream', 'edit', name, ...flags, '--force']
+  const raise = edit('--replicas', String(count))
+  if (!losesInMove(plan)) return [raise]
+  return [edit('--retention', 'limits'), raise, edit('--retention', 'interest')]
 }

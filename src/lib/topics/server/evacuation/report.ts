@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
 import {counted, number, shortList} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
@@ -36,6 +37,7 @@ const nameStream = ({stream, account}: Pick<StreamOutcome, 'account' | 'stream'>
 export function forecastEvacuation(
   {server, running, streams}: Evacuation,
   moving: PlacedStream[],
+  version: string,
 ): Forecast[] {
   const toForecast = (title: string, text: string): Forecast => ({
     title,
@@ -54,8 +56,12 @@ export function forecastEvacuation(
           : `it will have only ${peers.length - 1} of ${replicas} replicas`
       return toForecast(nameStream(stream), `${effect}: ${reason}`)
     })
-  // The consumers are not known here.
   for (const placed of moving) {
+    if (judgeMove(placed, {kind: 'evacuate', server}, version)) {
+      forecasts.push(toForecast(nameStream(placed), MOVE_WARNING))
+    }
+
+    // The consumers are not known here.
     const {config, state} = placed
     if (config.retention === 'limits' || state.messages === 0 || state.consumer_count === 0) {
       continue
