@@ -7,8 +7,9 @@ import {startVersionProxy} from '#support/proxies/version.ts'
 import {type Client, connectTo, until} from '#support/servers/client.ts'
 import {type System, startSystem} from '#support/servers/system.ts'
 
-const WARNING = /WARNING: [Ss]tream (\w+)( of account APP)?: moving a replica can delete unread/g
-const REFUSAL = 'would delete unread messages'
+const WARNING =
+  /WARNING: [Ss]tream (\w+)( of account APP)?: adding or moving a replica can delete unread/g
+const REFUSAL = 'would probably delete unread messages'
 const SAFE_WAY = '"Move an interest stream" in `nats help servers`'
 
 let system: System
@@ -99,6 +100,9 @@ test('a nearly certain loss is refused, and changes nothing', async () => {
       expect(stderr).toContain(SAFE_WAY)
     }
   }
+
+  const both = 'stream edit FRESH --tag second --retention limits --force'
+  await nats.fails(both, 1, 'the replicas or the retention in another')
 
   const cwd = temporaryFolder()
   const settings = 'subjects: [fresh.>], retention: interest, num_replicas: 2'

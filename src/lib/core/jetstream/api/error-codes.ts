@@ -64,6 +64,7 @@ export const ErrorCode = {
   NoLimits: 10120,
   ConsumerMaxPendingAckExcess: 10121,
   StreamMaxStreamBytesExceeded: 10122,
+  StreamMoveAndScale: 10123,
   StreamMoveInProgress: 10124,
   ConsumerMaxRequestBatchExceeded: 10125,
   ConsumerReplicasExceedsStream: 10126,

@@ -45,6 +45,8 @@ const HINTS: Record<number, FindHint> = {
   [ErrorCode.MemoryResourcesExceeded]: explainSize,
   [ErrorCode.StorageResourcesExceeded]: explainSize,
   [ErrorCode.StreamInvalidConfig]: explainInvalidStream,
+  [ErrorCode.StreamMoveAndScale]: () =>
+    'change the placement in one step, and the replicas or the retention in another',
   [ErrorCode.StreamNotFound]: suggestStream,
   [ErrorCode.StreamReplicasNotSupported]: explainSingleServer,
   [ErrorCode.StreamMaxBytesRequired]: explainSize,

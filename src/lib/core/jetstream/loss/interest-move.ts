@@ -17,7 +17,7 @@ const SNAPSHOT_MS = 180_000
 /** From this size on, the consumers have moved before the messages are copied. */
 const LARGE_BYTES = 40_000_000
 const SAFE_WAY = 'follow "Move an interest stream" in `nats help servers`'
-export const MOVE_WARNING = `moving a replica can delete unread messages, because of a server fault with interest retention. To avoid that, first ${SAFE_WAY}`
+export const MOVE_WARNING = `adding or moving a replica can delete unread messages, because of a server fault with interest retention. To avoid that, first ${SAFE_WAY}`
 
 type Settings = Pick<StreamConfig, 'retention' | 'num_replicas' | 'placement'>
 
@@ -83,7 +83,7 @@ export function checkMove(title: string, info: StreamInfo, move: Move): string[]
 
   const stepDown = `run ${shellLine`nats stream cluster step-down ${info.config.name}`} first`
   throw new CliError(
-    `this move would delete unread messages of ${title}, because of a fault of nats-server ${version} with interest retention`,
+    `this change would probably delete unread messages of ${title}, because of a fault of nats-server ${version} with interest retention`,
     {hint: risk === 'leader' ? `${stepDown}, or ${SAFE_WAY}` : SAFE_WAY},
   )
 }

@@ -177,8 +177,7 @@ function reviewMove(change: Change, info: StreamInfo | undefined, reporter: Repo
     for (const warning of checkMove(formatAssetTitle(change), info, move)) reporter.warn(warning)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    change.problem = error.message
-    change.hint = error.hint
+    change.problem = `${error.message}; ${error.hint}`
   }
 }
 
