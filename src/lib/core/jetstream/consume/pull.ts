@@ -32,7 +32,7 @@ import {
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */
 const NEAR_MS = 50
-/** How long a consumer that responded before may be unavailable. */
+/** How long a consumer that responded before may be unavailable, also with a shorter timeout. */
 const OUTAGE_MS = 30_000
 /** The duration of a request if the reader may have to drain. */
 const DRAIN_REQUEST_MS = 1000
@@ -398,9 +398,7 @@ export class Pull implements Listener {
   }
 }
 
-/**
- * Limits the wait for messages. Outages of the connection or the leader have a limit of their own.
- */
+/** Limits the wait for messages. An outage of the connection or the leader can only extend it. */
 export class WaitLimit {
   private readonly timeout: number
   /** When the present wait began. */
@@ -416,8 +414,8 @@ export class WaitLimit {
   /** Milliseconds left to wait. */
   get left(): number {
     if (this.timeout === Infinity) return Infinity
-    const until = this.outage === undefined ? this.since + this.timeout : this.outage + OUTAGE_MS
-    return until - performance.now()
+    const outageEnd = this.outage === undefined ? 0 : this.outage + OUTAGE_MS
+    return Math.max(this.since + this.timeout, outageEnd) - performance.now()
   }
 
   /** Restarts the limit, after a message. */
