@@ -283,6 +283,22 @@ export function toCliError(cause: unknown): CliError {
   return new CliError(message, {hint, exitCode, cause})
 }
 
+/** Whether a request timed out, or lost its connection. */
+export function isUnanswered(error: unknown): boolean {
+  const {exitCode} = describeError(error)
+  return exitCode === ExitCode.Timeout || exitCode === ExitCode.Unreachable
+}
+
+/**
+ * The error for a change that may be on its way, for example in a route that is interrupted. This
+ * is a part of the message, because hints are replaced.
+ */
+export function toPendingChange(cause: unknown): CliError {
+  const error = cause instanceof CliError ? cause : toCliError(cause)
+  error.message += '; the request may still be carried out'
+  return error
+}
+
 /** Masks secrets and shortens long lines. */
 function forDisplay(text: string): string {
   const lines = maskSecrets(text).split('\n')

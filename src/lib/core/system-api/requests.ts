@@ -1,5 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {
+  CliError,
+  describeError,
+  ExitCode,
+  isUnanswered,
+  toPendingChange,
+} from '#core/base/errors.ts'
 import {isObject, type Json, parseJson, toJson} from '#core/base/json.ts'
 import type {Connection} from '#core/wire/connection.ts'
 import {
@@ -149,6 +155,7 @@ export async function commandServer(
   const reply = await nc
     .request(`$SYS.REQ.SERVER.${id}.${command}`, toJson(options), {timeout})
     .catch((error) => {
+      if (isUnanswered(error)) throw toPendingChange(error)
       if (error.cause?.name !== 'NoResponders') throw error
       throw new CliError(`server ${name} (${ver}) does not support ${command}`, {
         exitCode: ExitCode.NoResponders,

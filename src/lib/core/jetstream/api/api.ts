@@ -1,5 +1,13 @@
 import type {Msg, NatsConnection, ServerInfo} from '@nats-io/nats-core'
-import {CliError, ExitCode, isDenied, toCliError, UsageError} from '#core/base/errors.ts'
+import {
+  CliError,
+  ExitCode,
+  isDenied,
+  isUnanswered,
+  toCliError,
+  toPendingChange,
+  UsageError,
+} from '#core/base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
@@ -26,6 +34,8 @@ const IDEMPOTENT =
  */
 const REPEATABLE =
   /^(STREAM\.(UPDATE|DELETE|PURGE|LIST|INFO|MSG\.GET)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
+/** All other requests change something. */
+const READING = /^(INFO|(STREAM|CONSUMER|DIRECT)\.(INFO|NAMES|LIST|SNAPSHOT|(MSG\.)?GET))(\.|$)/
 const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
 /** The part of a subject before the names of streams and consumers. */
 const KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/
@@ -69,6 +79,8 @@ type ApiOptions = {
   signals?: AbortSignal[]
   permissions?: Permissions
   need?: Need
+  /** Its changes only serve a reader, so they are of no concern to the user. */
+  isReading?: boolean
 }
 
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
@@ -81,6 +93,7 @@ export class JetStreamApi {
   private readonly signals: AbortSignal[]
   readonly permissions: Permissions
   private readonly need: Need
+  private readonly options: ApiOptions
 
   /** @param options.prefix takes precedence over the domain */
   constructor(connection: NatsConnection, options: ApiOptions) {
@@ -91,6 +104,7 @@ export class JetStreamApi {
     this.signals = signals
     this.permissions = options.permissions ?? new Permissions()
     this.need = options.need ?? 'required'
+    this.options = options
   }
 
   /** The reporter of the command that uses the connection. */
@@ -100,15 +114,9 @@ export class JetStreamApi {
 
   /** The API of the same command with other options, such as another prefix or timeout. */
   with(changes: Partial<Omit<ApiOptions, 'domain'>>): JetStreamApi {
-    const {connection, prefix, timeout, signals, permissions, need} = this
-    return new JetStreamApi(connection, {
-      prefix,
-      timeout,
-      signals,
-      permissions,
-      need,
-      ...changes,
-    })
+    const {connection, options, prefix, permissions} = this
+    const inherited = {...options, domain: undefined, prefix, permissions}
+    return new JetStreamApi(connection, {...inherited, ...changes})
   }
 
   /**
@@ -206,6 +214,13 @@ export class JetStreamApi {
     const mayTryAgain = () =>
       (canRepeat || REPEATABLE.test(subject)) && performance.now() + PAUSE_MS < end
 
+    const isChange = !READING.test(subject) && !this.options.isReading
+    const fail = (error: unknown, shown = error) => {
+      // A server that is cut off reports 10008, but the request can still reach the leader.
+      const isOpen = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
+      return isChange && isOpen ? toPendingChange(shown) : shown
+    }
+
     let temporary: unknown
     for (let left = timeout; ; left = end - performance.now()) {
       try {
@@ -213,13 +228,13 @@ export class JetStreamApi {
         return read(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
         // The temporary error says more than the timeout of the last attempt.
-        if (!(error instanceof ApiError)) throw temporary ?? error
+        if (!(error instanceof ApiError)) throw fail(error, temporary)
 
         withRequest(error, {api: this, subject, payload})
         // An earlier attempt may have succeeded: a server without contact to the leader can report
         // an error although the leader deletes the stream or consumer.
         if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
-        if (!isTemporary(error) || !mayTryAgain()) throw error
+        if (!isTemporary(error) || !mayTryAgain()) throw fail(error)
 
         temporary = error
         await delay(PAUSE_MS)

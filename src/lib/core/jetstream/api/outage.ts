@@ -1,4 +1,4 @@
-import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {CliError, describeError, ExitCode, isUnanswered} from '#core/base/errors.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary} from './api.ts'
@@ -12,10 +12,7 @@ export const createDisconnectedError = (): CliError =>
   new CliError('no connection to a server', {exitCode: ExitCode.Unreachable})
 
 /** Whether a request failed for lack of a connection or a leader. */
-export function isOutage(error: unknown): boolean {
-  const {exitCode} = describeError(error)
-  return exitCode === ExitCode.Unreachable || exitCode === ExitCode.Timeout || isTemporary(error)
-}
+export const isOutage = (error: unknown): boolean => isUnanswered(error) || isTemporary(error)
 
 type OutageOptions = {
   /** `stream ORDERS` */

@@ -123,7 +123,8 @@ async function requestConsumer(
     max_ack_pending: -1,
   }
 
-  const info = await sendConsumer(api, stream, config, Announcement.forOwnData(stream))
+  const reader = api.with({isReading: true})
+  const info = await sendConsumer(reader, stream, config, Announcement.forOwnData(stream))
   return {
     name,
     pending: Number(readInteger(info.num_pending)),
