@@ -47,6 +47,8 @@ const PAUSE_MS = 100
  */
 export const ELECTION_MS = 10_000
 
+export const CHECK_HUB = 'this server seems to be a leaf node: check its connection to the hub'
+
 /** A request that was refused or not answered. The subject has no API prefix. */
 export type FailedRequest = {
   api: JetStreamApi
@@ -141,6 +143,12 @@ export class JetStreamApi {
   get ownServer(): ServerInfo | undefined {
     const {info} = this.connection
     return !this.isForeign && info?.jetstream ? info : undefined
+  }
+
+  /** A single leaf node uses its own name as that of its cluster. Others cannot be recognized. */
+  get seemsOnLeaf(): boolean {
+    const {cluster, server_name: name, connect_urls: others} = this.connection.info ?? {}
+    return Boolean(cluster) && cluster === name && !others?.length
   }
 
   /** Whether --minimal-requests is set. */
@@ -305,7 +313,10 @@ export class JetStreamApi {
       return unanswered(
         `JetStream is not available: nothing answers on ${this.prefix}`,
         ExitCode.NoResponders,
-        'enable JetStream on the server, or name its domain with --js-domain',
+        // Its own JetStream would hide the streams of the hub.
+        this.seemsOnLeaf
+          ? `${CHECK_HUB}, or name the domain of JetStream with --js-domain`
+          : 'enable JetStream on the server, or name its domain with --js-domain',
       )
     }
     if (names.includes('TimeoutError')) {

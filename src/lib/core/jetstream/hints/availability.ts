@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {
   ApiError,
+  CHECK_HUB,
   isNotFound,
   isOffline,
   isTemporary,
@@ -57,7 +58,8 @@ function describeState(title: string, info: Probe): string | undefined {
 function describeSilence(api: JetStreamApi): string | undefined {
   const domain = readDomain(api.prefix)
   if (domain) return `${suggestUnreachable(domain)}, or raise --timeout if that is slow`
-  return api.isForeign ? undefined : SILENT_META_LEADER
+  if (api.isForeign) return undefined
+  return api.seemsOnLeaf ? `${CHECK_HUB}, and the servers there` : SILENT_META_LEADER
 }
 
 /** A server alone has no elections, and no streams on other servers. */
@@ -115,7 +117,7 @@ export async function explainNoResponders(failure: Failure): Promise<string | un
   // The servers of the stream subscribe to these subjects.
   const outage = subject.startsWith('DIRECT.') ? await findOutage(failure) : undefined
   if (outage) return outage
-  if (!api.isForeign) return api.permissions.hasJwt ? NOT_GRANTED : undefined
+  if (!api.isForeign) return api.permissions.hasJwt && !api.seemsOnLeaf ? NOT_GRANTED : undefined
 
   const domain = readDomain(api.prefix)
   if (!domain) {
