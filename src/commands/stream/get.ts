@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, optionalTextFlag, sequenceArg, textFlag} from '#core/flags/flags.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {allStreamsFlag, askSequence, pickStream} from '#core/jetstream/api/pick.ts'
-import {getMessage} from '#core/jetstream/read/get.ts'
+import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage, withMessage} from '#core/jetstream/read/stored-message.ts'
 import {Translation} from '#core/message/program.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -62,7 +62,7 @@ export default class StreamGet extends NatsCommand {
               (await askSequence('Message sequence to retrieve', 'a sequence or --last-for')),
           }
 
-    const stored = await getMessage(api, stream, query)
+    const stored = await getAvailableMessage(api, stream, query)
     const which = 'seq' in query ? `message ${query.seq}` : `message on "${subject}"`
     if (!stored) {
       throw new NotFoundError(

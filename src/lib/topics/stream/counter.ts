@@ -9,7 +9,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {publishOne} from '#core/jetstream/publish/one.ts'
-import {getMessage} from '#core/jetstream/read/get.ts'
+import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
@@ -49,7 +49,7 @@ export async function readCounter(
   stream: string,
   subject: string,
 ): Promise<Counter> {
-  const stored = await getMessage(api, stream, {last_by_subj: subject})
+  const stored = await getAvailableMessage(api, stream, {last_by_subj: subject})
   if (!stored) throw new NotFoundError(`counter not initialized for subject: ${subject}`)
 
   const {headers, data} = toMessage(stored)

@@ -83,6 +83,8 @@ type ApiOptions = {
   need?: Need
   /** Its changes only serve a reader, so they are of no concern to the user. */
   isReading?: boolean
+  /** Asked after error 10008, before the request is repeated. */
+  givesUp?: (subject: string) => Promise<boolean>
 }
 
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
@@ -243,6 +245,8 @@ export class JetStreamApi {
         // an error although the leader deletes the stream or consumer.
         if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
         if (!isTemporary(error) || !mayTryAgain()) throw fail(error)
+        const isLeaderless = hasErrorCode(error, ErrorCode.ClusterNotAvail)
+        if (isLeaderless && (await this.options.givesUp?.(subject))) throw error
 
         temporary = error
         await delay(PAUSE_MS)

@@ -107,6 +107,16 @@ export const storedToFrame = ({
   {sequence: seq, pending: 0, ...parseStoredTime(time)},
 ]
 
+export function toStored({frame, delivered, time}: DirectMessage): StoredMessage {
+  return {
+    subject: frame.subject,
+    seq: delivered.sequence,
+    hdrs: frame.headers.toString('base64') || undefined,
+    data: frame.body.toString('base64') || undefined,
+    time,
+  }
+}
+
 /** Keeps the fractions of a millisecond, unlike Date.parse. */
 export function parseStoredTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
   const [fraction = '', digits = ''] = /\.(\d+)/.exec(text) ?? []

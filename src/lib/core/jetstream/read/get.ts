@@ -1,9 +1,9 @@
 import type {Integer} from '#core/base/integers.ts'
-import type {JetStreamApi} from '../api/api.ts'
+import {isTemporary, type JetStreamApi} from '../api/api.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
-import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
+import {type SequenceRange, streamState, toSequenceRange} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
-import {getDirect} from './direct-message.ts'
+import {getDirect, toStored} from './direct-message.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
@@ -32,6 +32,44 @@ export async function getMessage(
   if (!mayCloseLeaf(api, query, state)) return requestMessage(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
   return new LeafGetter(api, stream, state).fromLeader(query)
+}
+
+/**
+ * Like `getMessage`, for callers that can use a message that is slightly old. Without a meta leader,
+ * servers refuse STREAM.MSG.GET even if the stream works. A direct get is used then.
+ *
+ * @param onDirect called if the result may be old
+ */
+export async function getAvailableMessage(
+  api: JetStreamApi,
+  stream: string,
+  query: MessageQuery,
+  state?: SequenceRange,
+  onDirect?: () => void,
+) {
+  // The error is the same while the stream elects a leader, so it must come again after that.
+  let isWorking = false
+  const givesUp = async (subject: string) => {
+    if (!subject.startsWith('STREAM.MSG.GET.')) return false
+    if (isWorking) return true
+    const now = await api.ifPermitted((api) => streamState(api, stream)).catch(() => undefined)
+    isWorking = Boolean(now?.leader && now.allowsDirect)
+    return false
+  }
+
+  try {
+    return await getMessage(api.with({givesUp}), stream, query, state)
+  } catch (error) {
+    if (!isWorking || !isTemporary(error)) throw error
+  }
+
+  const direct = await api.ifPermitted(async (api) => ({
+    message: await getFromReplica(api, stream, query, state),
+  }))
+  // A user without the permission can only wait for the election.
+  if (!direct) return getMessage(api, stream, query, state)
+  onDirect?.()
+  return direct.message && toStored(direct.message)
 }
 
 /**

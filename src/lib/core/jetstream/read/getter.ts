@@ -9,7 +9,7 @@ import {type SequenceRange, toSequenceRange} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {type DirectMessage, storedToFrame} from './direct-message.ts'
-import {getFromReplica, getMessage, mayCloseLeaf} from './get.ts'
+import {getAvailableMessage, getFromReplica, getMessage, mayCloseLeaf} from './get.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
 /** How often a direct get is sent until it is certain that the stream itself has responded. */
@@ -31,7 +31,7 @@ type SentGets = {direct?: SentGet; leader?: Promise<StoredMessage | undefined>}
  * Most users may only send direct gets (ADR-31), to which any replica or mirror can respond. So a
  * direct get comes first if the stream has one replica, and the leader is asked otherwise, or if a
  * mirror has responded. A response that may be old is only used if the user may not ask the leader,
- * or with --minimal-requests.
+ * with --minimal-requests, or while the cluster has no meta leader.
  */
 export class Getter {
   /** Whether a response came from a replica or mirror, which can lack the newest messages. */
@@ -79,7 +79,7 @@ export class Getter {
     }
 
     try {
-      const stored = await (sent?.leader ?? askLeader(this.source, query))
+      const stored = await (sent?.leader ?? this.askLeader(query))
       if (!stored) return undefined
       const [frame, delivered] = storedToFrame(stored)
       return {frame, delivered, time: stored.time}
@@ -92,6 +92,14 @@ export class Getter {
       if (!answer) throw error
       return this.accept(answer)
     }
+  }
+
+  private askLeader(query: MessageQuery) {
+    const {api, stream, state} = this.source
+    if (this.needsCurrent) return unlessRefused(api, (api) => getMessage(api, stream, query, state))
+    return askAvailable(this.source, query, () => {
+      this.mayBeBehind = true
+    })
   }
 
   private accept({message, isCurrent}: DirectAnswer): Fetched | undefined {
@@ -181,7 +189,7 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
       if (!isDeniedOrAbsent(api, error)) throw error
       return undefined
     })
-  const leader = isEarly && asksLeaderEarly(api) ? askLeader({api, stream}, query) : undefined
+  const leader = isEarly && asksLeaderEarly(api) ? askAvailable({api, stream}, query) : undefined
   leader?.catch(() => {})
 
   const info = await reading
@@ -224,8 +232,11 @@ async function findNewest({api, stream}: StreamSource, last: Integer): Promise<I
 const sendDirect = ({api, stream, state}: StreamSource, query: MessageQuery): SentGet =>
   unlessRefused(api, (api) => getFromReplica(api, stream, query, state))
 
-const askLeader = ({api, stream, state}: StreamSource, query: MessageQuery) =>
-  unlessRefused(api, (api) => getMessage(api, stream, query, state))
+const askAvailable = (
+  {api, stream, state}: StreamSource,
+  query: MessageQuery,
+  onDirect?: () => void,
+) => unlessRefused(api, (api) => getAvailableMessage(api, stream, query, state, onDirect))
 
 /** Like `api.ifPermitted`, but throws the refusal. */
 async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => Promise<T>) {

@@ -12,7 +12,7 @@ import {
 import {isBucket, type SequenceRange, streamState} from '../api/stream-state.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
-import {type DirectMessage, getDirect} from './direct-message.ts'
+import {type DirectMessage, getDirect, toStored} from './direct-message.ts'
 import {refuseOversized} from './oversized.ts'
 import {
   BASE64_GROWTH,
@@ -246,15 +246,5 @@ export class LeafGetter {
       if (error instanceof LargeResponseError || describeError(error).stack) throw error
       return undefined
     }
-  }
-}
-
-function toStored({frame, delivered, time}: DirectMessage): StoredMessage {
-  return {
-    subject: frame.subject,
-    seq: delivered.sequence,
-    hdrs: frame.headers.toString('base64') || undefined,
-    data: frame.body.toString('base64') || undefined,
-    time,
   }
 }

@@ -8,7 +8,7 @@ import {readOrigin, streamInfo} from '#core/jetstream/api/streams.ts'
 import {Bucket, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
 import {mirrorProblems} from '#core/jetstream/health/mirror.ts'
-import {getMessage} from '#core/jetstream/read/get.ts'
+import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {counted, duration, serverClock} from '#core/output/human.ts'
@@ -125,7 +125,7 @@ export const kv = defineCheck({
       const stored =
         key === undefined
           ? undefined
-          : await getMessage(api, bucket.stream, {last_by_subj: bucket.subject(key)})
+          : await getAvailableMessage(api, bucket.stream, {last_by_subj: bucket.subject(key)})
       const isFound =
         stored !== undefined && readOperation(toMessage(stored).headers).operation === 'PUT'
 
@@ -181,7 +181,7 @@ export const message = defineCheck({
       const api = await target.jetstream()
       const [now, stored] = await allInOrder([
         readServerClock(api, stream),
-        getMessage(api, stream, {last_by_subj: subject}),
+        getAvailableMessage(api, stream, {last_by_subj: subject}),
       ])
       if (!stored) {
         return {
