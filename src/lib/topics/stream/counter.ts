@@ -5,7 +5,7 @@ import {toObject} from '#core/base/objects.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
 import {Args, optionalTextFlag} from '#core/flags/flags.ts'
-import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {publishOne} from '#core/jetstream/publish/one.ts'
@@ -118,6 +118,10 @@ export async function counterStream(
   subject?: string,
   name?: string,
 ): Promise<StreamInfo> {
+  // Its own configuration is enough, and the other requests need a meta leader.
+  const named = name === undefined ? undefined : await ifFound(streamInfo(api, name))
+  if (named?.config.allow_msg_counter) return named
+
   await checkFeatures(api, [toRequirement('counters', 'counters')])
   const [stream, other] = name === undefined ? await streamNames(api, subject) : [name]
   if (stream === undefined) {
