@@ -4,11 +4,9 @@
 import {ifFound, type JetStreamApi} from './api.ts'
 
 /** False if other servers than the connected one may respond, as in another domain. */
-export function seemsClustered({ownServer: server}: JetStreamApi): boolean {
+export function seemsClustered({ownServer: server, seemsOnLeaf}: JetStreamApi): boolean {
   // With `no_advertise`, a cluster announces no servers.
-  if (server?.connect_urls?.length) return true
-  // A single leaf node uses its own name as that of its cluster.
-  return Boolean(server?.cluster) && server?.cluster !== server?.server_name
+  return Boolean(server?.connect_urls?.length || server?.cluster) && !seemsOnLeaf
 }
 
 export const seemsSingle = (api: JetStreamApi): boolean =>
