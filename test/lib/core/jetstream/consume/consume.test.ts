@@ -119,6 +119,13 @@ describe('WaitLimit', () => {
     limit.contact()
     expect(limit.left).toBeLessThanOrEqual(1000)
   })
+
+  test('keeps a longer timeout during an outage', () => {
+    const limit = new WaitLimit(600_000)
+    limit.progress()
+    limit.silence()
+    expect(limit.left).toBeGreaterThan(590_000)
+  })
 })
 
 describe('lateError', () => {
