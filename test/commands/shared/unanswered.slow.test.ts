@@ -40,9 +40,10 @@ test.each([
   ['consumer add ORDERS NEW --pull --defaults', 'CONSUMER.CREATE'],
   ['consumer rm ORDERS C --force', 'CONSUMER.DELETE'],
   ['kv add NEW', 'STREAM.CREATE'],
-  [`server config reload ${client.nc.info!.server_id} --force --user sys --password p`, '.RELOAD'],
+  ['server config reload ID --force --user sys --password p', '.RELOAD'],
 ])('`%s` says that a request without an answer may be carried out', async (line, request) => {
-  await (await losing(request)).fails(`${line} --timeout 2s`, 6, PENDING)
+  const words = `${line.replace('ID', client.nc.info!.server_id)} --timeout 2s`
+  await (await losing(request)).fails(words, 6, PENDING)
 })
 
 test('so does a change whose connection is lost', async () => {
