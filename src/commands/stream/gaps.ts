@@ -4,7 +4,7 @@ import {examples, Flags, force} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {canListDeleted, mayCrossLeaf} from '#core/jetstream/api/response-size.ts'
-import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {toSequenceRange, waitForLeader} from '#core/jetstream/api/stream-state.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {counted, number} from '#core/output/human.ts'
@@ -35,7 +35,8 @@ export default class StreamGaps extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(StreamGaps)
     const api = await this.jetstream()
-    const info = await pickStreamInfo(api, args.stream, {all: flags.all, select: !flags.force})
+    const picked = await pickStreamInfo(api, args.stream, {all: flags.all, select: !flags.force})
+    const info = await waitForLeader(api, picked)
     const stream = info.config.name
     const {num_deleted: deleted = 0, last_seq: last} = info.state
     if (deleted > MAX_LISTED) {

@@ -1,7 +1,7 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isNotFound} from '#core/jetstream/api/api.ts'
-import {currentEnd, toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {currentEnd, toSequenceRange, waitForLeader} from '#core/jetstream/api/stream-state.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, noBucket} from '#core/jetstream/bucket/kind.ts'
 import {intercept, readNewest} from '#core/jetstream/read/newest.ts'
@@ -40,7 +40,8 @@ export async function scanKeys(
   receiver: Receiver,
   {keys, headersOnly, namesOnly, withdraw, ...context}: ScanOptions,
 ): Promise<number> {
-  const {api, stream, info} = bucket
+  const {api, stream} = bucket
+  const info = await currentInfo(bucket, context)
   const {subjects, wanted} = keyFilter(bucket, keys)
   const seen = new KeyIndex()
   const initialEnd = info?.state.last_seq ?? 0
@@ -83,6 +84,11 @@ export async function scanKeys(
   await withBucketErrors(bucket, readNewest(api, source, inner, isKnown, context))
   if (outdated.size > 0) throw createOutdatedError(bucket, [...outdated])
   return hasValue.reduce((count, isSet) => count + Number(isSet), 0)
+}
+
+function currentInfo(bucket: Bucket, {interrupt}: ReadContext) {
+  const api = interrupt ? bucket.api.until(interrupt) : bucket.api
+  return bucket.info && withBucketErrors(bucket, waitForLeader(api, bucket.info))
 }
 
 const createOutdatedError = ({name}: Bucket, keys: string[]) =>
@@ -129,7 +135,8 @@ export async function readRevisions(
   receiver: Receiver,
   context: ReadContext,
 ) {
-  const {api, stream, info} = bucket
+  const {api, stream} = bucket
+  const info = await currentInfo(bucket, context)
   const {subjects} = keyFilter(bucket, keys)
   const end =
     info?.state.last_seq ??

@@ -5,9 +5,9 @@ import type {Contradictions} from '#core/flags/usage.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   currentEnd,
+  currentState,
   isAfterLast,
   type SequenceRange,
-  streamState,
 } from '#core/jetstream/api/stream-state.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
@@ -168,7 +168,7 @@ export async function resolveSlice(
     consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)
   const slice = {stream, subjects}
   if (last !== undefined) {
-    const state = await streamState(api, stream)
+    const state = await currentState(api, stream)
     const start = {sequence: await startOfLast(api, stream, subjects, last, state)}
     return follow
       ? {...slice, start, state}

@@ -1,9 +1,15 @@
+import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minus, plus, readInteger} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {type Behaviour, inferOldVersion, serverHas} from '#core/base/server-versions.ts'
+import {delay} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from './api.ts'
+import {isOutage, Outage} from './outage.ts'
+import {type StreamInfo, streamInfo} from './streams.ts'
+
+const RETRY_MS = 250
 
 /**
  * The state of a stream, and the settings that affect reading. Times are in milliseconds since the
@@ -56,9 +62,47 @@ export const streamServerHas = (
 export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
   time >= lastTime + 1
 
-/** @throws ApiError when there is no such stream */
+/** A replica without a leader still answers, with a state that may be old. */
+function requireLeader(info: StreamInfo): StreamInfo {
+  const {isClustered, isSingle, leader} = toSequenceRange(info)
+  if (!isClustered || isSingle || leader) return info
+
+  throw new CliError('the stream has no leader', {
+    exitCode: ExitCode.Timeout,
+    hint: 'most of its servers must be running, and reachable from the one that you are connected to',
+  })
+}
+
+/**
+ * The given information if it is from a leader. Otherwise, waits for one like a reader.
+ *
+ * @throws as Outage.report; as streamInfo
+ */
+export async function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<StreamInfo> {
+  const {name} = given.config
+  const outage = new Outage({source: `stream ${name}`, isLimited: true, reporter: api.reporter})
+  for (;;) {
+    try {
+      return requireLeader(outage.cause ? await streamInfo(api, name) : given)
+    } catch (error) {
+      if (!isOutage(error) || api.connection.isClosed()) throw error
+      outage.report(error)
+      await delay(RETRY_MS)
+    }
+  }
+}
+
+/**
+ * For callers that try again themselves, or must not wait.
+ *
+ * @throws ApiError when there is no such stream; CliError (6) if it has no leader
+ */
 export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
-  toSequenceRange(await api.request(`STREAM.INFO.${stream}`))
+  toSequenceRange(requireLeader(await streamInfo(api, stream)))
+
+/** Like `streamState`, but waits for a leader. */
+export const currentState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
+  toSequenceRange(await waitForLeader(api, await streamInfo(api, stream)))
 
 export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
@@ -95,7 +139,7 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
  */
 export async function currentEnd(api: JetStreamApi, stream: string, reporter: Reporter) {
   try {
-    const state = await streamState(api, stream)
+    const state = await currentState(api, stream)
     return {state, end: state.lastSequence}
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error

@@ -3,7 +3,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {streamState} from '../api/stream-state.ts'
+import {currentState} from '../api/stream-state.ts'
 import {findSequence} from './find-sequence.ts'
 import {startOfLast} from './last.ts'
 import {parseMicroseconds} from './position.ts'
@@ -45,7 +45,7 @@ async function findLastBefore(
   {stream_name: stream, config}: ConsumerInfo,
   next: Integer,
 ): Promise<Integer> {
-  const state = await streamState(api, stream)
+  const state = await currentState(api, stream)
   if (next <= state.firstSequence) return next
 
   const subjects = listFilters(config).filter((filter) => filter !== '>')

@@ -2,7 +2,7 @@ import {type Integer, plus} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {isAfterLast, streamState} from '../api/stream-state.ts'
+import {currentState, isAfterLast} from '../api/stream-state.ts'
 import {checkPosition} from './check-sequence.ts'
 import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
@@ -25,7 +25,7 @@ export async function findSequence(
     return start.sequence
   }
 
-  const state = await streamState(api, stream)
+  const state = await currentState(api, stream)
   let found = plus(state.lastSequence, 1)
   if (state.messages === 0 || isAfterLast(start.time, state)) return found
 

@@ -9,7 +9,8 @@ import {
   mayCrossLeaf,
   toLargeResponseError,
 } from '../api/response-size.ts'
-import {isBucket, type SequenceRange, streamState} from '../api/stream-state.ts'
+import {isBucket, type SequenceRange, streamState, toSequenceRange} from '../api/stream-state.ts'
+import {streamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
 import {type DirectMessage, getDirect, toStored} from './direct-message.ts'
@@ -98,7 +99,9 @@ export class LeafGetter {
   private async readState(): Promise<SequenceRange | undefined> {
     const {api, stream, known} = this
     this.isStateNew = known.state === undefined
-    known.state ??= api.unaborted.safetyCheck((api) => streamState(api, stream))
+    known.state ??= api.unaborted.safetyCheck((api) =>
+      streamInfo(api, stream).then(toSequenceRange),
+    )
     try {
       return await known.state
     } catch (error) {
@@ -231,8 +234,8 @@ export class LeafGetter {
 
   private async isLeaderless(): Promise<boolean> {
     try {
-      const {isClustered, leader} = await streamState(this.api.asOptional, this.stream)
-      return isClustered && !leader
+      await streamState(this.api.asOptional, this.stream)
+      return false
     } catch (error) {
       return isTemporary(error) || describeError(error).exitCode === ExitCode.Timeout
     }

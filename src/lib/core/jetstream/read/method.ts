@@ -3,7 +3,7 @@ import {getSeries, serverHas} from '#core/base/server-versions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
-import {isBucket, type SequenceRange, streamServerHas, streamState} from '../api/stream-state.ts'
+import {currentState, isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
 import {type Getter, openGetter, type StreamSource} from './getter.ts'
 import type {Slice} from './slice.ts'
 import {allowsNoConsumer} from './temporary.ts'
@@ -12,7 +12,7 @@ import {allowsNoConsumer} from './temporary.ts'
 export const stateIfPermitted = (
   api: JetStreamApi,
   stream: string,
-): Promise<SequenceRange | undefined> => api.ifPermitted((api) => streamState(api, stream))
+): Promise<SequenceRange | undefined> => api.ifPermitted((api) => currentState(api, stream))
 
 /** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
 type Method = {getter?: Getter; untilDrained?: boolean}

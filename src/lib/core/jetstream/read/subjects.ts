@@ -3,7 +3,7 @@ import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
-import {toSequenceRange} from '../api/stream-state.ts'
+import {toSequenceRange, waitForLeader} from '../api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {
   type ListedStream,
@@ -63,7 +63,7 @@ export async function listSubjects(
   stream: ListedStream,
   filter = '>',
 ): Promise<Subject[]> {
-  const info = await toInfo(api, stream)
+  const info = await waitForLeader(api, await toInfo(api, stream))
   const listed = await listSubjectsIfSafe(api, info, filter)
   if (listed) return listed
 
