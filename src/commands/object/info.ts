@@ -1,6 +1,7 @@
 import {NotFoundError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
+import {isLeaderless, requireLeader} from '#core/jetstream/api/stream-state.ts'
 import {chosenBucketArg} from '#core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT, pickBucket} from '#core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
@@ -34,10 +35,13 @@ export default class ObjectInfo extends NatsCommand {
     }
 
     const info = await bucketInfo(api, OBJECT, bucket)
-    const found = findOrphanedChunks(api.asOptional, bucket, this.reporter)
-    const {contents, orphans} = await found.catch((error) => {
-      // Show the configuration even if the user is not permitted to read the objects.
-      if (!api.isDeniedOrNotImported(error)) throw error
+    const read = async () => {
+      requireLeader(info)
+      return findOrphanedChunks(api.asOptional, bucket, this.reporter)
+    }
+    const {contents, orphans} = await read().catch((error) => {
+      // Show the configuration even if the objects cannot be read.
+      if (!isLeaderless(info) && !api.isDeniedOrNotImported(error)) throw error
       this.inform(`Cannot count the objects: ${error.message}`)
       return {contents: undefined, orphans: undefined}
     })

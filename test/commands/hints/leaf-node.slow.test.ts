@@ -43,3 +43,8 @@ test('another server without JetStream is told to enable it', async () => {
   const {nats} = await startServer()
   expect(await readHint(nats, 'stream ls', 7)).toMatch(/^enable JetStream on the server/)
 })
+
+test('a server in a cluster may be a leaf node', async () => {
+  const {nats} = await startServer({config: 'cluster { name: edge, listen: "127.0.0.1:-1" }'})
+  expect(await readHint(nats, 'stream ls', 7)).toMatch(/check its connection to the hub instead$/)
+})

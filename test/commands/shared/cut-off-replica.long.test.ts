@@ -92,6 +92,17 @@ test('on a server that stays cut off, readers fail after a minute, and delete no
   const {state, cluster} = await nats.json('stream info ORDERS')
   expect({messages: state.messages, leader: cluster.leader}).toEqual({messages: 0})
 
+  // These only add a count to their result, so they do not wait for it.
+  for (const [line, code, text] of [
+    ['object info FILES', 0, 'Cannot count the objects: the stream has no leader'],
+    ['kv del CONFIG', 2, 'Really delete bucket CONFIG'],
+    ['object del FILES', 2, 'Really delete bucket FILES'],
+    ['lint OBJ_FILES', 10, 'orphaned chunks in OBJ_FILES: the stream has no leader'],
+  ] as const) {
+    const {stderr} = await nats.fails(`${line} --timeout 2s`, code, text)
+    expect(stderr).not.toMatch(WAITING)
+  }
+
   const exporting = nats.start(['kv', 'export', 'CONFIG', join(folder, 'config.jsonl')])
   await exporting.waitFor('stderr', WAITING)
   exporting.kill()

@@ -12,6 +12,10 @@ const WARNING =
 const REFUSAL = 'would probably delete unread messages'
 const SAFE_WAY = '"Move an interest stream" in `nats help servers`'
 
+type State = {messages: number; first_seq: number; last_seq: number}
+type Replica = State & {server: string}
+type Account = {stream_detail?: {name: string; state: State}[]}
+
 let system: System
 let client: Client
 
@@ -66,7 +70,7 @@ function startPublisher(name: string) {
 
 /** The replicas of a stream by server, when all have its last message. */
 async function readReplicas(name: string, count: number) {
-  let replicas = []
+  let replicas: Replica[] = []
   await until(async () => {
     const answers = await system.nats('server request jetstream --accounts --streams 4')
     replicas = answers.stdout
@@ -74,7 +78,7 @@ async function readReplicas(name: string, count: number) {
       .split('\n')
       .map((line) => JSON.parse(line))
       .flatMap(({server, data}) =>
-        (data.account_details ?? [])
+        ((data.account_details ?? []) as Account[])
           .flatMap((account) => account.stream_detail ?? [])
           .filter((stream) => stream.name === name)
           .map(({state}) => ({server: server.name, ...state})),
@@ -235,6 +239,6 @@ test('the commands that a restore prints keep the messages of a publisher', asyn
   const replicas = await readReplicas('ORIGIN', 3)
   for (const {messages, last_seq: last} of replicas) expect(messages).toBe(last)
   expect((await client.api('STREAM.INFO.ORIGIN')).config.retention).toBe('interest')
-  const last = replicas[0].last_seq
+  const last = replicas[0]!.last_seq
   await until(async () => (await client.api('STREAM.INFO.COPY')).state.messages === last)
 })

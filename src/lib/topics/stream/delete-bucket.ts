@@ -2,6 +2,7 @@ import type {Changes} from '#core/changes.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type LossFlags, reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
+import {isLeaderless} from '#core/jetstream/api/stream-state.ts'
 import {type BucketKind, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {
@@ -40,7 +41,8 @@ export async function deleteBucket(
   const result = {bucket, deleted: true, messages: shown?.state.messages}
   if (flags['dry-run']) return changes.preview(effect, result, isRemovable(api, stream))
 
-  const question = flags.force || isDown ? undefined : await composeQuestion()
+  const isUnreadable = isDown || (shown && isLeaderless(shown))
+  const question = flags.force || isUnreadable ? undefined : await composeQuestion()
   const announcement = await changes.confirmLoss({effect, question, streams: [stream]}, flags)
   // Without a question, the information is still current.
   const removal = flags.force

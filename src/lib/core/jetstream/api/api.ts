@@ -314,13 +314,17 @@ export class JetStreamApi {
     const unanswered = (message: string, exitCode: number, hint: string) =>
       withRequest(new CliError(message, {exitCode, hint, cause: error}), {api: this, subject})
     if (names.includes('NoResponders')) {
+      // A cluster of leaf nodes looks like any other.
+      const ifLeaf = this.connection.info?.cluster
+        ? '; on a leaf node, check its connection to the hub instead'
+        : ''
       return unanswered(
         `JetStream is not available: nothing answers on ${this.prefix}`,
         ExitCode.NoResponders,
         // Its own JetStream would hide the streams of the hub.
         this.seemsOnLeaf
           ? `${CHECK_HUB}, or name the domain of JetStream with --js-domain`
-          : 'enable JetStream on the server, or name its domain with --js-domain',
+          : `enable JetStream on the server, or name its domain with --js-domain${ifLeaf}`,
       )
     }
     if (names.includes('TimeoutError')) {

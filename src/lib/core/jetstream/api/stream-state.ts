@@ -63,10 +63,14 @@ export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
   time >= lastTime + 1
 
 /** A replica without a leader still answers, with a state that may be old. */
-function requireLeader(info: StreamInfo): StreamInfo {
+export function isLeaderless(info: StreamInfo): boolean {
   const {isClustered, isSingle, leader} = toSequenceRange(info)
-  if (!isClustered || isSingle || leader) return info
+  return isClustered && !isSingle && !leader
+}
 
+/** @throws CliError (6) if the stream has no leader */
+export function requireLeader(info: StreamInfo): StreamInfo {
+  if (!isLeaderless(info)) return info
   throw new CliError('the stream has no leader', {
     exitCode: ExitCode.Timeout,
     hint: 'most of its servers must be running, and reachable from the one that you are connected to',

@@ -11,6 +11,7 @@ import {
 import {formatOrigin, getOwnDomain} from '#core/jetstream/api/domains.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {requireLeader} from '#core/jetstream/api/stream-state.ts'
 import {
   type ListedStream,
   listReachableStreams,
@@ -211,6 +212,7 @@ export async function abandonedChunks(
   const bucket = toBucketName(OBJECT, info.config.name)
   if (bucket === undefined) return []
   try {
+    requireLeader(info)
     const {orphans} = await findOrphanedChunks(
       api,
       bucket,

@@ -10,7 +10,8 @@ const FOLLOWER = {kind: 'evacuate', server: 'follower'}
 const REMOVE = {kind: 'remove'}
 
 /** @param change a move, or the settings of an edit */
-function judge(replicas, change, {version = '2.15.4', retention = 'interest', ...state} = {}) {
+function judge(replicas: number, change: object, given: object) {
+  const {version, retention, ...state} = {version: '2.15.4', retention: 'interest', ...given}
   const config = {retention, num_replicas: replicas, placement: {tags: ['a']}}
   const stream = {
     config,
@@ -18,8 +19,8 @@ function judge(replicas, change, {version = '2.15.4', retention = 'interest', ..
     cluster: {name: 'C', leader: 'leader'},
     ts: NOW,
   }
-  const move = change.kind ? change : {kind: 'edit', after: {...config, ...change}}
-  return judgeMove(stream as never, move, version)
+  const move = 'kind' in change ? change : {kind: 'edit', after: {...config, ...change}}
+  return judgeMove(stream as never, move as never, version)
 }
 
 test.each([
