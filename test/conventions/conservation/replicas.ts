@@ -28,9 +28,10 @@ const AT_ONCE = 4
 const MAX_WAIT_MS = 90_000
 
 const WARNING = /\bwarning: .*can delete unread messages/i
-const REFUSAL = /\berror: .*would delete unread messages/
+const REFUSAL = /\berror: .*would probably delete unread messages/
 /** `apply` reports a refusal like any change that failed, with the exit code 9. */
-const NOT_APPLIED = /would delete unread messages.*\n(.*\n)*.*\berror: 1 of 1 change not applied/
+const NOT_APPLIED =
+  /would probably delete unread messages.*\n(.*\n)*.*\berror: 1 of 1 change not applied/
 
 /** A kind of stream. */
 export type Shape = {
