@@ -1,4 +1,5 @@
 import {NotFoundError} from '#core/base/errors.ts'
+import {poll} from '#core/base/retry.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {isLeaderless, requireLeader} from '#core/jetstream/api/stream-state.ts'
@@ -34,7 +35,12 @@ export default class ObjectInfo extends NatsCommand {
       return {...stored.meta, revision: stored.revision, time: stored.time}
     }
 
-    const info = await bucketInfo(api, OBJECT, bucket)
+    // An ordinary election ends within the timeout.
+    const info = await poll(() => bucketInfo(api, OBJECT, bucket), {
+      timeout: api.timeout,
+      interval: 100,
+      until: (info) => !isLeaderless(info),
+    })
     const read = async () => {
       requireLeader(info)
       return findOrphanedChunks(api.asOptional, bucket, this.reporter)

@@ -95,9 +95,10 @@ test('on a server that stays cut off, readers fail after a minute, and delete no
   // These only add a count to their result, so they do not wait for it.
   for (const [line, code, text] of [
     ['object info FILES', 0, 'Cannot count the objects: the stream has no leader'],
+    ['stream rm ORDERS', 2, '0 messages (0 B; no leader, so there may be more)'],
+    ['stream purge ORDERS', 2, 'ORDERS has no leader, so it may have more messages than counted'],
     ['kv del CONFIG', 2, 'Really delete bucket CONFIG'],
     ['object del FILES', 2, 'Really delete bucket FILES'],
-    ['lint OBJ_FILES', 10, 'orphaned chunks in OBJ_FILES: the stream has no leader'],
   ] as const) {
     const {stderr} = await nats.fails(`${line} --timeout 2s`, code, text)
     expect(stderr).not.toMatch(WAITING)
@@ -146,4 +147,20 @@ test('a follower that reconnects to a server that is cut off does not start agai
   const {stdout, stderr, code} = await follower.done
   expect({stdout, code}).toEqual({stdout: numbers(3), code: 0})
   expect(stderr).not.toContain('starts again')
+})
+
+test('lint reports an object store without a leader, and does not wait to read it', async () => {
+  const servers = await startDivisibleCluster(3)
+  await servers[0]!.nats.json('object add FILES --replicas 2')
+  const {cluster} = await (await connectTo(servers[0]!.url)).api('STREAM.INFO.OBJ_FILES')
+  const leader = servers.find(({name}) => name === cluster.leader)!
+  const follower = servers.find(({name}) => name === cluster.replicas[0].name)!
+
+  servers.cutOff([leader])
+  const client = await connectTo(follower.url)
+  await waitUntilLeaderless(client, 'OBJ_FILES')
+  await client.api('STREAM.NAMES')
+  const unchecked = 'orphaned chunks in OBJ_FILES: the stream has no leader'
+  const {stderr} = await follower.nats.fails('lint OBJ_FILES', 10, unchecked)
+  expect(stderr).not.toMatch(WAITING)
 })

@@ -4,7 +4,7 @@ import {connectTo, until} from '#support/servers/client.ts'
 import {startDivisibleCluster} from '#support/servers/partition.ts'
 import {startServer} from '#support/servers/server.ts'
 
-const PENDING = '; the request may still be carried out\n'
+const PENDING = '; the request may still be carried out, so check before you repeat it\n'
 
 const server = await startServer({
   jetstream: true,

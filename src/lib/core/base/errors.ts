@@ -295,7 +295,7 @@ export function isUnanswered(error: unknown): boolean {
  */
 export function toPendingChange(cause: unknown): CliError {
   const error = cause instanceof CliError ? cause : toCliError(cause)
-  error.message += '; the request may still be carried out'
+  error.message += '; the request may still be carried out, so check before you repeat it'
   return error
 }
 

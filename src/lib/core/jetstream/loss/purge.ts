@@ -5,7 +5,7 @@ import type {JetStreamApi} from '../api/api.ts'
 import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {canListDeleted} from '../api/response-size.ts'
-import {streamState} from '../api/stream-state.ts'
+import {isLeaderless, streamState} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
@@ -115,6 +115,9 @@ export async function countPurged(
   {filter: subject, seq, keep = 0}: PurgeSelection,
   reporter: Reporter,
 ): Promise<Integer> {
+  if (isLeaderless(info)) {
+    reporter.warn(`${info.config.name} has no leader, so it may have more messages than counted`)
+  }
   if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, reporter)
   const count =
     subject === undefined ? info.state.messages : await countMessages(api, info, subject, reporter)

@@ -4,14 +4,18 @@ import {isNotFound, isOffline, isTemporary, isUnreachable, type JetStreamApi} fr
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'
 import type {Need} from '../api/permissions.ts'
+import {isLeaderless} from '../api/stream-state.ts'
 import {type StreamConfig, type StreamInfo, streamInfo, streamNames} from '../api/streams.ts'
 
 /** Short, because a stream without a leader never responds, and can be deleted nevertheless. */
 const MAX_WAIT_MS = 1000
 
 /** ` with 34 messages (12 KiB)`; empty if the state of the stream is unknown. */
-export const describeStreamContent = (info: StreamInfo | undefined): string =>
-  info ? ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)})` : ''
+export function describeStreamContent(info: StreamInfo | undefined): string {
+  if (!info) return ''
+  const doubt = isLeaderless(info) ? '; no leader, so there may be more' : ''
+  return ` with ${counted(info.state.messages, 'message')} (${bytes(info.state.bytes)}${doubt})`
+}
 
 /**
  * A stream that is to be deleted. `info` is missing if it cannot be reached, or if the user may not
