@@ -16,9 +16,9 @@ export function truncate(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length)}…` : text
 }
 
-/** Quotes a word for a shell if necessary. */
+/** Quotes a word for a shell if necessary. zsh replaces `=ls` with the path of that program. */
 export const quoteForShell = (word: string) =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+  /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
 /**
  * Builds a command to suggest. Each value becomes one word for a shell, and a list one for each
