@@ -84,7 +84,7 @@ export default class Apply extends NatsCommand {
       return preview
     }
 
-    this.changes.showOnStdout(await renderPlan(planned))
+    this.changes.showOnStdout(await renderPlan(planned, this.connections))
     if (flags['dry-run']) {
       const failing = refused.length + possible.filter((one) => one.forbidden || one.problem).length
       if (failing === 0) throw new Exit(ExitCode.Different, preview)

@@ -55,7 +55,7 @@ export default class Diff extends NatsCommand {
     await predictProblems(api, changes, {checksOwners: false})
     const result = {changes: changes.map(toRecord)}
     if (flags.format === 'markdown') this.log(renderMarkdown(changes))
-    else this.log(changes.length > 0 ? await renderPlan(changes) : 'No changes')
+    else this.log(changes.length > 0 ? await renderPlan(changes, this.connections) : 'No changes')
 
     if (changes.length > 0) throw new Exit(ExitCode.Different, result)
     return result

@@ -50,6 +50,7 @@ describe('a refused login names its reason', () => {
       const creds = await secretFile('user.creds', user.creds)
       const {code, stderr} = await server.nats(`pub a b --creds ${creds}`)
       expect({code, stderr}).toEqual({code: 4, stderr: expect.stringMatching(text)})
+      expect(stderr).not.toContain('same server')
     }
     await server.nats.fails(`pub a b --jwt ${expired.jwt} --seed ${expired.seed}`, 4, 'expired on')
   })

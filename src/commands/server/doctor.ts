@@ -14,7 +14,7 @@ import {sourceFlags} from '#core/system-api/flags.ts'
 import {LiveServers} from '#core/system-api/live.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {
-  addContexts,
+  addConnection,
   CHECKS,
   type DoctorCheckName,
   diagnose,
@@ -133,7 +133,7 @@ export default class ServerDoctor extends NatsCommand {
     const complete = addUnchecked(found, [...unchecked, ...omitted])
     const diagnosis = flags.monitor
       ? addAddresses(complete, flags.monitor)
-      : addContexts(complete, others)
+      : addConnection(complete, flags, others)
 
     this.log(await renderDiagnosis(diagnosis, system))
     if (diagnosis.status === 'ok') return diagnosis

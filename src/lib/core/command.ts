@@ -195,7 +195,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     const {explainFailure} = await import('#core/failure.ts')
     const {ctor, globals, tokens, lostWildcard, connections, reporter} = this
-    const run = {command: ctor, globals, tokens, lostWildcard, connections, reporter}
+    const run = {command: ctor, tokens, lostWildcard, connections, reporter}
     const described = await explainFailure(error, run)
     const exitCode = this.toExitCode(described)
     const kind = (error as CliError | undefined)?.kind
@@ -237,7 +237,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       events: {
         reporter: this.reporter,
         lost: this.interruption.fail,
-        trace: flags.trace ? (text) => this.inform(text) : undefined,
+        trace: flags.trace ? (text) => this.printNotice({text, isTrace: true}) : undefined,
       },
       pool: this.program?.session,
       change:
@@ -358,7 +358,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** All lines of the reporter pass here. A command that draws on the screen overrides it. */
   protected printNotice(notice: Notice): void {
-    writeNotice(notice)
+    const isAdvice = this.connections && !notice.isTrace
+    const text = isAdvice ? this.connections.addFlags(notice.text, 'hh:mm:ss '.length) : notice.text
+    writeNotice({...notice, text})
   }
 
   /**

@@ -1,4 +1,5 @@
 import {
+  ConnectionError,
   describeError,
   type ErrorDescription,
   ExitCode,
@@ -6,14 +7,13 @@ import {
   UsageError,
 } from '#core/base/errors.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import type {ConnectionFlags, Connections} from '#core/connection/connections.ts'
+import type {Connections} from '#core/connection/connections.ts'
 import type {Syntax} from '#core/flags/syntax.ts'
 import type {Token} from '#core/flags/tokens.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 type FailedRun = {
   command: Syntax
-  globals: ConnectionFlags
   tokens: Token[]
   /** Advice on a subject whose `>` the shell may have taken. */
   lostWildcard?: string
@@ -26,13 +26,16 @@ type FailedRun = {
 export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
   const {connections, lostWildcard} = run
   if (connections?.isUsed) {
-    const {addConnectionFlags, explainApiError} = await import('#core/jetstream/hints/explain.ts')
+    const {explainApiError} = await import('#core/jetstream/hints/explain.ts')
     await explainApiError(error, run.command, connections.isMinimal)
-    addConnectionFlags(error, run.globals, connections.target !== undefined)
   }
 
   const described =
     error instanceof UsageError ? await describeUsageError(error, run) : describeError(error)
+  // If the connection has failed, its flags may be the mistake.
+  if (connections && described.hint && !(error instanceof ConnectionError)) {
+    described.hint = connections.addFlags(described.hint, 'nats: hint: '.length)
+  }
   if (lostWildcard && !(error instanceof InvalidLiteralSubject)) {
     // Whatever else has failed, the command cannot work with this subject.
     described.hint = lostWildcard

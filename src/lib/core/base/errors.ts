@@ -60,6 +60,9 @@ export class CliError extends Error {
   }
 }
 
+/** No server could be reached, or none has accepted the login. */
+export class ConnectionError extends CliError {}
+
 /** An invalid command line: exit code 2. */
 export class UsageError extends CliError {
   /** The original message: oclif's parser changes `message`. */

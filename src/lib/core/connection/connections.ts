@@ -72,6 +72,8 @@ export class Connections {
   hasFailed = false
   /** Whether one of the connections has the setting --minimal-requests. */
   isMinimal = false
+  /** Completes a text that suggests a command. It changes nothing before the command connects. */
+  addFlags = (text: string, _indent: number): string => text
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
@@ -243,6 +245,8 @@ export class Connections {
     const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
     if (change) refuseIfReadOnly(resolved, change)
     if (this.resolved) this.target ??= describeTarget(await this.resolved)
+    const {addConnectionFlags} = await import('./same-connection.ts')
+    this.addFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
 
     if (pool && !events.trace) return pool.connect(resolved, events)
     const {openConnection} = await import('./connect.ts')

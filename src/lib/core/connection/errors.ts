@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CliError, ConnectionError, ExitCode} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {rejectsCredentials, ServerFault} from '#core/wire/fault.ts'
 import {formatUrl, type Server} from '#core/wire/server.ts'
@@ -77,5 +77,5 @@ export function connectionError(failures: ConnectionFailure[]): CliError {
     failures.length === 1
       ? `cannot connect to ${server}: ${problem}`
       : `cannot connect to any of ${failures.length} servers\n${failures.map((one) => `  ${one.server}: ${one.problem}`).join('\n')}`
-  return new CliError(message, {exitCode, hint})
+  return new ConnectionError(message, {exitCode, hint})
 }

@@ -5,6 +5,8 @@ export type Notice = {
   isWarning?: boolean
   /** Whether --json omits it. */
   isOptional?: boolean
+  /** A line of --trace, which shows data as it is. */
+  isTrace?: boolean
 }
 
 /** For code that returns warnings beside other lines. */

@@ -7,8 +7,8 @@ import {writeError} from './stdout.ts'
 /** Prints a line with the time on stderr. A terminal wraps warnings. */
 export function writeNotice({text, isWarning}: Notice): void {
   const start = `${formatTimeOfDay()} `
-  // Commands on their own lines are not wrapped, so that they can be copied.
-  const [prose = ''] = text.split('\n  nats ')
+  // Commands and flags on their own lines are not wrapped, so that they can be copied.
+  const [prose = ''] = text.split('\n  ')
   const line = isWarning ? paragraph(start, prose, start.length) : start + prose
   writeError(styled`${line}${text.slice(prose.length)}\n`)
 }

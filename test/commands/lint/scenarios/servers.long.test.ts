@@ -49,6 +49,11 @@ async function verifyWithBothContexts(setup: Setup): Promise<void> {
   const json = await nats('server doctor --context dev --timeout 2s --json', options)
   expect(json.stdout).toContain('"nats server list --context dev-sys"')
   expect(own.code).toBe(2)
+  const named = await nats('server doctor --timeout 2s --json', {
+    ...options,
+    env: {...options.env, NATS_CONTEXT: 'dev-sys'},
+  })
+  expect(named.stdout).toContain('"nats server list --context dev-sys"')
 
   const system = await nats('server doctor --context dev-sys --timeout 2s', options)
   expect(system.stdout).toMatch(offline)

@@ -1,8 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
-import type {Json} from '#core/base/json.ts'
-import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {within} from '#core/base/timer.ts'
-import {sameConnection} from '#core/connection/same-connection.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest} from '../api/api.ts'
 import {withDomain} from '../api/domains.ts'
@@ -180,35 +177,6 @@ async function explainRefusal(error: ApiError, failure: Failure): Promise<void> 
     error.hint ??= explainOverlap(failure, overlap)
   } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
     error.hint = (await HINTS[code]?.(failure)) ?? error.hint
-  }
-}
-
-const JETSTREAM_COMMAND =
-  /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
-
-const OTHER_COMMAND =
-  /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
-
-/**
- * Without the flags of the failed command, one in its hint would act on another server or domain.
- *
- * @param isConnected if not, the flags may be the mistake
- */
-export function addConnectionFlags(error: unknown, given: Json, isConnected: boolean): void {
-  if (!(error instanceof CliError) || error.hint === undefined) return
-  const {'js-domain': domain, 'minimal-requests': _, ...others} = given
-  const flags = sameConnection(others)
-  const connects = error.hint.search(JETSTREAM_COMMAND) >= 0 || OTHER_COMMAND.test(error.hint)
-
-  if (typeof domain === 'string' && domain) {
-    error.hint = error.hint.replace(
-      JETSTREAM_COMMAND,
-      () => `nats --js-domain ${quoteForShell(domain)} `,
-    )
-  }
-  if (isConnected && connects && flags.length > 0 && !error.hint.includes(flags[0]!)) {
-    const login = given.user || given.token ? ', and the same login' : ''
-    error.hint += `\n            ${shellLine`to reach the same server, add ${flags}`}${login}`
   }
 }
 

@@ -1,5 +1,6 @@
 import {type Json, toJson} from '#core/base/json.ts'
 import {joinWithAnd, truncate} from '#core/base/text.ts'
+import type {Connections} from '#core/connection/connections.ts'
 import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
 import {
   type Difference,
@@ -48,7 +49,7 @@ const SIGNS = {create: '+', update: '~', recreate: '!', delete: '-'} as const
 const MAX_VALUE = 60
 
 /** Renders a line for each change, and the number of changes. */
-export async function renderPlan(changes: Change[]): Promise<Span> {
+export async function renderPlan(changes: Change[], {addFlags}: Connections): Promise<Span> {
   const {red, green, cyan} = await styles()
   const paint: {[action in ChangeAction]: (text: Text) => Text} = {
     create: green,
@@ -58,7 +59,7 @@ export async function renderPlan(changes: Change[]): Promise<Span> {
   }
 
   const lines = changes.map((change) =>
-    paragraph(paint[change.action](renderHeading(change)), renderDetails(change), 4),
+    paragraph(paint[change.action](renderHeading(change)), addFlags(renderDetails(change), 4), 4),
   )
   return join([...lines, paragraph('', summarizeChanges(changes))], '\n')
 }

@@ -5,7 +5,7 @@ import {Args, Flags, optionalTextFlag, repeatable, splitList} from '#core/flags/
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {streamNames} from '#core/jetstream/api/streams.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
-import {addConnectionFlags, explainApiError} from '#core/jetstream/hints/explain.ts'
+import {explainApiError} from '#core/jetstream/hints/explain.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import type {Text} from '#core/output/sanitize.ts'
@@ -60,10 +60,10 @@ export abstract class RestoreAccountCommand extends RestoreCommand {
     const report = async ({stream, reason}: FailedStream, error: unknown) => {
       lacking.add(tryDescription(join(directory, stream))?.config.name ?? stream)
       await explainApiError(error, this.ctor, api.isMinimal)
-      addConnectionFlags(error, flags, true)
       const {hint} = error as {hint?: string}
+      const advice = hint ? `; ${this.connections.addFlags(hint, 2)}` : ''
       log(
-        `Restore of ${stream} ${flags['dry-run'] ? 'would fail' : 'failed'}: ${reason}${hint ? `; ${hint}` : ''}\n`,
+        `Restore of ${stream} ${flags['dry-run'] ? 'would fail' : 'failed'}: ${reason}${advice}\n`,
       )
     }
 

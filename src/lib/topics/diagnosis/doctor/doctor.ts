@@ -1,5 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
+import type {Json} from '#core/base/json.ts'
 import {quoteForShell} from '#core/base/text.ts'
+import {sameConnection} from '#core/connection/same-connection.ts'
 import {type Advice, advise} from '#core/jetstream/health/advice.ts'
 import {counted, number} from '#core/output/human.ts'
 import {
@@ -318,13 +320,15 @@ export function diagnose(
 /** The contexts for suggested commands, where they differ from the one in use. */
 export type OtherContexts = {system?: string; account?: string}
 
-/** Adds the context that each suggested command needs. */
-export function addContexts(diagnosis: Diagnosis, {system, account}: OtherContexts): Diagnosis {
+/** Each command of a line, up to `--` or a comment. */
+const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
+
+/** Adds the connection flags to each suggested command, with the context that it needs. */
+export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
   const addTo = (command: string): string => {
-    const context = command.startsWith('nats server ') ? system : account
-    if (context === undefined) return command
-    const flag = `--context ${quoteForShell(context)}`
-    return command.replace(/ && | # .*|(?<! # .*)$/g, (end) => ` ${flag}${end}`)
+    const context = command.startsWith('nats server ') ? others.system : others.account
+    const flags = sameConnection({...given, context: context ?? given.context})
+    return command.replace(UP_TO_FLAGS, (start) => [start, ...flags.map(quoteForShell)].join(' '))
   }
   const add = <T extends Note & {command: string}>(item: T): T => ({
     ...item,
