@@ -8,7 +8,7 @@ export default class AccountInfo extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show the connected account, its limits and usage'
   static override description =
-    'If JetStream is not enabled for the account, this is reported and the exit code is still 0.'
+    'If JetStream is not enabled for the account, this is reported and the exit code is still 0. "System Account" is "not measured" if the user may not ask the server. In JSON, system_account_measured is then false, and system_account is a guess from the name.'
   static override aliases = ['account:nfo']
   static override examples = examples('', '--json')
 

@@ -1,8 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {greatest, type Integer} from '#core/base/integers.ts'
+import {isSystemUser} from '#core/connection/login/system-user.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {type AccountInfo, listTiers, type Usage} from '#core/jetstream/api/requirements.ts'
 import {isNearLimit} from '#core/jetstream/health/stream.ts'
+import {covers} from '#core/message/subject.ts'
 import {bytes, duration, goDuration, number} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {type Permissions, type SubjectPermissions, userInfo} from '#core/system-api/user-info.ts'
@@ -92,10 +94,10 @@ type Identity = Awaited<ReturnType<typeof identify>>
 /** Requests the user of the connection. Servers before 2.10 do not report user and account. */
 export async function identify(nc: NatsConnection, isMinimal: boolean) {
   const {user, account, account_name: name, expires, permissions} = await userInfo(nc)
+  const subject = `$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`
   // Without the account, the permissions are not known either.
-  const mayAsk = account ? !permissions : !isMinimal
-  const isSystem =
-    account === '$SYS' || name === '$SYS' || name === 'SYS' || (mayAsk && (await servesSystem(nc)))
+  const mayAsk = account ? mayPublish(permissions?.publish ?? {}, subject) : !isMinimal
+  const isSystem = mayAsk ? await isSystemUser(Promise.resolve(nc), 1000, subject) : undefined
 
   const started = performance.now()
   await nc.flush()
@@ -106,7 +108,9 @@ export async function identify(nc: NatsConnection, isMinimal: boolean) {
   return {
     user: user ?? '',
     account: account ? `${name ?? account} (${account})` : '',
-    system_account: isSystem,
+    /** A guess from the name of the account, unless `system_account_measured` is true. */
+    system_account: isSystem ?? (account === '$SYS' || name === '$SYS' || name === 'SYS'),
+    system_account_measured: isSystem !== undefined,
     expires: expires ? `in ${goDuration(Math.round(expires / 1e9) * 1000)}` : 'never',
     client_id: info.client_id,
     client_ip: info.client_ip,
@@ -126,12 +130,10 @@ export async function identify(nc: NatsConnection, isMinimal: boolean) {
   }
 }
 
-/** Whether this is the system account: other accounts get no response to this request. */
-const servesSystem = (nc: NatsConnection): Promise<boolean> =>
-  nc.request(`$SYS.REQ.SERVER.${getServerInfo(nc).server_id}.STATSZ`, '', {timeout: 1000}).then(
-    () => true,
-    () => false,
-  )
+function mayPublish({allow, deny}: SubjectPermissions, subject: string): boolean {
+  const matches = (pattern: string) => covers(pattern, subject)
+  return (!allow?.length || allow.some(matches)) && !deny?.some(matches)
+}
 
 export function identitySections(identity: Identity): Section[] {
   const {tls_connection: security, permissions} = identity
@@ -146,7 +148,7 @@ export function identitySections(identity: Identity): Section[] {
   const rows: Row[] = [
     ['User', identity.user],
     ['Account', identity.account],
-    ['System Account', identity.system_account],
+    ['System Account', identity.system_account_measured ? identity.system_account : 'not measured'],
     ['Expires', identity.expires],
     ['Client ID', identity.client_id],
     ['Client IP', identity.client_ip],
