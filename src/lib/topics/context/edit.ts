@@ -40,7 +40,7 @@ export async function editContext(name: string, reporter: Reporter) {
 const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
   ['Description, for lists', ['description']],
   [
-    'Servers, separated by commas: nats://, tls://, ws://, wss://; empty for nats://127.0.0.1:4222',
+    'Servers, separated by commas: nats://, tls://, ws://, wss://; empty for those of nsc, or the local server',
     ['url'],
   ],
   ['User and password', ['user', 'password']],

@@ -29,11 +29,13 @@ export function renderContext(
     return `${location.replace(MASK, '*')} (${found.state})${reason}`
   }
 
+  // Only nsc knows the servers of its operator, and showing a context runs no program.
+  const otherServers = context.nsc ? 'from the operator in nsc' : `${DEFAULT_SERVER} (default)`
   const lines: Array<[label: string, value: string]> = [
     ['Description', context.description],
     ['Minimal Requests', context.minimal_requests ? 'true' : ''],
     ['Read-only', context.read_only ? 'true' : ''],
-    ['Server URLs', maskUrls(context.url) || `${DEFAULT_SERVER} (default)`],
+    ['Server URLs', maskUrls(context.url) || otherServers],
     ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],
     ['HTTP Proxy', maskUrls(context.http_proxy)],
     ['Username', context.user],
