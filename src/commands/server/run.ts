@@ -165,10 +165,10 @@ async function createOperatorConfig(operator: Operator): Promise<string> {
   guard({folder})
 
   const file = join(folder, 'server.conf')
-  // Each server has a TMPDIR of its own.
+  // Each server has a TMPDIR of its own. It parses the value of a variable, so that needs quotes.
   await writeFile(
     file,
-    `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$TMPDIR')}`,
+    `host: 127.0.0.1\n${serverConfig(operator, listAccounts(operator), '$QUOTED_TMPDIR')}`,
   )
   return file
 }

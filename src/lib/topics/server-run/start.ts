@@ -7,6 +7,7 @@ import {CliError, isOutOfFiles} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {poll} from '#core/base/retry.ts'
 import {background} from '#core/os/platform.ts'
+import {renderText} from './config-file.ts'
 import {renderInclude, type StoreSetting} from './configured-store.ts'
 import {guard} from './processes.ts'
 
@@ -118,7 +119,7 @@ async function startProcess(options: ServerOptions, folder: string): Promise<Loc
     // Ctrl+C must not reach the server, which stops after its clients.
     ...background(),
     // The default folder for JetStream data is in TMPDIR, where servers would share it.
-    env: {...process.env, TMPDIR: folder, TMP: folder},
+    env: {...process.env, TMPDIR: folder, TMP: folder, QUOTED_TMPDIR: renderText(folder)},
   })
 
   if (child.pid === undefined) {
