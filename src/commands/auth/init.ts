@@ -37,6 +37,7 @@ import {
 } from '#topics/auth/store/store.ts'
 
 const URL = 'nats://127.0.0.1:4222'
+const LOOPBACK_PORT = /^(?:nats|tls):\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]):(\d+)$/i
 
 // With `store_dir` in the file, `nats-server -c FILE -sd DIR` would fail.
 const JETSTREAM = `# Start with --store_dir FOLDER, or streams are kept in the temporary folder.
@@ -159,9 +160,12 @@ export default class AuthInit extends NatsCommand {
     }
 
     for (const problem of untrustedAccounts(accounts)) this.inform(problem)
+    const {portLine, portFlag} = portSettings(urls)
+    // Servers refuse a name with spaces.
+    const serverName = JSON.stringify(`${name.replaceAll(' ', '_')}-1`)
     const keepsConfig = !isStdout(output) && existsSync(output) && !flags.force
     await add('Configuration', output, keepsConfig, () =>
-      writeNew(output, `server_name: ${name}-1\n${JETSTREAM}\n\n${config}`, true),
+      writeNew(output, `server_name: ${serverName}\n${portLine}${JETSTREAM}\n\n${config}`, true),
     )
 
     const sections = Object.entries({Created: toRows(created), Unchanged: toRows(unchanged)})
@@ -178,7 +182,7 @@ export default class AuthInit extends NatsCommand {
     }
 
     this.notice(
-      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)} --store_dir data, or to try it: ${shellLine`nats server run --operator ${name}`}`,
+      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)} --store_dir data${keepsConfig ? portFlag : ''}, or to try it: ${shellLine`nats server run --operator ${name}`}${portFlag}`,
     )
     this.notice(
       'without --store_dir, streams are kept in the temporary folder, which a reboot can empty',
@@ -195,6 +199,13 @@ export default class AuthInit extends NatsCommand {
       unchanged,
     }
   }
+}
+
+/** Only for a loopback URL: another host may be a load balancer, with a port of its own. */
+function portSettings(urls: string[]) {
+  const port = urls.map((url) => LOOPBACK_PORT.exec(url)?.[1]).find(Boolean)
+  if (!port || port === '4222') return {portLine: '', portFlag: ''}
+  return {portLine: `port: ${port}\n`, portFlag: ` --port ${port}`}
 }
 
 /**
