@@ -29,7 +29,7 @@ import {shortList} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import {configure} from '../config/configure.ts'
 import {type Asset, formatAssetTitle, getAssetFields} from '../config/defaults.ts'
-import type {Wanted} from '../read/read.ts'
+import type {Wanted, WantedStream} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import {type Change, inNameOrder} from './change.ts'
 import {completeStreams} from './complete.ts'
@@ -44,7 +44,7 @@ import {checkStartTime} from './start-time.ts'
 type Given = {
   asset: Asset
   config: Json
-  own: Protection
+  own: Protection & Pick<WantedStream, 'isAddition'>
   /** The wanted configuration of the stream of a consumer. */
   parent?: Json
 }
@@ -100,7 +100,8 @@ export async function planChanges(
       const title = formatAssetTitle(asset)
       const planned: Json = compared?.after ?? existing!.config
       const owner = ownMetadata(planned)[SET]
-      if (owner !== set) unmarked.push(owner ? `${title} (in set ${owner})` : title)
+      const label = owner ? `${title} (in set ${owner})` : title
+      if (owner !== set && !own.isAddition) unmarked.push(label)
       const replaced = describeReplacedWait({...planned, ...config})
       if (replaced) reporter.warn(`${title}: ${replaced}`)
       if (!compared) return

@@ -199,6 +199,7 @@ function readStream(
     stream,
     config,
     keys: keys && readKeys(source, keys),
+    isAddition: entries.size > 1 && Object.keys(read).length === 1,
     at: item.at,
     ...readProtection(own, entries, PROTECTION),
   }

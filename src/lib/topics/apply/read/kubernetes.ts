@@ -23,6 +23,8 @@ export type Resolved = Protection & {
   config: Json
   /** The keys of a bucket. */
   keys?: Keys
+  /** Has consumers, keys or a protection, but no settings: another file may define the stream. */
+  isAddition?: boolean
   at: number
   /** Where the controller for Kubernetes would create it. */
   target?: FileTarget

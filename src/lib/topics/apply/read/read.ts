@@ -35,6 +35,7 @@ export type WantedStream = Protection & {
   config?: Json
   consumers: Map<string, WantedConsumer>
   keys?: Keys
+  isAddition?: boolean
 }
 /** By the name of the stream. */
 export type Wanted = Map<string, WantedStream>
@@ -118,6 +119,7 @@ function describeOverrides(all: Found[], paths: string[]): string[] {
       const loser = rivals.find((earlier) => {
         // Files rarely name the default storage.
         const old = new Map([['storage', 'file'], ...listValues(earlier)])
+        if (earlier.isAddition) old.delete('storage')
         return final.some(([field, value]) => old.has(field) && !sameValue(old.get(field), value))
       })
       if (!loser) return []
@@ -260,7 +262,7 @@ function repetition(
 /** Later fields override earlier ones. */
 function merge(all: Found[]): Wanted {
   const wanted: Wanted = new Map()
-  for (const {stream, consumer, config, keys, ...protection} of all) {
+  for (const {stream, consumer, config, keys, isAddition = false, ...protection} of all) {
     const item: WantedStream = wanted.get(stream) ?? {consumers: new Map()}
     wanted.set(stream, item)
     const {name: _, ...rest} = withoutPastPause(config)
@@ -269,6 +271,7 @@ function merge(all: Found[]): Wanted {
     if (consumer === undefined) {
       protect(item, protection)
       item.config = overrideFields(item.config, rest)
+      item.isAddition = isAddition && item.isAddition !== false
       if (keys) item.keys = new Map([...(item.keys ?? []), ...keys])
     } else {
       const inner: WantedConsumer = item.consumers.get(consumer) ?? {
