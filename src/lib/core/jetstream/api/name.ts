@@ -28,3 +28,9 @@ export function checkName(
 
 /** Whether a stream belongs to another feature. Such streams are only listed on request. */
 export const isSystemStream = (name: string): boolean => /^(KV_|OBJ_|MQTT_|\$)/.test(name)
+
+/** Whether the server has created a stream for MQTT clients, which need it even if it is empty. */
+export const isMqttStream = (name: string): boolean => name.startsWith('$MQTT_')
+
+/** Whether the server has created a consumer for a source or mirror (ADR-60). */
+export const isConsumerOfCopy = (name: string): boolean => /^JS_(MIRROR|SRC)_/.test(name)

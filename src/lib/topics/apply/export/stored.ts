@@ -7,10 +7,10 @@ import {joinWithAnd} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   createListingLimiter,
-  type ListedConsumer,
   listReachableConsumers,
   listUnreachableDurables,
 } from '#core/jetstream/api/consumers.ts'
+import {isConsumerOfCopy, isMqttStream} from '#core/jetstream/api/name.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {unreachable} from '#core/jetstream/api/pages.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
@@ -18,10 +18,6 @@ import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {listAtLeast} from '#core/jetstream/bucket/named-streams.ts'
 import {counted} from '#core/output/human.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
-
-/** Consumers that servers create for mirrors and sources. */
-const isInternal = ({name, config}: ListedConsumer) =>
-  config.sourcing === true || /^JS_(MIRROR|SRC)_/.test(name)
 
 /** A stream with its durable consumers, as configured on the server. */
 export type StoredAsset = {config: StreamConfig; consumers: {name: string; config: Json}[]}
@@ -61,11 +57,8 @@ export async function readStored(
     return [stream, ...buckets]
   }
 
-  // The server itself creates streams with the prefix `$MQTT_`, for MQTT clients.
   const isChosen = (stream: string) =>
-    names.length > 0
-      ? forms(stream).some((form) => names.includes(form))
-      : !stream.startsWith('$MQTT_')
+    names.length > 0 ? forms(stream).some((form) => names.includes(form)) : !isMqttStream(stream)
   const lost = unreachable(listing).filter(([stream]) => isChosen(stream))
   const all = [
     ...listing.items.map(({config}) => config.name),
@@ -98,7 +91,9 @@ export async function readStored(
     for (const [name, reason] of listUnreachableDurables(inner)) {
       lost.push([`${stream} > ${name}`, reason])
     }
-    stored.consumers = inner.items.filter((info) => info.config.durable_name && !isInternal(info))
+    stored.consumers = inner.items.filter(
+      ({name, config}) => config.durable_name && !config.sourcing && !isConsumerOfCopy(name),
+    )
   })
   if (lost.length > 0) {
     throw new CliError(
