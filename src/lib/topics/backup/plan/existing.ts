@@ -2,6 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerNames} from '#core/jetstream/api/consumers.ts'
+import {isMqttStream} from '#core/jetstream/api/name.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
@@ -28,7 +29,8 @@ export async function findExisting(
 
   const conflict = (message: string, hint: string) =>
     new CliError(message, {exitCode: ExitCode.Conflict, hint})
-  if (!(await mayBePartial(api, info, backup))) {
+  // The first MQTT client creates empty streams, and deleting them breaks MQTT.
+  if (isMqttStream(name) || !(await mayBePartial(api, info, backup))) {
     const hint = `nothing was restored; inspect the existing stream with \`${shellLine`nats stream info ${name}`}\`. Replacing it deletes its newer messages; to restore a copy, see \`nats help backups\``
     return {
       isPartial: false,
