@@ -10,7 +10,7 @@ export default class StreamFind extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Find streams by state or configuration'
   static override description =
-    'Lists streams that match all filters, including those of key-value buckets and object stores. --invert inverts each filter. `nats help expressions` describes --expression.'
+    'Lists streams that match all filters, including those of key-value buckets and object stores. --invert inverts each filter. Without it, --empty, --idle and --consumers leave out the streams of MQTT. `nats help expressions` describes --expression.'
   static override aliases = ['stream:query']
   static override examples = examples(
     '--empty --idle 7d --names',

@@ -4,6 +4,7 @@ import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, limit, textFlag} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {isMqttStream} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {describeMissing} from '#core/jetstream/api/pages.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
@@ -116,6 +117,7 @@ function buildCriteria(options: FindStreamOptions, now: number) {
   criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
   const consumers = Number(options.consumers ?? -1)
   byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
+  byState.add(!byState.isEmpty && !options.invert, ({config}) => !isMqttStream(config.name))
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
