@@ -9,7 +9,8 @@ import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Find consumers by state or configuration'
-  static override description = '`nats help expressions` describes --expression.'
+  static override description =
+    'Without --invert, --idle leaves out the consumers of sources and mirrors. `nats help expressions` describes --expression.'
   static override aliases = ['consumer:query']
   static override examples = examples(
     'ORDERS --pull --ack-pending 1 --invert',

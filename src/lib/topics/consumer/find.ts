@@ -8,6 +8,7 @@ import {
   isPush,
   type ListedConsumer,
 } from '#core/jetstream/api/consumers.ts'
+import {isConsumerOfCopy} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
@@ -83,6 +84,7 @@ export function consumerFilter(
   const isIdleUnknown = (info: ConsumerInfo) =>
     idle !== undefined && idle > 0 && isLastDeliveryUnknown(info) && isIdle(info, idle)
   byState.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
+  byState.add(idle !== undefined && !options.invert, ({name}) => !isConsumerOfCopy(name))
   criteria.add(created, (info, age) => now - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)

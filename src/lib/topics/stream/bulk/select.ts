@@ -7,10 +7,10 @@ import {quote} from '#core/base/text.ts'
 import {Args} from '#core/flags/flags.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo, consumerNames} from '#core/jetstream/api/consumers.ts'
-import {checkName, isName, isSystemStream} from '#core/jetstream/api/name.ts'
+import {checkName, isConsumerOfCopy, isName, isSystemStream} from '#core/jetstream/api/name.ts'
 import {offerAll, streamArg} from '#core/jetstream/api/pick.ts'
 import {checkExists, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isPattern, matches} from './pattern.ts'
 
@@ -122,7 +122,7 @@ export async function selectStreams(
 }
 
 /**
- * The consumers of a stream that words select, sorted by name.
+ * The consumers of a stream that words select, sorted by name. Patterns skip those of copies.
  *
  * @throws as select and findAll
  */
@@ -137,7 +137,12 @@ export async function selectConsumers(
 
   // Clusters return an empty list for a stream that does not exist.
   if (existing.length === 0) await checkExists(api, stream)
-  const names = select('consumer', words, () => existing)
+  const skipped = existing
+    .filter((name) => isConsumerOfCopy(name) && !words.includes(name))
+    .filter((name) => words.some((word) => matches(word, name)))
+  const shown = shortList(skipped).join(', ')
+  if (shown) api.reporter.inform(`Patterns skip the consumers of sources and mirrors: ${shown}`)
+  const names = select('consumer', words, () => existing.filter((name) => !skipped.includes(name)))
   return findAll('consumer', names, (name) => consumerInfo(api, stream, name), list)
 }
 
