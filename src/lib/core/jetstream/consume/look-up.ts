@@ -6,7 +6,7 @@ import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {describeHigherLimit} from '../health/advice.ts'
-import {consumerProblems} from '../health/consumer.ts'
+import {consumerProblems, describeBlocked} from '../health/consumer.ts'
 import {SHORT_TOKENS} from '../read/protocol/delivery.ts'
 
 /** Short, because messages may arrive while the program waits for the response. */
@@ -123,9 +123,11 @@ function explainDelay(info: Late['info']): string {
 
   // Ignore the missing client: that is this program, which has stopped waiting.
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
-  if (problem) {
+  // A reader also waits for a job in progress, which is no problem of the consumer.
+  if (problem || (info.num_pending && isAtMaxAckPending(info))) {
+    const evidence = problem?.evidence ?? describeBlocked(info)
     const remedy = isAtMaxAckPending(info) ? `; ${suggestUnblocking(info)}` : ''
-    return `consumer ${info.stream_name} > ${info.name} ${problem.evidence}${remedy}`
+    return `consumer ${info.stream_name} > ${info.name} ${evidence}${remedy}`
   }
   if ((info.num_pending ?? 0) === 0) {
     return 'the consumer has no new messages; raise --timeout to wait longer'

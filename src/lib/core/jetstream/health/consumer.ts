@@ -47,17 +47,19 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
 
 /**
  * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only
- * a warning, and only if other messages have to wait.
+ * a warning, and only if other messages have to wait. A limit of 1 is reached with every message.
  */
 function blocked(info: ConsumerInfo): HealthProblem[] {
   if (!isAtMaxAckPending(info)) return []
   const {config, num_pending: pending = 0} = info
-  const limit = config.max_ack_pending ?? 0
+  if (config.max_ack_pending === 1 && isFirstAttempt(info)) return []
   const isWorking = isAcknowledging(info)
   if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
-  const evidence = `is blocked: max ack pending (${number(limit)}) reached`
-  return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
+  return [(isWorking ? warning : critical)('blocked', describeBlocked(info))]
 }
+
+export const describeBlocked = ({config}: ConsumerInfo): string =>
+  `is blocked: max ack pending (${number(config.max_ack_pending ?? 0)}) reached`
 
 /** Whether clients still have time to acknowledge messages that were delivered once. */
 const isFirstAttempt = (info: ConsumerInfo): boolean =>

@@ -170,7 +170,8 @@ export const DELIVERY_CHECKS = {
         const isRisky = limit === 1 || countRedeliveries(consumer) > 0
         return isRisky ? {evidence} : [evidence, '--max-pending', String(batch)]
       }
-      if (unacknowledged < limit || waiting === 0 || num_pending === 0) return
+      // A limit of 1 keeps the order, so requests are meant to wait.
+      if (limit === 1 || unacknowledged < limit || waiting === 0 || num_pending === 0) return
       // A higher limit does not help clients that fail.
       if (countRedeliveries(consumer) > 0 || !isAcknowledging(consumer)) return
 
