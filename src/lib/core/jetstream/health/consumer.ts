@@ -47,12 +47,13 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
 
 /**
  * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only
- * a warning, and only if other messages have to wait. A limit of 1 is reached with every message.
+ * a warning, and only if other messages have to wait.
  */
 function blocked(info: ConsumerInfo): HealthProblem[] {
   if (!isAtMaxAckPending(info)) return []
   const {config, num_pending: pending = 0} = info
-  if (config.max_ack_pending === 1 && isFirstAttempt(info)) return []
+  // Every job reaches a limit of 1, and the server pushes a backlog until it reaches any limit.
+  if ((config.max_ack_pending === 1 || info.push_bound) && isFirstAttempt(info)) return []
   const isWorking = isAcknowledging(info)
   if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
   return [(isWorking ? warning : critical)('blocked', describeBlocked(info))]
@@ -61,10 +62,11 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
 export const describeBlocked = ({config}: ConsumerInfo): string =>
   `is blocked: max ack pending (${number(config.max_ack_pending ?? 0)}) reached`
 
-/** Whether clients still have time to acknowledge messages that were delivered once. */
+/** Whether messages were delivered once, and are not overdue. Mirrors and sources have no ack wait. */
 const isFirstAttempt = (info: ConsumerInfo): boolean =>
   countRedeliveries(info) === 0 &&
-  measureSilence(info, [info.delivered?.last_active]) < Number(info.config.ack_wait ?? 0) / 1e6
+  measureSilence(info, [info.delivered?.last_active]) <
+    (Number(info.config.ack_wait) / 1e6 || SILENCE_MS)
 
 export type Deliveries = Pick<
   ConsumerInfo,

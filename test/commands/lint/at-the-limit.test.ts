@@ -1,4 +1,4 @@
-// A consumer with max ack pending 1 is at its limit during every job.
+// Some healthy consumers are at max ack pending whenever they have a backlog.
 import {jetstream} from '@nats-io/jetstream'
 import {expect, test} from 'vitest'
 import {connectTo, until} from '#support/servers/client.ts'
@@ -74,4 +74,28 @@ test.each(['the ack wait', 'a redelivery'])('it is blocked after %s', async (cau
   const results = await look()
   for (const {stdout, stderr} of results) expect(stdout + stderr).toContain(BLOCKED)
   expect(results.map(({code}) => code)).toEqual([10, 2, 0, 0, 0])
+})
+
+test('a push consumer with a backlog is blocked only after a redelivery', async () => {
+  const server = await startServer({jetstream: true})
+  const {nc, storeNumbers} = await connectTo(server.url)
+  await server.nats.each([
+    'stream add JOBS --subjects jobs.new --defaults',
+    'consumer add JOBS MAIL --target mail --ack explicit --max-pending 2 --wait 5m --defaults',
+  ])
+  await storeNumbers('jobs.new', 5)
+  const jobs = nc.subscribe('mail')[Symbol.asyncIterator]()
+  const {value: first} = await jobs.next()
+  await jobs.next()
+  expect(await server.nats('lint --check blocked')).toMatchObject({
+    stdout: expect.stringMatching(/^All is well/),
+    code: 0,
+  })
+
+  first.respond('-NAK')
+  await jobs.next()
+  expect(await server.nats('lint --check blocked')).toMatchObject({
+    stdout: expect.stringContaining('JOBS > MAIL: is blocked: max ack pending (2) reached'),
+    code: 10,
+  })
 })
