@@ -119,8 +119,8 @@ export type LintSetup = {
   lacksReplicas: boolean
   stream: LintedStream
   consumers: Consumer[]
-  /** The names of the server's own consumers, which copy messages to mirrors and sources. */
-  sourcing: string[]
+  /** The server's own consumers, which copy messages to mirrors and sources. */
+  sourcing: ConsumerInfo[]
   /** Problems in the present state of the stream and its consumers. */
   health: CausedProblem[]
   /** The subjects that have messages; empty unless they were read for a problem. */
@@ -164,7 +164,7 @@ export function createLintSetup(
     stream: pick(info as unknown as LintedStream, STREAM),
     lacksReplicas: lacksReplicas(info),
     consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
-    sourcing: consumers.filter(({config}) => config.sourcing).map(({name}) => name),
+    sourcing: consumers.filter(({config}) => config.sourcing),
     health: [
       ...streamProblems(info, origin),
       ...alertsIn(monitorStream(info)),

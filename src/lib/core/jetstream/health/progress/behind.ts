@@ -20,7 +20,9 @@ const SOON_MS = 3_600_000
 /** Whether one sample leaves it possible that a consumer is behind. */
 export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): boolean {
   const {info} = observation
-  if (!consumer.num_pending || !isTime(consumer.created) || consumer.config.sourcing) return false
+  if (!consumer.num_pending || !isTime(consumer.created)) return false
+  // A connected mirror or source reports its own lag.
+  if (consumer.config.sourcing && consumer.push_bound) return false
   if (isLeftToExpire(consumer)) return false
   // Server 2.9 can count a pending message that the stream no longer has.
   if (info.state.messages === 0) return false

@@ -12,6 +12,7 @@ import {
   inState,
   type LintCheck,
   onConsumer,
+  type Situation,
   showWaiting,
 } from './check.ts'
 import {endLimit} from './delivery.ts'
@@ -95,6 +96,26 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   ]
 }
 
+function adviseOnClients(situation: ConsumerSituation): AdviceList {
+  const {consumer} = situation
+  const limit = consumer.config.max_ack_pending
+  const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
+  const {max_batch: batch, max_bytes: bytes, max_expires: expires} = consumer.config
+  const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
+  return [
+    isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
+    isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
+  ]
+}
+
+/** The metadata of the server's own consumer names the mirror or source that it serves. */
+function adviseOnCopy({sourcing, problem}: Situation) {
+  const {metadata} = sourcing.find(({name}) => name === problem.consumer)?.config ?? {}
+  const read = (key: string) => metadata?.[`_nats.src.${key}`] ?? metadata?.[`_nats.mirror.${key}`]
+  const copy = [read('stream'), read('domain')].filter(Boolean).join(' in domain ') || 'it serves'
+  return advise(`the copy ${copy} is not connected: check its server and its leaf node connection`)
+}
+
 export const POSITION_CHECKS = {
   skipped: {
     severity: 'critical',
@@ -134,17 +155,9 @@ export const POSITION_CHECKS = {
     isAboutState: true,
     find: inState('behind'),
     command: showWaiting,
-    advice: forConsumer((situation) => {
-      const {stream, consumer, problem} = situation
-      const limit = consumer.config.max_ack_pending
-      const isBlocked = limit > 0 && consumer.num_ack_pending >= limit
-      const {max_batch: batch, max_bytes: bytes, max_expires: expires} = consumer.config
-      const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
-      return [
-        isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
-        isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
-        ...(problem.severity === 'critical' ? keepLonger(stream) : []),
-      ]
-    }),
+    advice: (situation) => [
+      ...(forConsumer(adviseOnClients)(situation) ?? [adviseOnCopy(situation)]),
+      ...(situation.problem.severity === 'critical' ? keepLonger(situation.stream) : []),
+    ],
   },
 } satisfies Record<string, LintCheck>

@@ -180,7 +180,7 @@ export const QUEUE_CHECKS = {
     find: ({stream: {config, cluster}, consumers, sourcing}) => {
       if (config.retention !== 'interest' || !isSingle(cluster)) return []
       const isLoadedLater = ({name}: Consumer) =>
-        sourcing.some((own) => Buffer.compare(Buffer.from(own), Buffer.from(name)) < 0)
+        sourcing.some((own) => Buffer.compare(Buffer.from(own.name), Buffer.from(name)) < 0)
       return consumers.filter(isLoadedLater).map(({name}) => ({
         consumer: name,
         evidence: "has a name that sorts after that of the server's own consumer JS_…",
