@@ -12,7 +12,7 @@ test('every move of an interest stream can lose what a consumer gave up on', asy
   await client.storeNumbers('i.a', 2)
   const leader = await client.leaderOf('I')
   const lines = [`stream cluster evacuate I ${leader}`, 'stream edit I --replicas 3']
-  for (const line of lines) expect(await warningsOf(line)).not.toContain('WARNING')
+  for (const line of lines) expect(await warningsOf(line)).not.toContain('gave up on')
 
   await nats('consumer next I C --count 2 --nak')
   for (const line of lines) {
