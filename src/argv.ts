@@ -20,6 +20,7 @@ import {
   type Token,
 } from '#core/flags/tokens.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
+import type {Flag} from './help/declarations.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -30,6 +31,8 @@ export type Node = {
   /** `names` maps aliases to the names of children. */
   children: Record<string, Node>
   names: Record<string, string>
+  /** The flags that a topic takes before its command. */
+  flags?: Record<string, Flag>
 }
 
 /**
@@ -80,17 +83,16 @@ const BUILT_IN = flagTable({
 })
 
 /**
- * The words before the arguments of a command: its names, with global flags before and between
- * them.
+ * The words before the arguments of a command: its names, with flags before and between them.
  */
 type Start = {
   /** The command or topic; the root if there is none. */
   node: Node
   /** The ID of that command or topic; '' for the root. */
   id: string
-  /** Global flags and their values. */
+  /** Global flags and those of topics, with their values. */
   leading: string[]
-  /** The last global flag after the last name. */
+  /** The last flag after the last name. */
   lastFlag?: string
   /** The word that asks for help, if any. */
   help?: string
@@ -100,7 +102,8 @@ type Start = {
 
 /**
  * Finds the command of a command line. As in the Go client, global flags may appear anywhere,
- * commands and topics have aliases, and `help` equals `--help`.
+ * those of a topic anywhere after its name, commands and topics have aliases, and `help` equals
+ * `--help`.
  *
  * @throws UsageError for an unknown command of a topic, or an unknown flag before the command
  */
@@ -131,6 +134,9 @@ export function interpret(argv: string[], index: Index): Request {
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
+  // Help would not say what is wrong with `server check --format connection`.
+  const hasTopicFlag = [...readTokens(leading, flagTable(node.flags ?? {}))].some(isFlagToken)
+  if (hasTopicFlag) throw new UnknownCommand('', start)
   if (argv.length > leading.length) return {kind: 'incomplete', id}
   return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
 }
@@ -216,17 +222,21 @@ function readBuiltInWord(start: Start): Start | undefined {
   return token.isOn ? {...start, help: token.written, rest} : {...start, rest}
 }
 
-/** Reads a global flag with its value. */
+/** Reads a global flag or one of the topic, with its value. */
 function readFlag(start: Start, globals: FlagTable): Start | undefined {
-  const {node, leading, rest} = start
-  const token = readToken(rest, globals)
+  const {node, id, leading, rest} = start
+  const flags = node.flags ? new Map([...globals, ...flagTable(node.flags)]) : globals
+  const token = readToken(rest, flags)
   // The remaining words are arguments: `nats context -- -`.
   if (token.kind === '--' && !node.id) return {...start, rest: rest.slice(1)}
   if (!isFlagToken(token)) return undefined
 
-  const {flag, end} = token
+  // In `-as URL`, the last letter takes the value.
+  const tokens = [...readTokens(rest.slice(0, 2), flags)].filter(isFlagToken)
+  const {flag, end} = tokens.findLast(({at}) => at === 0) ?? token
   if (rest.length < end) {
-    throw new UsageError(`--${flag.name} needs a value`, 'see: nats help flags')
+    const page = node.flags?.[flag.name] ? `${words(id)} COMMAND --help` : 'help flags'
+    throw new UsageError(`--${flag.name} needs a value`, `see: nats ${page}`)
   }
 
   return {
@@ -294,6 +304,7 @@ export function own<T>(table: Record<string, T>, name: string): T | undefined {
 
 /** main.ts replaces the hint if it finds a similar command. That code is loaded only then. */
 export class UnknownCommand extends UsageError {
+  /** Empty if the line ends without a command. */
   readonly word: string
   readonly topic: Node
   /** The ID of that topic; '' for the root. */
@@ -307,10 +318,11 @@ export class UnknownCommand extends UsageError {
 
   constructor(word: string, {node, id, help, rest, lastFlag = ''}: Start) {
     // The word may be part of a secret that contains a space, and must not be printed.
-    const secret = isSecretFlag(lastFlag)
+    const secret = rest.length > 0 && isSecretFlag(lastFlag)
     const prefix = id ? `${words(id)} ` : ''
     const hint = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
-    super(`unknown command ${secret ? 'after the flags' : quote(prefix + word)}`, hint)
+    const unknown = `unknown command ${secret ? 'after the flags' : quote(prefix + word)}`
+    super(rest.length > 0 ? unknown : `${prefix}needs a command after its flags`, hint)
     this.word = word
     this.topic = node
     this.id = id

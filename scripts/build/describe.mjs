@@ -1,10 +1,37 @@
 import {readFile} from 'node:fs/promises'
 import {join} from 'node:path'
+import {isDeepStrictEqual} from 'node:util'
 import {tsImport} from 'tsx/esm/api'
 import {readManifest} from './manifest.mjs'
 
 const {guides} = await tsImport('../../src/help/guides.ts', import.meta.url)
 const {commandTree} = await tsImport('../../src/help/tree.ts', import.meta.url)
+
+/** The topics that take flags before their command, as they do in the Go client. */
+const TOPICS_WITH_FLAGS = [
+  'bench:js',
+  'bench:kv',
+  'bench:service',
+  'consumer',
+  'server:check',
+  'server:report',
+  'server:request',
+  'stream',
+]
+
+/** What is needed to read and complete the flag of a topic. */
+const FLAG_FACTS = [
+  'name',
+  'type',
+  'char',
+  'allowNo',
+  'aliases',
+  'summary',
+  'options',
+  'helpValue',
+  'multiple',
+  'hidden',
+]
 
 /**
  * Creates the index and the help files of a build, by file name. Global flags are stored only once.
@@ -80,7 +107,39 @@ export function describeIndex(commands, globalFlags) {
     root: commandTree(commands),
     guides: Object.keys(guides),
   }
+  for (const id of TOPICS_WITH_FLAGS) {
+    const topic = id.split(':').reduce((above, name) => above.children[name], index.root)
+    const below = commands.filter((command) => command.id.startsWith(`${id}:`))
+    setTopicFlags(topic, findSharedFlags(below, globalFlags))
+  }
   return toTexts({'index.json': index, ...splitIndex(index)})
+}
+
+/**
+ * The flags that most of the commands declare. Rarer ones can take a value in one command and none
+ * in another, so that the name of the command could not be found.
+ */
+function findSharedFlags(commands, globalFlags) {
+  const declared = commands.flatMap(({flags = {}}) => Object.values(flags))
+  const shared = {}
+  for (const name of new Set(declared.map((flag) => flag.name))) {
+    const all = declared.filter((flag) => flag.name === name)
+    if (name === 'json' || name in globalFlags || all.length <= commands.length / 2) continue
+
+    // Completion must not describe a flag as only one of the commands means it.
+    const agreed = FLAG_FACTS.filter((fact) =>
+      all.every((flag) => isDeepStrictEqual(flag[fact], all[0][fact])),
+    )
+    shared[name] = Object.fromEntries(agreed.map((fact) => [fact, all[0][fact]]))
+  }
+  return shared
+}
+
+/** The topics below a topic take its flags too: `bench js pub --msgs 5 sync`. */
+function setTopicFlags(node, flags) {
+  if (node.id) return
+  node.flags = flags
+  for (const child of Object.values(node.children)) setTopicFlags(child, flags)
 }
 
 const toTexts = (files) =>

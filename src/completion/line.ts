@@ -15,7 +15,7 @@ export type CommandLine = {
   node: Node
   /** Undefined for a topic. */
   command?: Command
-  /** The flags of the command, followed by the global ones. */
+  /** The flags of the command or topic, followed by the global ones. */
   flags: Flag[]
   given: GivenWords
   /** The word at the cursor, without `lead`. */
@@ -131,10 +131,10 @@ class LineReader {
   /** Continues in a topic or command. */
   private enter(node: Node): void {
     this.node = node
-    if (!node.id) return
+    if (!node.id && !node.flags) return
 
-    this.command = this.help(node.id.replaceAll(':', '/')) as Command
-    this.flags = {...this.command.flags, ...this.globalFlags}
+    if (node.id) this.command = this.help(node.id.replaceAll(':', '/')) as Command
+    this.flags = {...(this.command ?? node).flags, ...this.globalFlags}
     this.table = flagTableWithAliases(this.flags)
   }
 

@@ -42,7 +42,7 @@ function findAdvice(error: UnknownCommand | UnknownLeadingFlag): string | undefi
   const {word, topic, id, isSecret} = error
   if (TYPOGRAPHIC_DASH.test(word)) return ASCII_DASH
   if (nearest(word, Object.keys(topic.children))) return undefined
-  return suggestMode(id, isSecret ? undefined : word)
+  return suggestMode(id, isSecret || !word ? undefined : word)
 }
 
 /** A hint with the commands or flags that the user may mean; undefined if there is none. */

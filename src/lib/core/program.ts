@@ -1,3 +1,4 @@
+import type {FlagShape} from '#core/base/flag-words.ts'
 import type {ConnectionPool} from '#core/connection/connections.ts'
 
 /** Information about the program for commands such as `cheat`. */
@@ -31,4 +32,6 @@ export type Topic = {
   summary: string
   hidden?: boolean
   children: Record<string, Topic>
+  /** The flags that it takes before its command. */
+  flags?: Record<string, FlagShape>
 }

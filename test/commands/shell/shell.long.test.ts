@@ -218,6 +218,7 @@ describe('a line that can be read in two ways', () => {
     ['nats --timeout 9s kv put CONFIG color #', '# is ambiguous here: it can begin'],
     ['pub chat #general | cat', '# is ambiguous here: it can begin'],
     ['object del -f FILES #notes', '# is ambiguous here: it can begin'],
+    ['bench js --stream S pub sync #a', '# is ambiguous here: it can begin'],
     ['kv put CONFIG color color:red;', '; is ambiguous here: it could be part of the value'],
     ['pub a one;rtt', '; is ambiguous here: it could be part of the body'],
     ['pub a 10>5', '> is part of a word'],

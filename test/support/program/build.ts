@@ -10,7 +10,7 @@ export const BUILD = join(realpathSync(join(ROOT, 'dist', 'commands')), '..')
 
 export type Flag = {
   name: string
-  type: string
+  type: 'boolean' | 'option'
   char?: string
   aliases?: string[]
   summary?: string

@@ -45,6 +45,7 @@ export function findCommand(
     }
 
     node = child
+    if (child.flags) flags = flagTable({...globalFlags, ...child.flags})
     if (child.id === undefined) continue
 
     declared = JSON.parse(readFile(`help/${child.id.replaceAll(':', '/')}.json`))
