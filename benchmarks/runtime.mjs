@@ -2,7 +2,7 @@
 import {execFileSync} from 'node:child_process'
 import {basename, join, resolve} from 'node:path'
 import {fetchBun} from '../scripts/build/bun.mjs'
-import {compileOptimized} from '../scripts/build/compile.mjs'
+import {compile} from '../scripts/build/compile.mjs'
 
 export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 export const IS_COMPILED = process.env.RUNTIME !== 'node'
@@ -16,7 +16,7 @@ export function compileOnce(script, folder) {
   if (compiled.has(script)) return compiled.get(script)
 
   const output = join(folder, `compiled-${basename(script).replace(/\..*/, '')}`)
-  if (script === BIN) compileOptimized(output)
+  if (script === BIN) compile(output)
   else execFileSync(fetchBun(), ['build', '--compile', '--aot', script, '--outfile', output])
   compiled.set(script, output)
   return output

@@ -1,21 +1,17 @@
 // Compiles the program and its runtime into one file, for the system it runs on:
 //
 //   bun scripts/build/executable.mjs packages/nats
-//   bun scripts/build/executable.mjs recorder --record          record which functions a command calls (see record-start.mjs)
-//   bun scripts/build/executable.mjs recorder --record --small  only the commands of start-commands.mjs, in half the time
-//   bun scripts/build/executable.mjs packages/nats RECORDS…     place the recorded functions together, to start faster
+//   bun scripts/build/executable.mjs recorder --record    for tests: record the modules that a command loads
 import {readdirSync, readFileSync, realpathSync} from 'node:fs'
 import {dirname, join, relative} from 'node:path'
 import {slim} from './slim.mjs'
-import {isStartCommand} from './start-commands.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
 const source = join(root, 'src')
 const build = dirname(realpathSync(join(root, 'dist', 'commands')))
-const [outfile, ...options] = process.argv.slice(2)
+const [outfile, option] = process.argv.slice(2)
 // Bun records only on Linux.
-const isRecorder = options[0] === '--record' && process.platform === 'linux'
-const isSmall = options.includes('--small')
+const isRecorder = option === '--record' && process.platform === 'linux'
 const {version} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
 /**
@@ -33,7 +29,6 @@ function renderImportCommand() {
   const cases = files
     .filter((file) => file.endsWith('.ts'))
     .map((file) => `commands/${file.replaceAll('\\', '/').slice(0, -3)}`)
-    .filter((name) => !isSmall || isStartCommand(name))
     .sort()
     .map((name) => `case '${name}': return import('../${name}.ts')`)
   return `function importCommand(name: string): unknown { switch (name) {\n${cases.join('\n')}\n} }`
@@ -50,9 +45,9 @@ const commandImports = {
   },
 }
 
-const workers = isSmall ? [] : [join(source, 'lib', 'topics', 'bench', 'run', 'thread.ts')]
+const worker = join(source, 'lib', 'topics', 'bench', 'run', 'thread.ts')
 const {success, logs} = await Bun.build({
-  entrypoints: [join(source, 'executable.ts'), ...workers],
+  entrypoints: [join(source, 'executable.ts'), worker],
   root: source,
   target: 'bun',
   minify: {syntax: true, whitespace: true},
@@ -67,7 +62,6 @@ const {success, logs} = await Bun.build({
     outfile,
     aot: true,
     aotRecordOrder: isRecorder,
-    aotOrder: options.filter((option) => !option.startsWith('--')),
     trim: {remove: UNUSED.trim().split(/\s+/), locales: ['en']},
     assets: ['index.json', 'index', 'guides', 'help', 'shapes'].map((name) => join(build, name)),
     // Files of the current folder must not run code.

@@ -4,7 +4,7 @@ import {readFileSync, rmSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {parseArgs} from 'node:util'
 import {runScript} from '../lib/run-script.mjs'
-import {PROGRAM, SYSTEM} from '../lib/system.mjs'
+import {PROGRAM} from '../lib/system.mjs'
 import {describePath, findDefaultFolder, placeExecutable, prepareFolder} from './install-folder.mjs'
 
 const USAGE = `Usage: npm run install:executable [-- --dir FOLDER]
@@ -35,23 +35,14 @@ function reportStep(step) {
 async function buildExecutable(output) {
   // These modules need the dependencies.
   const {fetchBun} = await import('./bun.mjs')
-  const {canStartServer, compile, compileOptimized} = await import('./compile.mjs')
+  const {compile} = await import('./compile.mjs')
   // The download comes first, so that the last line on the screen says what is happening.
   fetchBun()
   reportStep('Building the program')
   execFileSync(process.execPath, [join(root, 'scripts', 'build', 'build.mjs')], {stdio: 'inherit'})
 
-  if (SYSTEM === 'linux') reportStep('Looking for nats-server')
-  const canOptimize = SYSTEM !== 'linux' || canStartServer()
   reportStep('Compiling the executable. This can take a few minutes.')
-  if (canOptimize) {
-    compileOptimized(output, reportStep)
-  } else {
-    console.error(
-      'No nats-server is available to optimize the executable. It will work, but start a tenth slower.',
-    )
-    compile(output)
-  }
+  compile(output)
   reportStep('Checking the executable')
   execFileSync(output, ['--version'])
 }

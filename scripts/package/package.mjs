@@ -8,7 +8,7 @@ import {basename, dirname, join} from 'node:path'
 import {create} from 'tar'
 import {ZipFile} from 'yazl'
 import {BUN} from '../build/bun.mjs'
-import {compileOptimized} from '../build/compile.mjs'
+import {compile} from '../build/compile.mjs'
 import {IS_MUSL, PROGRAM, SYSTEM, TARGET} from '../lib/system.mjs'
 import {writeChecksums} from './checksums.mjs'
 import {makeDebianPackage} from './debian.mjs'
@@ -32,7 +32,7 @@ const COMPLETIONS = {bash: 'nats.bash', zsh: '_nats', fish: 'nats.fish', powersh
 async function stage(folder) {
   const program = join(folder, PROGRAM)
   await mkdir(join(folder, 'completions'), {recursive: true})
-  compileOptimized(program)
+  compile(program)
 
   for (const [shell, file] of Object.entries(COMPLETIONS)) {
     await writeFile(join(folder, 'completions', file), `${run(program, ['completion', shell])}\n`)
