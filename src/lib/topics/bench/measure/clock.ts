@@ -81,8 +81,12 @@ export async function until(time: number, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Waits for any duration, even less than a millisecond. */
-export const pause = (ms: number, signal: AbortSignal): Promise<void> => until(clock() + ms, signal)
+/** Waits for at least `ms`. Only the fraction of a millisecond is busy waiting. */
+export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+  const end = clock() + ms
+  if (ms >= 1) await sleep(Math.floor(ms), signal)
+  await until(end, signal)
+}
 
 /** Waits with a timer, for at least a millisecond, or until the signal is aborted. */
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>

@@ -31,11 +31,17 @@ test.each([
   [{kind: 'js consume', consumer: {doubleAck: true, acks: 'explicit'}}, 1],
   [{kind: 'js fetch', consumer: {doubleAck: true, acks: 'none'}}, 0],
   [{kind: 'js consume', sleep: 10, consumer: {acks: 'explicit'}}, 0],
-  [{kind: 'pub', sleep: 10}, 1],
-  [{kind: 'kv get', sleep: 10}, 1],
-  [{kind: 'js pub atomic', sleep: 10}, 0],
   [{kind: 'js pub async'}, 0],
 ])('%j gets %d with 0.13.0, and none with 0.14.0', (plan, count) => {
   expect(listOutdated({...resultOf('0.13.0', []), plan: plan as never})).toHaveLength(count)
   expect(listOutdated({...resultOf('0.14.0', []), plan: plan as never})).toEqual([])
 })
+
+test.each(['pub', 'kv get', 'js pub atomic', 'service serve'])(
+  '%s with --sleep gets one before 0.16.0, but not from this program',
+  (kind) => {
+    const count = (version: string) =>
+      listOutdated({...resultOf(version, []), plan: {kind, sleep: 10} as never}).length
+    expect(['0.14.0', '0.16.0', VERSION].map(count)).toEqual([1, 0, 0])
+  },
+)

@@ -4,22 +4,15 @@ import type {BenchmarkResult} from '../../result/result.ts'
 /** The first version that measures as this one does. */
 const METHOD_SINCE = '0.5.0'
 const SEARCH_SINCE = '0.7.0'
-/** Until then, --doubleack did not wait, and the round trip changed --sleep of these kinds. */
+/** Until then, --doubleack did not wait. */
 const WAITS_SINCE = '0.14.0'
-const SLEEPING_KINDS: BenchmarkResult['plan']['kind'][] = [
-  'pub',
-  'pubsub',
-  'service request',
-  'js pub sync',
-  'js pub async',
-  'js get sync',
-  'kv put',
-  'kv get',
-]
+/** Until then, --sleep was busy waiting, except in the kinds that read through a consumer. */
+const SLEEP_SINCE = '0.16.0'
+const CONSUMING_KINDS: BenchmarkResult['plan']['kind'][] = ['js consume', 'js fetch', 'js ordered']
 
 function findMethodVersion({kind, sleep, consumer}: BenchmarkResult['plan']): string {
-  const confirmsEach = consumer?.doubleAck && consumer.acks !== 'none'
-  return confirmsEach || (sleep && SLEEPING_KINDS.includes(kind)) ? WAITS_SINCE : METHOD_SINCE
+  if (sleep && !CONSUMING_KINDS.includes(kind)) return SLEEP_SINCE
+  return consumer?.doubleAck && consumer.acks !== 'none' ? WAITS_SINCE : METHOD_SINCE
 }
 
 /** Warns if the program, or one of its agents, has measured with an older method. */
@@ -31,6 +24,7 @@ export function listOutdated({plan, environment, agents = []}: BenchmarkResult):
   const isOldSearch = (version: string) =>
     plan.findRate && version === environment.nats && compareVersions(version, SEARCH_SINCE) < 0
   return [...versions]
+    .filter((version) => version !== VERSION)
     .filter(
       (version) => compareVersions(version, findMethodVersion(plan)) < 0 || isOldSearch(version),
     )
