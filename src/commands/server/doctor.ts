@@ -13,6 +13,7 @@ import {createApi} from '#core/jetstream/api/api.ts'
 import {sourceFlags} from '#core/system-api/flags.ts'
 import {LiveServers} from '#core/system-api/live.ts'
 import type {Servers} from '#core/system-api/servers.ts'
+import {formatUrl} from '#core/wire/server.ts'
 import {
   addConnection,
   CHECKS,
@@ -144,7 +145,11 @@ export default class ServerDoctor extends NatsCommand {
     const settings = await this.settings()
     // A login that is given for this command is meant to be used.
     const system = hasOwnLogin(settings) ? undefined : findSystemContext(settings)
-    return system === undefined ? {account: findAccountContext(settings)} : {system}
+    if (system !== undefined) return {system}
+
+    const account = findAccountContext(settings)
+    if (account !== undefined) return {account}
+    return {server: settings.server.value.map(formatUrl).join()}
   }
 
   private async connectServers(context: string): Promise<LiveServers> {

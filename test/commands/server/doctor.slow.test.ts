@@ -4,7 +4,7 @@ import type {ServerInfo} from '#core/system-api/answer.ts'
 import {LiveServers} from '#core/system-api/live.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
-import {atEnd} from '#support/lifetime.ts'
+import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {finds} from '#support/run/doctor.ts'
 import {type Client, connectTo, until} from '#support/servers/client.ts'
@@ -48,6 +48,24 @@ test('finds problems of the configuration, certificates and limits', async () =>
     ['certificates', 'warning', 'N1', 'for websockets expires in 6d23h'],
     ['accounts', 'warning', 'APP', 'storage: 278 KiB of 300 KiB'],
   ])
+})
+
+test('suggests no command for a stream with the context of the system account', async () => {
+  const {url} = system.servers[0]!
+  const options = {env: {XDG_CONFIG_HOME: temporaryFolder()}}
+  await nats(`context add admin --server ${url} --user sys --password p`, options)
+  await nats(`context add other --server ${NOWHERE} --select`, options)
+  await client.api('CONSUMER.CREATE.FULL.P', {
+    stream_name: 'FULL',
+    config: {durable_name: 'P', pause_until: '2100-01-01T00:00:00Z'},
+  })
+
+  const {stdout} = await nats('server doctor --context admin --check paused --json', options)
+  await client.api('CONSUMER.DELETE.FULL.P')
+  const [{command}] = JSON.parse(stdout).findings
+  expect(command).toMatch(/^nats consumer .* FULL P /)
+  expect(command).toContain(` --server ${url} # as a user of account APP`)
+  expect(command).not.toContain('admin')
 })
 
 test('the suggested commands exist, with their flags', async () => {

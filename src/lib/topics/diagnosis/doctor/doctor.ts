@@ -317,8 +317,11 @@ export function diagnose(
   }
 }
 
-/** The contexts for suggested commands, where they differ from the one in use. */
-export type OtherContexts = {system?: string; account?: string}
+/**
+ * The contexts for suggested commands, where they differ from the one in use. `server` replaces a
+ * missing one for an account: the login of the system account cannot reach streams.
+ */
+export type OtherContexts = {system?: string; account?: string; server?: string}
 
 /** Each command of a line, up to `--` or a comment. */
 const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
@@ -327,7 +330,9 @@ const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
 export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
   const addTo = (command: string): string => {
     const context = command.startsWith('nats server ') ? others.system : others.account
-    const flags = sameConnection({...given, context: context ?? given.context})
+    const same = sameConnection({...given, context: context ?? given.context})
+    const needsOtherLogin = others.server && /^nats (stream|consumer) /.test(command)
+    const flags = needsOtherLogin && same.length > 0 ? ['--server', others.server!] : same
     return command.replace(UP_TO_FLAGS, (start) => [start, ...flags.map(quoteForShell)].join(' '))
   }
   const add = <T extends Note & {command: string}>(item: T): T => ({
