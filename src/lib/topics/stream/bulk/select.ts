@@ -110,7 +110,7 @@ export async function selectStreams(
   const omitted = existing.filter(isOmitted).length
   if (omitted > 0) {
     reporter.notice(
-      `Omitted ${counted(omitted, 'stream')} of buckets and object stores (--all includes them)`,
+      `Omitted ${counted(omitted, 'stream')} of buckets, object stores or MQTT (--all includes them)`,
     )
   }
   return findAll(
