@@ -83,6 +83,21 @@ test('variables may have blank lines and a byte order mark around a secret', asy
   )
 })
 
+/** Has the form of a JWT that is signed with ML-DSA-44. */
+const postQuantumJwt = [
+  Buffer.from('{"typ":"JWT","alg":"ML-DSA-44"}').toString('base64url'),
+  bob.jwt.split('.')[1],
+  Buffer.alloc(2420, 1).toString('base64url'),
+].join('.')
+
+test('a JWT with a post-quantum signature is left to the server to verify', async () => {
+  const open = await startServer({config: 'max_control_line: 65536'})
+  const creds = await file('bob.creds', bob.creds.replace(bob.jwt, postQuantumJwt))
+  for (const login of [`--creds ${creds}`, `--jwt ${postQuantumJwt} --seed ${bob.seed}`]) {
+    expect(await open.nats(`pub probe text -q ${login}`)).toMatchObject({code: 0})
+  }
+})
+
 describe('credentials that are broken', () => {
   const damage = (text: string) =>
     text.replace(/.(?=.{9}$)/, (letter) => (letter === 'A' ? 'B' : 'A'))
@@ -98,6 +113,12 @@ describe('credentials that are broken', () => {
       'has an nkey seed that is not a user seed',
     ],
     ['a truncated JWT', bob.creds.replace(bob.jwt, bob.jwt.slice(0, -9)), 'has a damaged JWT'],
+    ['a JWT that is joined to the seed', bob.jwt + bob.seed, 'has a damaged JWT'],
+    [
+      'a post-quantum JWT without a signature',
+      postQuantumJwt.replace(/[^.]+$/, ''),
+      'has a damaged JWT',
+    ],
     ['a JWT in lines', bob.creds.replace(bob.jwt, bob.jwt.replace(/.{40}/g, '$&\n')), 'has no JWT'],
   ]
 

@@ -16,7 +16,7 @@ import {openSecret} from './secrets.ts'
 const encode = (text: string) => new TextEncoder().encode(text)
 const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/
 const JWT = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/
-/** An Ed25519 signature in base64url. */
+/** An Ed25519 signature in base64url. Those of post-quantum algorithms are longer. */
 const SIGNATURE_LENGTH = 86
 /** With this nonce, the seed is checked, but the slow derivation of its key is left for later. */
 const CHECK_ONLY = ''
@@ -100,6 +100,8 @@ function findJwt(text: string, setting: Setting, name: SettingName): string {
   try {
     for (const part of [head, claims]) parsePlainJson(Buffer.from(part, 'base64url').toString())
     if (signature.length === SIGNATURE_LENGTH) return jwt
+    const isEd25519 = /"ed25519(-nkey)?"/.test(Buffer.from(head, 'base64url').toString())
+    if (!isEd25519 && signature.length > SIGNATURE_LENGTH) return jwt
   } catch {}
   return broken(setting, name, 'has a damaged JWT')
 }
