@@ -2,10 +2,13 @@ import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {credsAuthenticator} from '@nats-io/transport-node'
 import {expect, test} from 'vitest'
+import {toServerHash} from '#core/jetstream/cluster/hash.ts'
 import {createAuthFixture} from '#support/fixtures/auth-examples.ts'
+import {place} from '#support/fixtures/auth-store.ts'
 import {nats} from '#support/run/cli.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {hasFix} from '#support/servers/fixes.ts'
+import {readJwt} from '#topics/auth/jwt/jwt.ts'
 
 const {server, home, options, run, json, fails} = await createAuthFixture()
 await run(
@@ -97,4 +100,54 @@ test('tokens for two subjects of one export get different names', async () => {
   expect(await json(`${add} first.jwt`)).toMatchObject({name: 'parts', subject: 'parts.a'})
   expect(await json(`${add} second.jwt`)).toMatchObject({name: 'parts.b', subject: 'parts.b'})
   await fails(`${add} first.jwt`, 8, '"parts.a" is already imported')
+})
+
+test('the hash of an account is accepted where server 2.15.4 replaces it', async () => {
+  const {run, json, fails, options, home, rewrite} = place()
+  const [own, source] = ['{{account-hash()}}', '{{account-hash-import()}}']
+  await run('auth operator add O', 'auth account add A --defaults', 'auth account add B --defaults')
+  await run(`auth account exports add own own.${own}.> A`)
+  const add = (name: string, subject: string) =>
+    `auth account imports add ${name} ${subject} B --source A`
+
+  await run(`auth account mappings add A orders.* orders.${own}.$1`)
+  await fails(`auth account mappings add A jobs jobs.${source}`, 2, `unknown function in ${source}`)
+  await fails('auth account mappings add A jobs jobs.{{account-hash(1)}}', 2, 'unknown function')
+  await fails(`server mappings jobs jobs.${own} jobs`, 2, `unknown function in ${own}`)
+
+  // In the export the function means A, and in the import B.
+  await fails(add('wrong', `own.${own}.>`), 2, 'does not export')
+  const imported = await json(add('own', `own.${source}.>`))
+  expect(imported.subject).toBe(`own.${source}.>`)
+
+  // An import with a token has the hash itself.
+  await run('auth account exports add private private.* A --activation')
+  const {subject, token} = await json(add('private', `private.${source}`))
+  expect(subject).toBe(`private.${toServerHash(imported.account)}`)
+
+  const importer = readJwt(token, 'token').claims.sub
+  await run(`auth account exports add inbox inbox.${toServerHash(importer)} A --service`)
+  await fails(`${add('inbox', `inbox.${source}`)} --service`, 2, 'does not export')
+  await run(`${add('inbox', `inbox.${own}`)} --service`)
+
+  const [healthy] = await run('auth check')
+  expect(healthy).not.toContain('does not')
+
+  // A token that contains the function does not cover the hash.
+  const literal = `private.${own}`
+  await run(`auth account exports activation ${literal} A --target-account B --output literal.jwt`)
+  await fails('auth account imports add --activation literal.jwt', 2, `is for "${literal}"`)
+  const unusable = {
+    ...imported,
+    name: 'literal',
+    subject: literal,
+    token: readJwt(readFileSync(join(home, 'literal.jwt'), 'utf8'), 'token').jwt,
+  }
+  rewrite((claims) => claims.nats.imports.push(unusable), 'B')
+  expect((await nats('auth check', options)).stdout).toContain(
+    'does not accept the activation token',
+  )
+
+  await run(`auth account exports rm own.${own}.> A --force`)
+  expect((await nats('auth check', options)).stdout).toContain('does not export own.')
 })

@@ -7,10 +7,10 @@ import type {Finding} from '#core/output/layout/findings.ts'
 import {checkNumbers, hasJetStream} from './account/limits.ts'
 import {hasPermissions, splitSubjects} from './account/user-limits.ts'
 import {checkCallout} from './callout/settings.ts'
-import {localSubject} from './change/exports.ts'
+import {insertHashes, localSubject} from './change/exports.ts'
 import {checkRenaming} from './change/imports.ts'
 import {cleanTag} from './flags.ts'
-import type {Claims, Export, Permissions, UserLimits} from './jwt/claims.ts'
+import type {ActivationClaims, Claims, Export, Permissions, UserLimits} from './jwt/claims.ts'
 import {isCurrent, readJwt} from './jwt/jwt.ts'
 import {isSystem} from './store/select.ts'
 import {
@@ -226,8 +226,10 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
     const source = accounts.find((account) => account.claims.sub === imported.account)
     if (!source) return []
 
+    const wanted = insertHashes(imported.subject, claims.sub, imported.account)
     const exported = source.claims.nats.exports?.find(
-      ({type, subject}) => type === imported.type && covers(subject, imported.subject),
+      ({type, subject}) =>
+        type === imported.type && covers(insertHashes(subject, imported.account), wanted),
     )
     if (!exported) {
       return [
@@ -235,11 +237,9 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
       ]
     }
 
-    const isAllowed =
-      !exported.token_req || (imported.token && isActivation(imported.token, source, exported))
-    return isAllowed
-      ? []
-      : [`${localSubject(imported)}: account ${source.name} does not accept the activation token`]
+    const {token} = imported
+    if (!exported.token_req || (token && isActivation(token, source, exported, wanted))) return []
+    return `${localSubject(imported)}: account ${source.name} does not accept the activation token`
   })
 }
 
@@ -247,9 +247,10 @@ function lostImports({claims}: Account, accounts: Account[]): string[] {
  * Whether an activation token is valid now and not revoked, and the exporting account still has
  * the key that signed it.
  */
-function isActivation(token: string, source: Account, exported: Export): boolean {
+function isActivation(token: string, source: Account, exported: Export, subject: string): boolean {
   try {
-    const {claims} = readJwt(token, 'activation token', 'activation')
+    const {claims} = readJwt<ActivationClaims>(token, 'activation token', 'activation')
+    if (!covers(claims.nats.subject, subject)) return false
     if (revokedUntil({nats: exported}, claims.sub) >= (claims.iat ?? 0)) return false
     return isCurrent(claims) && [source.claims.sub, ...listUserSigners(source)].includes(claims.iss)
   } catch {

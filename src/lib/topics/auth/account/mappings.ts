@@ -6,6 +6,7 @@ import {subjectMapping} from '#core/message/subject-mapping.ts'
 import {number} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {askText} from '#core/output/prompt/ask.ts'
+import {insertHashes} from '../change/exports.ts'
 import type {Mapping, Mappings} from '../jwt/claims.ts'
 
 const SOURCE = 'Subject that messages are published to'
@@ -84,7 +85,7 @@ const sumWeights = (targets: Mapping[]) =>
 /** Adds targets to the mapping of a subject. Refuses mappings that servers would reject. */
 export function withMapping(mappings: Mappings, source: string, added: Mapping[]): Mappings {
   const all = [...(findTargets(mappings, source) ?? []), ...added]
-  for (const {subject} of added) subjectMapping(source, subject)
+  for (const {subject} of added) subjectMapping(source, insertHashes(subject, 'any account'))
   const twice = all.find(
     ({subject}, i) => all.findIndex((other) => other.subject === subject) !== i,
   )

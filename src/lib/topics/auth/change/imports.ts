@@ -7,7 +7,7 @@ import type {ActivationClaims, Claims, Export, Import} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
 import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../store/store.ts'
-import {kindName, localSubject} from './exports.ts'
+import {insertHashes, kindName, localSubject} from './exports.ts'
 
 export const importFlags = {
   local: optionalTextFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
@@ -73,7 +73,10 @@ export function completeImport(
 ): Import {
   const imported = {...wanted}
   const own = account.claims.sub
-  const exported = source && findExport(source, imported, own)
+  const subject = insertHashes(wanted.subject, own, wanted.account)
+  const exported = source && findExport(source, {...wanted, subject}, own)
+  // Servers do not replace the functions in an activation token.
+  if (exported?.token_req) imported.subject = subject
 
   if (exported?.account_token_position) {
     const tokens = imported.subject.split('.')
@@ -88,16 +91,14 @@ export function completeImport(
   return imported
 }
 
-function findExport(source: Account, {subject, type}: Import, own: string): Export {
+function findExport(source: Account, {account, subject, type}: Import, own: string): Export {
   const all = source.claims.nats.exports ?? []
-  const found = all.find((exported) => exported.type === type && covers(exported.subject, subject))
+  const matching = all.filter((one) => covers(insertHashes(one.subject, account), subject))
+  const found = matching.find((exported) => exported.type === type)
   if (!found) {
-    const other = all.some(
-      (exported) => exported.type !== type && covers(exported.subject, subject),
-    )
     const otherType =
       type === 'stream' ? 'it is a service: add --service' : 'it is a stream: leave out --service'
-    const hint = other
+    const hint = matching.length
       ? otherType
       : `it exports ${all.map((exported) => exported.subject).join(', ') || 'nothing'}`
     throw new UsageError(
