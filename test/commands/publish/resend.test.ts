@@ -35,3 +35,37 @@ test('when the oldest of the lost messages is acknowledged, the others are sent 
   expect(repeated.size).toBe(COUNT)
   expect(await client.api('STREAM.INFO.ORDERS')).toMatchObject({state: {messages: COUNT}})
 })
+
+test.each([
+  ['BUSY', {code: 429, err_code: 10167, description: 'too many requests'}, 'was overloaded'],
+  ['ELECTING', {code: 503, description: 'raft: not leader'}, 'leader changed'],
+])(
+  'the hint names the cause if a later message is stored first: %s',
+  async (name, error, cause) => {
+    await client.createStream(name)
+    const subject = `${name.toLowerCase()}.new`
+
+    // The second message is held until the third is sent, and is then refused instead of stored.
+    const {url} = await startProxy(server, (socket, upstream) => {
+      const inboxes: string[] = []
+      splitOperations(socket, (line, bytes) => {
+        const [, to, inbox = ''] = line.split(' ')
+        const number = to === subject ? inboxes.push(inbox) : 0
+        if (number !== 2) upstream.write(bytes)
+        if (number !== 3) return
+
+        const body = JSON.stringify({error, stream: name, seq: 0})
+        upstream.write(`PUB ${inboxes[1]} ${body.length}\r\n${body}\r\n`)
+      })
+      upstream.pipe(socket)
+    })
+
+    const {code, stderr} = await server.nats(
+      `pub ${subject} -J --send-on newline --force-stdin -s ${url}`,
+      {stdin: 'a\nb\nc\n'},
+    )
+    expect(stderr).toContain(error.description)
+    expect(stderr).toContain(`hint: the stream ${cause}`)
+    expect(code).toBe(7)
+  },
+)

@@ -103,15 +103,16 @@ function describeTimeout(api: JetStreamApi, start: number): string {
   return `no acknowledgement within ${waitedTime(api.timeout, start)}${from}`
 }
 
-export const SUPERSEDED_HINT =
-  'the stream leader changed; `nats publish --keep-going` retries the failed messages, but out of order'
+const KEEP_GOING = '`nats publish --keep-going` retries the failed messages, but out of order'
+const OVERLOADED_HINT = `the stream was overloaded, so publish more slowly; ${KEEP_GOING}`
+export const SUPERSEDED_HINT = `the stream leader changed; ${KEEP_GOING}`
 
 /** The message was not stored, but later ones were: sending it again would change the order. */
 export class SupersededError extends CliError {
   constructor(error: CliError | undefined) {
     super(`${error?.message ?? 'no responders'}, and later messages are stored already`, {
       exitCode: ExitCode.NoResponders,
-      hint: SUPERSEDED_HINT,
+      hint: error instanceof ApiError && error.code === 429 ? OVERLOADED_HINT : SUPERSEDED_HINT,
     })
   }
 }
