@@ -138,11 +138,12 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     const onPartial = (path: string) => {
       if (flags.down && !flags['dry-run'] && isAbandoned(path)) rmSync(path, {force: true})
     }
-    const links: string[] = []
+    const links = new Set<string>()
     const files = isFolder(folder)
-      ? await listFiles(folder, reporter, isExcluded, onPartial, (name) => links.push(`${name}/`))
+      ? await listFiles(folder, reporter, isExcluded, onPartial, (name) => links.add(name))
       : new Map()
-    const isLinked = (name: string) => links.some((link) => `${name}/`.startsWith(link))
+    const isLinked = (name: string) =>
+      name.split('/').some((_, i, parts) => links.has(parts.slice(0, i + 1).join('/')))
     const objects = new Map(
       [...contents.deleted, ...contents.live]
         .filter(({meta}) => !isExcluded(meta.name) && (flags.down || !isLinked(meta.name)))
