@@ -40,7 +40,7 @@ export abstract class BenchCommand extends NatsCommand {
   static override goClient: GoClient = {
     difference: {
       flags: ['csv'],
-      text: '--csv counts each request and synchronous message once, not twice',
+      text: '--csv counts each message once in MsgCount, also for requests, streams and buckets',
     },
   }
 

@@ -1,5 +1,6 @@
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
+import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
@@ -168,7 +169,7 @@ const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
  * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
  * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
  * `publishers` precedes it. `Lost` is not a column of the Go client. Further faults follow it, only if
- * there are any.
+ * there are any. Scripts for the Go client add up all rows, so they get no totals and no text.
  */
 export function toCsv(results: BenchmarkResult[]): string {
   const hasLatency = results.some(({runs}) =>
@@ -178,6 +179,7 @@ export function toCsv(results: BenchmarkResult[]): string {
     runs.some((run) => run.clients.some((client) => listFaults(client).some(Boolean))),
   )
   const hasBacklog = results.some(({runs}) => runs.some(({backlog}) => backlog !== undefined))
+  const unmeasured = followsGoClient() ? '' : NOT_MEASURED
   const row = (
     id: string,
     client: string,
@@ -205,7 +207,7 @@ export function toCsv(results: BenchmarkResult[]): string {
       ].join('-')
       return listRows(run).map(([client, totals]) => [
         ...row(runId, client, totals),
-        isUnmeasured(result, 'lost') ? NOT_MEASURED : totals.lost,
+        isUnmeasured(result, 'lost') ? unmeasured : totals.lost,
         ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
         ...(hasBacklog ? [(totals === run ? run.backlog : undefined) ?? ''] : []),
       ])
@@ -226,6 +228,7 @@ function listRows(run: Run): [client: string, totals: Totals][] {
     const letter = SENDING.includes(client.role) ? 'P' : 'S'
     return [`${letter}${count[letter]++}`, client]
   })
+  if (followsGoClient()) return clients
 
   return [
     ...clients,
