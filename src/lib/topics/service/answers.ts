@@ -1,3 +1,4 @@
+import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from '#core/message/headers.ts'
@@ -129,7 +130,7 @@ function compileCommand(command: string, own: ReturnType<typeof compileHeaders>)
     // Do not reveal the command line.
     const error = serviceError(500, `the command failed: ${failure}`)
     return {
-      data: Buffer.alloc(0),
+      data: followsGoClient() ? stdout : Buffer.alloc(0),
       headers: [...(headers ?? []), ...error],
       problem: `${program}: ${failure}`,
     }
