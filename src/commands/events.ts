@@ -137,6 +137,6 @@ export default class Events extends NatsCommand<Json> {
             interrupt,
             reporter,
           )
-    await Promise.race([work, output.failed])
+    await output.whileRead(work)
   }
 }

@@ -44,7 +44,7 @@ In a terminal, a busy consumer gets one line a second, and single lines only for
     const timeUp = new AbortController()
     const cancel = flags.duration && after(flags.duration, () => timeUp.abort())
     const watching = watcher.run(AbortSignal.any([this.interrupt, timeUp.signal]))
-    const observation = await Promise.race([watching, output.failed]).finally(() => {
+    const observation = await output.whileRead(watching).finally(() => {
       timeUp.abort()
       if (cancel) cancel()
     })

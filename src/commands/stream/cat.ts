@@ -61,7 +61,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
       return ++written >= limit
     }
 
-    await writeMessages(writer.output, message, read)
+    await writeMessages(writer.output, message, read, {follow})
     filter?.finish()
     decoder?.finish()
   }

@@ -134,7 +134,7 @@ The exit code is 1 if nothing matches.`
       return found >= limit && window.isSettled()
     }
 
-    if (read && limit > 0) await writeMessages(output, message, read)
+    if (read && limit > 0) await writeMessages(output, message, read, {follow: flags.follow})
 
     if (flags.count) {
       output.writeText(

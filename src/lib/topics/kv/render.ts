@@ -187,7 +187,7 @@ export async function watchKeys(
     )
   }
 
-  await writeMessages(output, message, (receiver) =>
-    withBucketErrors(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options)),
-  )
+  const read = (receiver: Receiver) =>
+    withBucketErrors(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options))
+  await writeMessages(output, message, read, {follow: true})
 }

@@ -209,5 +209,6 @@ export async function watchObjects(
     output,
     (frame, delivered) => show(readStored(bucket, frame, delivered)),
     (receiver) => readSlice(api, slice, receiver, context),
+    {follow: true},
   )
 }

@@ -107,9 +107,10 @@ async function finish(receiving: Promise<void>, parts: DeliveryParts) {
 
 /** Resolves when the last message is written, and all acknowledgements are confirmed. */
 function waitForMessages(receiving: Promise<void>, parts: DeliveryParts): Promise<void> {
-  const {host, filter, output, acknowledger} = parts
+  const {host, flags, limits, filter, output, acknowledger, result} = parts
   const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
-  if (!acknowledger) return written
+  const hasOtherPurpose = result || savesMessages(flags) || flags.expect || limits.trigger
+  if (!acknowledger) return hasOtherPurpose ? written : output.whileRead(written)
 
   const timeout = () => (host.interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
   return acknowledger.finish(written, {timeout, reporter: host.reporter})
@@ -157,13 +158,14 @@ async function openWorker(
   })
 }
 
-async function openAcknowledger(
-  {jetstream}: SubscribeEnvironment,
-  {expect, count = expect}: SubscribeFlags,
-) {
+async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: SubscribeFlags) {
   const {Acknowledger} = await import('#core/jetstream/consume/acknowledger.ts')
   const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
   const needsNone = createPolicyLookup(api)
-  return new Acknowledger(api.connection, {kind: '+ACK', isRequested: Boolean(count), needsNone})
+  const isRequested = Boolean(flags.count ?? flags.expect)
+  const isSaved = savesMessages(flags)
+  return new Acknowledger(api.connection, {kind: '+ACK', isRequested, isSaved, needsNone})
 }
+
+const savesMessages = ({dump = '-', backup}: SubscribeFlags) => dump !== '-' || backup !== undefined

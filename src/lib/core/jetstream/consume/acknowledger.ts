@@ -47,6 +47,8 @@ export type AcknowledgerOptions = {
    * written.
    */
   isRequested: boolean
+  /** The messages go to files, so the reader of stdout does not matter. */
+  isSaved?: boolean
   /**
    * For messages of unknown consumers: whether the consumer of a reply subject never confirms an
    * acknowledgement, because it needs none.
@@ -74,7 +76,7 @@ export class Acknowledger {
   private readonly subscription: Subscription
   private readonly retries: NodeJS.Timeout
   private unconfirmed: Batch[] = []
-  private readonly reader = new PipeReader()
+  private readonly reader: PipeReader | undefined
   private readonly isRequested: boolean
   private readonly needsNone: AcknowledgerOptions['needsNone']
   /**
@@ -90,11 +92,12 @@ export class Acknowledger {
   /** Rejects with a PermissionViolationError if this user may not acknowledge. */
   private readonly refused: Promise<never>
 
-  constructor(connection: NatsConnection, {kind, isRequested, needsNone}: AcknowledgerOptions) {
+  constructor(connection: NatsConnection, options: AcknowledgerOptions) {
     this.connection = connection
-    this.kind = kind
-    this.isRequested = isRequested
-    this.needsNone = needsNone
+    this.kind = options.kind
+    this.isRequested = options.isRequested
+    this.needsNone = options.needsNone
+    this.reader = options.isSaved ? undefined : new PipeReader()
     this.inbox = createInbox(inboxPrefix(connection))
 
     this.subscription = connection.subscribe(`${this.inbox}.*`, {
@@ -116,7 +119,7 @@ export class Acknowledger {
 
   /** To be called before anything is written to the output. */
   prepare(output: OutputStream): void {
-    if (!this.isRequested && this.reader.needsProbe) output.probeReader()
+    if (!this.isRequested && this.reader?.needsProbe) output.probeReader()
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
@@ -139,7 +142,7 @@ export class Acknowledger {
   private async read({replies, taken, end, pending}: AckBlock): Promise<void> {
     if (taken) await taken
     while (this.unread[0] && this.unread[0].end <= end - PIPE_BYTES) this.unread.shift()!.release()
-    if (this.isRequested || replies.length < 2 || !this.reader.isWatched) return
+    if (this.isRequested || replies.length < 2 || !this.reader?.isWatched) return
     const passed = new Promise<void>((release) => this.unread.push({end, release}))
     await Promise.race([passed, this.reader.stays(pending > 0 ? SHORT_EXIT_MS : EXIT_MS)])
   }
@@ -179,7 +182,8 @@ export class Acknowledger {
    *   acknowledgements; PermissionViolationError
    */
   async finish(work: Promise<void>, {timeout, confirmed, reporter}: FinishOptions): Promise<void> {
-    const [done] = await Promise.allSettled([Promise.race([work, this.refused, this.reader.gone])])
+    const ends = [work, this.refused, ...(this.reader ? [this.reader.gone] : [])]
+    const [done] = await Promise.allSettled([Promise.race(ends)])
     const [settled] = await Promise.allSettled([
       this.connection.isClosed() ? undefined : this.settled(timeout()),
     ])
@@ -216,7 +220,7 @@ export class Acknowledger {
 
   private close(): void {
     clearInterval(this.retries)
-    this.reader.close()
+    this.reader?.close()
     this.stopWatching()
     if (!this.connection.isClosed()) this.subscription.unsubscribe()
   }

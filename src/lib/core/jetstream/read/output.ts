@@ -16,6 +16,7 @@ export async function writeMessages<T>(
   output: OutputStream,
   message: Receiver['message'],
   read: (receiver: Receiver) => Promise<T>,
+  {follow = false} = {},
 ): Promise<T> {
   const receiver: Receiver = {
     message,
@@ -25,7 +26,8 @@ export async function writeMessages<T>(
     },
   }
 
-  const result = await Promise.race([read(receiver), output.failed]).catch(async (error) => {
+  const work = Promise.race([read(receiver), output.failed])
+  const result = await (follow ? output.whileRead(work) : work).catch(async (error) => {
     // The error says how far reading got, so these messages must not stay in the buffer.
     await output.end().catch(() => {})
     throw error

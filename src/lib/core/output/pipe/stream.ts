@@ -4,6 +4,7 @@ import {writeToDescriptor} from '#core/os/write.ts'
 import {sanitize} from '../sanitize.ts'
 import {OutputClosed, writeFully} from '../stdout.ts'
 import {isOutputTerminal} from '../terminal.ts'
+import {PipeReader} from './pipe-reader.ts'
 import {ReaderProbe} from './reader-probe.ts'
 
 const BLOCK_BYTES = 256 * 1024
@@ -100,6 +101,12 @@ export class OutputStream {
   probeReader(): void {
     const {pipe} = this
     if (pipe) this.probe ??= new ReaderProbe((bytes) => this.enqueue(pipe, bytes))
+  }
+
+  /** Waits for `work`, and rejects like `failed`, even if the reader of stdout exits between writes. */
+  whileRead<T>(work: Promise<T>): Promise<T> {
+    const reader = new PipeReader()
+    return Promise.race([work, this.failed, reader.gone]).finally(() => reader.close())
   }
 
   /** Writes the pending output soon. */
