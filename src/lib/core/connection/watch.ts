@@ -21,6 +21,8 @@ export type LifeEvents = {
   closed?(): void
   /** An earlier publication or subscription was refused. */
   refused?(error: PermissionViolationError): void
+  /** A subscription was refused because of a limit. The server does not say which one. */
+  overLimit?(error: CliError): void
 }
 
 /** Reports connection events until the returned function is called. */
@@ -38,9 +40,7 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
         silence = 0
         events.renewed?.()
       }
-      if (type === 'error' && status.error.name === 'PermissionViolationError') {
-        events.refused?.(status.error as PermissionViolationError)
-      }
+      if (type === 'error') reportError(status.error, events)
     }
     if (!stopped) events.closed?.()
   }
@@ -50,6 +50,13 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
     stopped = true
     statuses.stop()
   }
+}
+
+function reportError(error: Error, events: LifeEvents): void {
+  if (error.name === 'PermissionViolationError') events.refused?.(error as PermissionViolationError)
+  if (!/maximum subscriptions/i.test(error.message)) return
+  const hint = 'raise `max_subscriptions` of the server, or the limit of the account or user'
+  events.overLimit?.(new CliError('the server refused a subscription', {hint}))
 }
 
 type WatchedWork = Omit<LifeEvents, 'closed'> & {

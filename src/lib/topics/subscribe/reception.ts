@@ -87,8 +87,11 @@ export class Reception implements Listener {
       lost: (silence) => this.onDisconnected(silence),
       renewed: () => this.onReconnected(),
     })
+    // Only until the status events of the flush are out: later, an optional request may be refused.
+    const stopChecking = watchConnection(nc, {overLimit: this.over.reject})
     try {
-      await Promise.race([nc.flush(), this.over])
+      const subscribed = nc.flush().then(() => new Promise(setImmediate))
+      await Promise.race([subscribed, this.over]).finally(stopChecking)
       this.hooks.ready()
       this.limits.begin()
       this.limits.ready()
