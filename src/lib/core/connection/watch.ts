@@ -22,7 +22,7 @@ export type LifeEvents = {
   /** An earlier publication or subscription was refused. */
   refused?(error: PermissionViolationError): void
   /** A subscription was refused because of a limit. The server does not say which one. */
-  overLimit?(error: CliError): void
+  overLimit?(): void
 }
 
 /** Reports connection events until the returned function is called. */
@@ -54,9 +54,23 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
 
 function reportError(error: Error, events: LifeEvents): void {
   if (error.name === 'PermissionViolationError') events.refused?.(error as PermissionViolationError)
-  if (!/maximum subscriptions/i.test(error.message)) return
+  if (/maximum subscriptions/i.test(error.message)) events.overLimit?.()
+}
+
+/**
+ * Waits until the server has the new subscriptions. A later refusal is no error, because it may be
+ * that of an optional request.
+ *
+ * @throws CliError if one exceeds the limit of the connection
+ */
+export async function confirmSubscriptions(connection: NatsConnection): Promise<void> {
+  const {failed, fail} = deferredRejection()
   const hint = 'raise `max_subscriptions` of the server, or the limit of the account or user'
-  events.overLimit?.(new CliError('the server refused a subscription', {hint}))
+  const overLimit = () => fail(new CliError('the server refused a subscription', {hint}))
+  const stopWatching = watchConnection(connection, {overLimit})
+  // The status event of a refusal can come just after the flush.
+  const flushed = connection.flush().then(() => new Promise(setImmediate))
+  await Promise.race([flushed, failed]).finally(stopWatching)
 }
 
 type WatchedWork = Omit<LifeEvents, 'closed'> & {

@@ -1,7 +1,7 @@
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
-import {watchConnection} from '#core/connection/watch.ts'
+import {confirmSubscriptions, watchConnection} from '#core/connection/watch.ts'
 import {duration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
@@ -87,11 +87,8 @@ export class Reception implements Listener {
       lost: (silence) => this.onDisconnected(silence),
       renewed: () => this.onReconnected(),
     })
-    // Only until the status events of the flush are out: later, an optional request may be refused.
-    const stopChecking = watchConnection(nc, {overLimit: this.over.reject})
     try {
-      const subscribed = nc.flush().then(() => new Promise(setImmediate))
-      await Promise.race([subscribed, this.over]).finally(stopChecking)
+      await Promise.race([confirmSubscriptions(nc), this.over])
       this.hooks.ready()
       this.limits.begin()
       this.limits.ready()
