@@ -20,7 +20,6 @@ import {
   type Token,
 } from '#core/flags/tokens.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
-import type {Flag} from './help/declarations.ts'
 
 /** A node with an `id` is a command, one with children is a topic; some are both. */
 export type Node = {
@@ -31,8 +30,8 @@ export type Node = {
   /** `names` maps aliases to the names of children. */
   children: Record<string, Node>
   names: Record<string, string>
-  /** The flags that a topic takes before its command. */
-  flags?: Record<string, Flag>
+  /** The declarations of the flags that a topic takes before its command. */
+  flags?: Record<string, FlagShape & {name: string}>
 }
 
 /**

@@ -6,7 +6,7 @@ import {subjectMapping} from '#core/message/subject-mapping.ts'
 import {number} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {askText} from '#core/output/prompt/ask.ts'
-import {insertHashes} from '../change/exports.ts'
+import {insertHashes} from '../jwt/account-hash.ts'
 import type {Mapping, Mappings} from '../jwt/claims.ts'
 
 const SOURCE = 'Subject that messages are published to'

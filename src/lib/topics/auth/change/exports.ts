@@ -1,7 +1,6 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {Args, count, Flags, type FlagValues, mayBeEmpty} from '#core/flags/flags.ts'
-import {toServerHash} from '#core/jetstream/cluster/hash.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -74,13 +73,6 @@ export function withExport(exports: Export[] = [], added: Export): Export[] {
 /** The subject of an export or import in its own account. */
 export const localSubject = (item: Import | Export): string =>
   'account' in item ? item.local_subject || item.subject : item.subject
-
-const HASH = /(?<=^|\.)\{\{[aA]ccount-[hH]ash(-[iI]mport)?\(\)\}\}(?=\.|$)/g
-/** Replaces `{{account-hash()}}` and, in imports, `{{account-hash-import()}}`, like server 2.15.4. */
-export const insertHashes = (subject: string, ownKey: string, sourceKey = ''): string =>
-  subject.replace(HASH, (call, isImport) =>
-    isImport && !sourceKey ? call : toServerHash(isImport ? sourceKey : ownKey),
-  )
 
 type Shared = {exports: Export; imports: Import}
 

@@ -3,11 +3,12 @@ import {quote} from '#core/base/text.ts'
 import {Flags, type FlagValues, optionalTextFlag} from '#core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
+import {insertHashes} from '../jwt/account-hash.ts'
 import type {ActivationClaims, Claims, Export, Import} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
 import {kindOfKey} from '../jwt/nkeys.ts'
 import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../store/store.ts'
-import {insertHashes, kindName, localSubject} from './exports.ts'
+import {kindName, localSubject} from './exports.ts'
 
 export const importFlags = {
   local: optionalTextFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
