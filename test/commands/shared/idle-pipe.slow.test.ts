@@ -91,7 +91,7 @@ test('subscribe --expect does not succeed because its reader has exited', async 
 })
 
 test('a reader that is late gets all messages', async () => {
-  const reader = 'until [ -e start ]; do sleep 0.05; done; wc -l'
+  const reader = 'until [ -e start ]; do sleep 0.05; done; wc -l | xargs'
   const {running, cwd} = startPipe('subscribe late --raw --count 2000', reader)
   await subscribed('late')
   for (let i = 0; i < 2000; i++) client.nc.publish('late', 'x'.repeat(100))
