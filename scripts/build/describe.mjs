@@ -120,10 +120,10 @@ export function describeIndex(commands, globalFlags) {
  * in another, so that the name of the command could not be found.
  */
 function findSharedFlags(commands, globalFlags) {
-  const declared = commands.flatMap(({flags = {}}) => Object.values(flags))
+  const declared = commands.map(({flags = {}}) => flags)
   const shared = {}
-  for (const name of new Set(declared.map((flag) => flag.name))) {
-    const all = declared.filter((flag) => flag.name === name)
+  for (const name of new Set(declared.flatMap(Object.keys))) {
+    const all = declared.flatMap((flags) => flags[name] ?? [])
     if (name === 'json' || name in globalFlags || all.length <= commands.length / 2) continue
 
     // Completion must not describe a flag as only one of the commands means it.

@@ -26,6 +26,7 @@ writeFileSync(
 
 test.each([
   ['str add ORDERS --subjects orders --defaults', 'Stream ORDERS was created'],
+  ['stream -a ls', 'ORDERS'],
   ['kv get --help', 'nats kv get BUCKET KEY'],
   ['crash -h', 'Fail with a bug'],
   ['help connecting', 'Reconnects'],
