@@ -2,6 +2,9 @@
 import {readFile, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
 import {Plugin} from '@oclif/core'
+import {tsImport} from 'tsx/esm/api'
+
+const {commandTree} = await tsImport('../../src/help/tree.ts', import.meta.url)
 
 /**
  * The declarations of the commands in the format of `oclif manifest`, and their classes.
@@ -28,6 +31,18 @@ export async function readManifest(root, folder) {
   return {...plugin.manifest, commands: Object.fromEntries(commands), classes}
 }
 
+/** The aliases that the index adds to those of a command, such as `stream:remove`. */
+function findHiddenAliases(root, {id, aliases}) {
+  const topic = id.split(':')
+  const name = topic.pop()
+  const {names} = topic.reduce((above, word) => above.children[word], root)
+  const hidden = Object.keys(names)
+    .filter((alias) => names[alias] === name)
+    .map((alias) => [...topic, alias].join(':'))
+    .filter((alias) => !aliases.includes(alias))
+  return hidden.length > 0 ? hidden : undefined
+}
+
 /**
  * Writes a line per command. oclif finds and loads commands by `id` and `aliases`. `oclif readme`
  * fails without `args`, and shows summaries and flags, which also serve to compare the commands
@@ -36,11 +51,13 @@ export async function readManifest(root, folder) {
 function formatManifest({version, commands}) {
   const all = Object.values(commands)
   const isGlobal = (flag) => flag !== 'json' && all.every(({flags}) => flag in flags)
+  const root = commandTree(all)
   const lines = all.map(({id, aliases, hidden, summary, args, flags}) => {
     const own = Object.entries(flags).filter(([flag]) => !isGlobal(flag))
     const short = {
       id,
       aliases,
+      hiddenAliases: findHiddenAliases(root, {id, aliases}),
       hidden,
       summary,
       args: Object.fromEntries(

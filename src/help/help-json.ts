@@ -127,20 +127,14 @@ function listTopics(path: string[], node: Node): Program['topics'] {
     listTopics([...path, name], child),
   )
   if (path.length === 0) return below
-  return [
-    {name: path.join(' '), aliases: qualifyAliases(path, node.aliases), summary: node.summary},
-    ...below,
-  ]
+  const aliases = node.aliases.map((alias) => [...path.slice(0, -1), alias].join(' '))
+  return [{name: path.join(' '), aliases: unlessEmpty(aliases), summary: node.summary}, ...below]
 }
-
-/** Commands declare aliases with their topic (`schema:check`), topics without. */
-const qualifyAliases = (path: string[], aliases: string[]) =>
-  unlessEmpty(aliases.map((alias) => [...path.slice(0, -1), alias.split(':').at(-1)].join(' ')))
 
 function describeCommand(command: Command, output: Output[]): CommandHelp {
   return {
     name: words(command.id),
-    aliases: qualifyAliases(command.id.split(':'), command.aliases),
+    aliases: unlessEmpty(command.aliases.map(words)),
     summary: command.summary,
     description: command.description,
     impact: command.impact,

@@ -22,12 +22,7 @@ export function commandTree(commands: Declared[]): Node {
       node = above.children[word]
 
       if (path === id) {
-        Object.assign(node, {
-          id,
-          summary,
-          hidden,
-          aliases: aliases.map((alias) => alias.split(':').at(-1)),
-        })
+        Object.assign(node, {id, summary, hidden, aliases: toLastWords(id, aliases)})
       }
 
       for (const alias of node.aliases) above.names[alias] = word
@@ -36,6 +31,15 @@ export function commandTree(commands: Declared[]): Node {
 
   addHiddenAliases(root)
   return root
+}
+
+/** An alias is a whole ID, as in oclif, and in the topic of its command: `stream:create`. */
+function toLastWords(id: string, aliases: string[]): string[] {
+  const prefix = id.slice(0, id.lastIndexOf(':') + 1)
+  return aliases.map((alias) => {
+    if (!alias.startsWith(prefix)) throw new Error(`${id}: write its alias as ${prefix}${alias}`)
+    return alias.slice(prefix.length)
+  })
 }
 
 function addHiddenAliases({children, names}: Node): void {

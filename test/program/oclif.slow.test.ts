@@ -1,10 +1,12 @@
 // The commands are oclif commands: its own `execute` finds them with oclif.manifest.json.
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
+import {Config} from '@oclif/core'
 import {expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
-import {ROOT} from '#support/program/build.ts'
+import {index, ROOT} from '#support/program/build.ts'
 import {startServer} from '#support/servers/server.ts'
+import {interpret, type Node} from '../../src/argv.ts'
 
 const {nats} = await startServer({jetstream: true})
 await nats.each([
@@ -26,8 +28,30 @@ function writeProgram(code: string): string {
 
 const bin = writeProgram(`require('@oclif/core').execute({dir: ${JSON.stringify(ROOT)}})`)
 
+/** The IDs of the commands below a topic, and their aliases. Aliases of topics are only ours. */
+function listNames({children, names}: Node, prefix = ''): string[] {
+  const own = [...Object.keys(children), ...Object.keys(names)]
+    .filter((name) => children[names[name] ?? name]!.id)
+    .map((name) => prefix + name)
+  const below = Object.entries(children).map(([name, node]) => listNames(node, `${prefix}${name}:`))
+  return [...own, ...below.flat()]
+}
+
+test("oclif's Config resolves every name and alias to the same command as we do", async () => {
+  const config = await Config.load(ROOT)
+  const names = listNames(index.root)
+  expect(config.commandIDs.toSorted()).toEqual(names.toSorted())
+
+  for (const name of names) {
+    // oclif gives the entry of an alias that alias as its ID, but loads the class of the command.
+    const {id} = await config.findCommand(name, {must: true}).load()
+    expect(interpret(name.split(':'), index), name).toMatchObject({kind: 'run', id})
+  }
+})
+
 test.each([
   ['context ls --json', '[]'],
+  ['context list --json', '[]'],
   ['pub greetings hello --json', '"subject"'],
   ['sub --stream ORDERS --count 1 --raw', 'first'],
   ['request $JS.API.INFO "" --raw', 'account_info_response'],

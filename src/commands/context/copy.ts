@@ -6,7 +6,7 @@ export default class ContextCopy extends ContextCommand {
   static override summary = 'Copy a context'
   static override description =
     'Fails if the new name exists. As with `context add`, NATS_… variables in the environment are saved too.'
-  static override aliases = ['cp']
+  static override aliases = ['context:cp']
   static override examples = examples(
     'prod staging --server nats://staging.example.net --description staging',
   )

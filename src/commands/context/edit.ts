@@ -8,7 +8,7 @@ export default class ContextEdit extends ContextCommand {
   static override summary = 'Change a context with flags, or in your editor'
   static override description =
     'Saves the flags of `context add`, but never NATS_… variables. Without flags, it opens the settings as YAML, including secrets. Invalid text is not saved, and you can edit it again.'
-  static override aliases = ['vi']
+  static override aliases = ['context:vi']
   static override examples = [
     'nats context edit prod',
     'nats context edit prod --read-only',

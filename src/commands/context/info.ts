@@ -11,7 +11,7 @@ export default class ContextInfo extends ContextCommand {
   static override summary = 'Show a context'
   static override description =
     '--connect connects with only the settings of the context, and fails if that fails. `context explain` shows the settings in use, including flags and variables.'
-  static override aliases = ['show', 'v', 'view']
+  static override aliases = ['context:show', 'context:v', 'context:view']
   static override examples = examples('', 'prod --json', 'local --connect')
   static override args = {
     name: Args.string({description: 'Context to show (default: the selected one)'}),

@@ -13,7 +13,7 @@ export default class ContextLs extends ContextBaseCommand {
   static override summary = 'List contexts'
   static override description =
     'Unreadable contexts are reported on stderr. JSON shows secrets as ***; the file at "path" contains them.'
-  static override aliases = ['list', 'l']
+  static override aliases = ['context:list', 'context:l']
   static override examples = examples('', '--names', `--json`)
   static override flags = {
     names: Flags.boolean({summary: 'Print only the names, one per line'}),

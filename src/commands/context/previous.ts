@@ -5,7 +5,7 @@ import {ContextCommand} from '#topics/context/command.ts'
 export default class ContextPrevious extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Switch back to the previous context'
-  static override aliases = ['-']
+  static override aliases = ['context:-']
   static override examples = ['nats context previous', 'nats context -']
 
   async run() {

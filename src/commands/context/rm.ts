@@ -8,7 +8,7 @@ export default class ContextRm extends ContextCommand {
   static override summary = 'Delete a context'
   static override description =
     'Removing the selected context clears the selection. With --force a missing context is not an error.'
-  static override aliases = ['remove']
+  static override aliases = ['context:remove']
   static override examples = examples('old --force')
   static override args = {
     name: Args.string({description: 'Context to remove (default: choose from a list)'}),

@@ -4,7 +4,7 @@ import {ContextCommand, pickContext} from '#topics/context/command.ts'
 export default class ContextSelect extends ContextCommand {
   readonly impact = 'writes'
   static override summary = 'Select the default context'
-  static override aliases = ['switch', 'set']
+  static override aliases = ['context:switch', 'context:set']
   static override examples = examples('prod')
   static override args = {
     name: Args.string({description: 'Context to select (default: choose from a list)'}),

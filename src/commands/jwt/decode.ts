@@ -1,5 +1,5 @@
 import {DecodeCommand} from '#topics/auth/show/decode-command.ts'
 
 export default class JwtDecode extends DecodeCommand {
-  static override aliases = ['de', 'd']
+  static override aliases = ['jwt:de', 'jwt:d']
 }

@@ -18,7 +18,7 @@ export default class AuthAccountAdd extends NatsCommand {
   static override summary = 'Create an account'
   static override description =
     'Users of an account see only messages of their account. Push the account to servers with the NATS resolver: `nats auth account push`.'
-  static override aliases = ['create', 'new']
+  static override aliases = ['auth:account:create', 'auth:account:new']
   static override examples = examples(
     'SALES --jetstream --defaults',
     'TRIAL --connections 10 --payload 64KB --expiry 30d --defaults',

@@ -8,7 +8,7 @@ import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 export default class AuthAccountInfo extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'Show an account'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = ['auth:account:i', 'auth:account:show', 'auth:account:view']
   static override examples = examples('SHOP')
   static override args = {account: accountArg}
   static override flags = {operator: operatorFlag, secrets: secretsFlag}

@@ -9,7 +9,7 @@ export default class AuthAccountLs extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List accounts'
   static override description = 'Unreadable files are reported on stderr.'
-  static override aliases = ['list']
+  static override aliases = ['auth:account:list']
   static override examples = examples('--names')
   static override args = {operator: operatorArg}
   static override flags = {names: Flags.boolean({summary: 'Print only the names, one per line'})}

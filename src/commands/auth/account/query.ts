@@ -12,7 +12,7 @@ export default class AuthAccountQuery extends ResolverCommand {
   static override summary = 'Show an account as stored on the servers'
   static override description =
     'Needs a user of the system account, and servers with the NATS resolver.'
-  static override aliases = ['pull']
+  static override aliases = ['auth:account:pull']
   static override examples = examples(
     'SHOP shop.jwt --context ACME-sys',
     'APP --save --context ACME-sys',

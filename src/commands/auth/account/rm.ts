@@ -15,7 +15,7 @@ export default class AuthAccountRm extends ResolverCommand {
   static override summary = 'Remove an account'
   static override description =
     'Removes its JWT and those of its users from the store. Their seeds are kept. The servers keep accepting the account unless --push is given, which needs a user of the system account and `allow_delete` in the resolver. Its streams stay on their disks: `nats server account purge` deletes them.'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:account:remove', 'auth:account:delete']
   static override examples = examples('OTHER --force', 'OTHER --push --dry-run --context ACME-sys')
   static override args = {
     account: Args.string({required: true, description: 'Name or public key of the account'}),

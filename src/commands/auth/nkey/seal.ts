@@ -7,7 +7,7 @@ import {seal} from '#topics/auth/jwt/nkeys.ts'
 export default class AuthNkeySeal extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Encrypt a file for the owner of a curve key'
-  static override aliases = ['encrypt', 'enc']
+  static override aliases = ['auth:nkey:encrypt', 'auth:nkey:enc']
   static override examples = examples('report.pdf me.xk you.pub --output for-you.sealed')
   static override args = {
     file: Args.string({required: true, description: 'File to encrypt; - for stdin'}),

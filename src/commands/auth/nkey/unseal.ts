@@ -7,7 +7,7 @@ import {fromBase64, unseal} from '#topics/auth/jwt/nkeys.ts'
 export default class AuthNkeyUnseal extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Decrypt a sealed file'
-  static override aliases = ['open', 'decrypt', 'dec']
+  static override aliases = ['auth:nkey:open', 'auth:nkey:decrypt', 'auth:nkey:dec']
   static override examples = examples('report.sealed me.xk you.pub --output report.pdf --force')
   static override args = {
     file: Args.string({required: true, description: 'Sealed file; - for stdin'}),

@@ -15,7 +15,7 @@ export default class AuthOperatorEdit extends NatsCommand {
   static override summary = 'Edit an operator'
   static override description =
     'Settings without a flag are kept; an empty --account-server removes it. --service replaces all URLs, --tags adds tags. Servers read the operator JWT when they start: restart them with the new one.'
-  static override aliases = ['update']
+  static override aliases = ['auth:operator:update']
   static override examples = examples('ACME --account-server nats://127.0.0.1:4222 --no-tags prod')
   static override args = {name: operatorArg}
   static override flags = {

@@ -7,7 +7,7 @@ import {chooseOperator, operatorArg} from '#topics/auth/store/select.ts'
 export default class AuthOperatorInfo extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show an operator'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = ['auth:operator:i', 'auth:operator:show', 'auth:operator:view']
   static override examples = examples('ACME')
   static override args = {name: operatorArg}
   static override flags = {secrets: secretsFlag}

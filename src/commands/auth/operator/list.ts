@@ -9,7 +9,7 @@ export default class AuthOperatorList extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List operators'
   static override description = 'Unreadable files are reported on stderr.'
-  static override aliases = ['ls']
+  static override aliases = ['auth:operator:ls']
   static override examples = examples('--names')
   static override flags = {names: Flags.boolean({summary: 'Print only the names, one per line'})}
 

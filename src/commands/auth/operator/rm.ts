@@ -11,7 +11,7 @@ export default class AuthOperatorRm extends NatsCommand {
   static override summary = 'Remove an operator'
   static override description =
     'Removes its JWT and those of its accounts and users from the store. Their seeds are kept, and servers are not changed. `nats auth operator backup` saves everything first.'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:operator:remove', 'auth:operator:delete']
   static override examples = examples('OLD --force')
   static override args = {name: Args.string({required: true, description: 'Name of the operator'})}
   static override flags = confirmation

@@ -34,7 +34,7 @@ export default class AuthUserAdd extends AccountCommand {
   static override summary = 'Create a user'
   static override description =
     'In a terminal it prompts for the permitted subjects unless flags set them; --defaults allows everything. With --key the user has exactly the permissions of a role.'
-  static override aliases = ['create', 'new']
+  static override aliases = ['auth:user:create', 'auth:user:new']
   static override examples = examples(
     'bob SHOP --credential bob.creds --defaults',
     'stock SHOP --sub-allow stock.get --allow-pub-response',

@@ -15,7 +15,7 @@ export default class AuthUserCredential extends NatsCommand {
   static override summary = 'Write a credentials file for a user'
   static override description =
     'Clients authenticate with this private file: `nats --creds FILE`, or in a context.'
-  static override aliases = ['cred', 'creds']
+  static override aliases = ['auth:user:cred', 'auth:user:creds']
   static override examples = examples('visitor.creds alice SHOP --expire 8h')
   static override args = {
     file: Args.string({required: true, description: 'File to write'}),

@@ -23,7 +23,7 @@ export default class AuthUserEdit extends NatsCommand {
   static override summary = 'Edit a user'
   static override description =
     'Settings without a flag are kept. A list of subjects replaces the existing one, with a warning if that allows more; --clear-permissions removes all of them first. New permissions need new credentials, which --credential writes. Old credentials keep their permissions until they are revoked.'
-  static override aliases = ['update']
+  static override aliases = ['auth:user:update']
   static override examples = examples('alice SHOP --pub-allow "orders.>" --credential alice.creds')
   static override args = userArgs
   static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'credential']

@@ -7,7 +7,7 @@ import {chooseUser, operatorFlag, userArgs} from '#topics/auth/store/select.ts'
 export default class AuthUserInfo extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Show a user'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = ['auth:user:i', 'auth:user:show', 'auth:user:view']
   static override examples = examples('alice SHOP')
   static override args = userArgs
   static override flags = {operator: operatorFlag, secrets: secretsFlag}

@@ -10,7 +10,7 @@ export default class AuthUserLs extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'List users'
   static override description = 'Unreadable files are reported on stderr.'
-  static override aliases = ['list']
+  static override aliases = ['auth:user:list']
   static override examples = examples('SHOP')
   static override args = {account: accountArg}
   static override flags = {

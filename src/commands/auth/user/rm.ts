@@ -27,7 +27,7 @@ export default class AuthUserRm extends AccountCommand {
   static override summary = 'Remove a user'
   static override description =
     'Existing credentials stay valid until they expire or are revoked. --revoke revokes them; push the account afterwards with `nats auth account push`. With --revoke, NAME can be the public key of a user without stored files.'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:user:remove', 'auth:user:delete']
   static override examples = examples('alice SHOP --revoke --force')
   static override args = userArgs
   static override flags = {

@@ -18,7 +18,11 @@ export default class AuthAccountExportsAdd extends AccountCommand {
   static override summary = 'Export a subject to other accounts'
   static override description =
     'Other accounts receive messages of an exported stream, and send requests to an exported service.'
-  static override aliases = ['new', 'a', 'n']
+  static override aliases = [
+    'auth:account:exports:new',
+    'auth:account:exports:a',
+    'auth:account:exports:n',
+  ]
   static override examples = examples(
     'news "news.>" SHOP',
     'prices "prices.get" SHOP --service --activation',

@@ -14,7 +14,7 @@ export default class AuthAccountExportsEdit extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Edit an export'
   static override description = 'Settings without a flag are kept; empty text clears a setting.'
-  static override aliases = ['update']
+  static override aliases = ['auth:account:exports:update']
   static override examples = examples('"ev.>" SHOP --description "What happens" --advertise')
   static override args = sharedArgs
   static override flags = {operator: operatorFlag, ...exportFlags}

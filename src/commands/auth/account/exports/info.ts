@@ -6,7 +6,11 @@ import {accountArg} from '#topics/auth/store/select.ts'
 export default class AuthAccountExportsInfo extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'Show an export'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = [
+    'auth:account:exports:i',
+    'auth:account:exports:show',
+    'auth:account:exports:view',
+  ]
   static override examples = examples('"ev.>" SHOP')
   static override args = {
     subject: Args.string({

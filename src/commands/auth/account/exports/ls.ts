@@ -7,7 +7,7 @@ import {accountArg} from '#topics/auth/store/select.ts'
 export default class AuthAccountExportsLs extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'List the exports of an account'
-  static override aliases = ['list']
+  static override aliases = ['auth:account:exports:list']
   static override examples = examples('SHOP')
   static override args = {account: accountArg}
 

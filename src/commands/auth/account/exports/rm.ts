@@ -6,7 +6,7 @@ import {operatorFlag} from '#topics/auth/store/select.ts'
 export default class AuthAccountExportsRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove an export'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:account:exports:remove', 'auth:account:exports:delete']
   static override examples = examples('"ev.>" SHOP --force')
   static override args = sharedArgs
   static override flags = {operator: operatorFlag, ...confirmation}

@@ -23,7 +23,11 @@ export default class AuthAccountImportsAdd extends AccountCommand {
   static override summary = 'Import a subject from another account'
   static override description =
     'If the other account is stored here, its export is checked, and a required activation token is created. With --activation, all arguments, --source and --service default to those of the token.'
-  static override aliases = ['new', 'a', 'n']
+  static override aliases = [
+    'auth:account:imports:new',
+    'auth:account:imports:a',
+    'auth:account:imports:n',
+  ]
   static override examples = examples(
     'events "ev.>" OTHER --source SHOP --local "shop.ev.>"',
     'stock stock.get OTHER --source SHOP --service',

@@ -17,7 +17,7 @@ export default class AuthAccountImportsEdit extends AccountCommand {
   readonly impact = 'writes'
   static override summary = 'Edit an import'
   static override description = 'Settings without a flag are kept.'
-  static override aliases = ['update']
+  static override aliases = ['auth:account:imports:update']
   static override examples = examples('"shop.>" BUYER --local "seller.>"')
   static override args = sharedArgs
   static override flags = {operator: operatorFlag, ...importFlags}

@@ -7,7 +7,11 @@ import {accountArg} from '#topics/auth/store/select.ts'
 export default class AuthAccountImportsInfo extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'Show an import'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = [
+    'auth:account:imports:i',
+    'auth:account:imports:show',
+    'auth:account:imports:view',
+  ]
   static override examples = examples('"shop.>" BUYER')
   static override args = {
     subject: Args.string({

@@ -18,7 +18,7 @@ const HEAD = [
 export default class AuthAccountImportsLs extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List the imports of an account'
-  static override aliases = ['list']
+  static override aliases = ['auth:account:imports:list']
   static override examples = examples('BUYER')
   static override args = {account: accountArg, operator: operatorArg}
 

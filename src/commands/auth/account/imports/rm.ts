@@ -12,7 +12,7 @@ import {operatorFlag} from '#topics/auth/store/select.ts'
 export default class AuthAccountImportsRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove an import'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:account:imports:remove', 'auth:account:imports:delete']
   static override examples = examples('"shop.>" BUYER --force')
   static override args = sharedArgs
   static override flags = {operator: operatorFlag, ...confirmation}

@@ -22,7 +22,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   static override summary = 'Create a role (scoped signing key), or a plain signing key'
   static override description =
     'Create users with it: `nats auth user add NAME ACCOUNT --key ROLE`. Everything not restricted by a flag is allowed.'
-  static override aliases = ['new', 'a', 'n']
+  static override aliases = ['auth:account:keys:new', 'auth:account:keys:a', 'auth:account:keys:n']
   static override examples = examples(
     'SHOP reader --sub-allow "orders.>" --pub-deny ">" --description "Sees orders"',
     'SHOP --plain',

@@ -21,7 +21,7 @@ export default class AuthAccountKeysEdit extends AccountCommand {
   static override summary = 'Edit a role'
   static override description =
     'Settings without a flag are kept, and a list of subjects replaces the existing one. Its users keep their credentials, and get the new permissions after `nats auth account push`.'
-  static override aliases = ['update']
+  static override aliases = ['auth:account:keys:update']
   static override examples = examples('SHOP service --sub-allow "svc.>" --allow-pub-response')
   static override args = {
     account: accountArg,

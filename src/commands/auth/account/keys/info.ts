@@ -7,7 +7,11 @@ import {accountArg, findRole} from '#topics/auth/store/select.ts'
 export default class AuthAccountKeysInfo extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'Show a role and its permissions'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = [
+    'auth:account:keys:i',
+    'auth:account:keys:show',
+    'auth:account:keys:view',
+  ]
   static override examples = examples('SHOP service')
   static override args = {
     account: accountArg,

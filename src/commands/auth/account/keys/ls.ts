@@ -8,7 +8,7 @@ import {accountArg, listSigningKeys} from '#topics/auth/store/select.ts'
 export default class AuthAccountKeysLs extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'List roles and signing keys'
-  static override aliases = ['list']
+  static override aliases = ['auth:account:keys:list']
   static override examples = examples('SHOP')
   static override args = {account: accountArg}
 

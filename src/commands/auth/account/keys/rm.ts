@@ -10,7 +10,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a role or signing key'
   static override description = 'Its users can no longer connect after `nats auth account push`.'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:account:keys:remove', 'auth:account:keys:delete']
   static override examples = examples('SHOP --key service --force')
   static override args = {account: accountArg}
   static override flags = {

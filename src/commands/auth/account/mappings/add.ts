@@ -21,7 +21,7 @@ export default class AuthAccountMappingsAdd extends AccountCommand {
   static override summary = 'Add a subject mapping'
   static override description =
     'Each target receives its share of the messages in percent; the rest stays on the original subject, but is dropped if that subject is a target too. Test the functions of targets with `nats server mappings`. --config reads a YAML or JSON file: `SOURCE: [{subject: TARGET, weight: 20, cluster: CLUSTER}]`.'
-  static override aliases = ['new', 'a']
+  static override aliases = ['auth:account:mappings:new', 'auth:account:mappings:a']
   static override examples = examples(
     'SHOP orders orders.v2 20',
     'SHOP "logs.*.*" "logs.{{wildcard(2)}}.{{wildcard(1)}}"',

@@ -11,7 +11,11 @@ import {accountArg} from '#topics/auth/store/select.ts'
 export default class AuthAccountMappingsInfo extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'Show a subject mapping'
-  static override aliases = ['i', 'show', 'view']
+  static override aliases = [
+    'auth:account:mappings:i',
+    'auth:account:mappings:show',
+    'auth:account:mappings:view',
+  ]
   static override examples = examples('SHOP old.orders')
   static override args = {account: accountArg, source: sourceArg}
 

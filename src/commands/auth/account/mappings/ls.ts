@@ -7,7 +7,7 @@ import {accountArg} from '#topics/auth/store/select.ts'
 export default class AuthAccountMappingsLs extends AccountCommand {
   readonly impact = 'reads'
   static override summary = 'List subject mappings'
-  static override aliases = ['list']
+  static override aliases = ['auth:account:mappings:list']
   static override examples = examples('SHOP')
   static override args = {account: accountArg}
 

@@ -7,7 +7,7 @@ import {accountArg, operatorFlag} from '#topics/auth/store/select.ts'
 export default class AuthAccountMappingsRm extends AccountCommand {
   readonly impact = 'deletes'
   static override summary = 'Remove a subject mapping'
-  static override aliases = ['remove', 'delete']
+  static override aliases = ['auth:account:mappings:remove', 'auth:account:mappings:delete']
   static override examples = examples('SHOP old.orders')
   static override args = {account: accountArg, source: sourceArg}
   static override flags = {operator: operatorFlag, 'dry-run': confirmation['dry-run']}

@@ -9,7 +9,7 @@ export default class AuthOperatorKeysAdd extends NatsCommand {
   static override summary = 'Create an operator signing key'
   static override description =
     'Restart the servers with the new operator JWT: until then they reject accounts signed with this key.'
-  static override aliases = ['new', 'create']
+  static override aliases = ['auth:operator:keys:new', 'auth:operator:keys:create']
   static override examples = examples('ACME')
   static override args = {name: operatorArg}
 

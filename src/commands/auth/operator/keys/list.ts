@@ -8,7 +8,7 @@ import {hasKey, type Operator} from '#topics/auth/store/store.ts'
 export default class AuthOperatorKeysList extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'List operator signing keys'
-  static override aliases = ['ls']
+  static override aliases = ['auth:operator:keys:ls']
   static override examples = examples('ACME', 'ACME --all')
   static override args = {name: operatorArg}
   static override flags = {

@@ -11,7 +11,7 @@ export default class AuthOperatorKeysRm extends NatsCommand {
   static override summary = 'Remove an operator signing key'
   static override description =
     'Servers started with the new operator JWT reject accounts signed with this key.'
-  static override aliases = ['delete']
+  static override aliases = ['auth:operator:keys:delete']
   static override examples = examples('OLD $(nats auth operator keys ls OLD) --force')
   static override args = {
     name: Args.string({description: 'Operator'}),
