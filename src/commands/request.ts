@@ -9,7 +9,7 @@ import {
   withGroups,
 } from '#core/flags/flags.ts'
 import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
-import {RequestCommand, requestFlags, requestGroups} from '#topics/publish/request-command.ts'
+import {RequestCommand, requestFlags, requestGroups} from '#topics/request/command.ts'
 
 /** Default of --reply-timeout if several replies are expected. */
 const NEXT_REPLY_MS = 300

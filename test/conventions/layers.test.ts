@@ -26,7 +26,7 @@ const CORE = [
 /** The only imports between the folders of src/lib/topics. */
 const TOPIC_IMPORTS: {[topic: string]: string[]} = {
   backup: ['stream'],
-  bench: ['consumer', 'kv', 'object', 'publish', 'service'],
+  bench: ['consumer', 'kv', 'object', 'service', 'trace'],
   bucket: ['apply'],
   browse: ['consumer', 'dead-letters', 'diagnosis', 'kv', 'object', 'server', 'service', 'stream'],
   consumer: ['subscribe'],

@@ -1,7 +1,7 @@
 import {minus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/stream/counter.ts'
+import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/counter/counter.ts'
 
 export default class CounterDecrement extends NatsCommand {
   readonly impact = 'writes'

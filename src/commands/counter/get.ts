@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {counterStream, counterStreamFlag, readCounter, subjectArg} from '#topics/stream/counter.ts'
+import {counterStream, counterStreamFlag, readCounter, subjectArg} from '#topics/counter/counter.ts'
 
 export default class CounterGet extends NatsCommand {
   readonly impact = 'reads'

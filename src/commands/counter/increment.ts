@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/stream/counter.ts'
+import {addTo, counterStream, parseAmount, subjectArg, valueArg} from '#topics/counter/counter.ts'
 
 export default class CounterIncrement extends NatsCommand {
   readonly impact = 'writes'

@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
 import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
-import {counterStream, counterStreamFlag} from '#topics/stream/counter.ts'
+import {counterStream, counterStreamFlag} from '#topics/counter/counter.ts'
 
 export default class CounterList extends NatsCommand {
   readonly impact = 'reads'

@@ -6,7 +6,7 @@ import {
   readCounter,
   renderCounter,
   subjectArg,
-} from '#topics/stream/counter.ts'
+} from '#topics/counter/counter.ts'
 
 export default class CounterView extends NatsCommand {
   readonly impact = 'reads'

@@ -7,11 +7,11 @@ import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {isWhole, KV, removalFlags} from '#core/jetstream/bucket/kind.ts'
 import {counted} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
+import {deleteBucket} from '#topics/bucket/delete.ts'
 import {checkMarker} from '#topics/kv/check.ts'
 import {checkKey} from '#topics/kv/entry.ts'
 import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkRevision, deleteKey} from '#topics/kv/write.ts'
-import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
 const PATTERN_HINT =
   'give one key; `nats kv purge` takes wildcards, but also removes the history, and watchers see nothing'

@@ -26,6 +26,7 @@ import {
 } from '#core/jetstream/bucket/kind.ts'
 import {checkDeletable} from '#core/jetstream/loss/remove.ts'
 import {bytes, counted, goDuration} from '#core/output/human.ts'
+import {deleteBucket} from '#topics/bucket/delete.ts'
 import {removeMarkers, removeObject} from '#topics/object/commit.ts'
 import {
   ABANDONED,
@@ -36,7 +37,6 @@ import {
 } from '#topics/object/contents.ts'
 import {findMeta} from '#topics/object/find.ts'
 import {orphanedChunks, renderObjectStoreInfo} from '#topics/object/render.ts'
-import {deleteBucket} from '#topics/stream/delete-bucket.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'

@@ -1,7 +1,7 @@
 import {Args, Flags, mayBeEmpty, withGroups} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {readServiceError} from '#core/message/service-error.ts'
-import {RequestCommand, requestFlags, requestGroups} from '#topics/publish/request-command.ts'
+import {RequestCommand, requestFlags, requestGroups} from '#topics/request/command.ts'
 import {findEndpoint, Services} from '#topics/service/services.ts'
 
 export default class ServiceRequest extends RequestCommand {

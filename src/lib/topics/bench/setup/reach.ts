@@ -95,7 +95,7 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
 /** For a dry run, which must not deliver a message to anybody. It finds no mapping before 2.11. */
 export function probeByTrace({connection, timeout}: JetStreamApi): Probe {
   return async (subject, stream) => {
-    const {canTrace, toRoute, traceMessage} = await import('#topics/publish/trace.ts')
+    const {canTrace, toRoute, traceMessage} = await import('#topics/trace/trace.ts')
     if (!canTrace(connection)) return 'none'
 
     const message = {subject, data: new Uint8Array()}
