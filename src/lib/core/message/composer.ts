@@ -23,7 +23,7 @@ import {
   type HeaderTemplates,
   literal,
   type Template,
-} from './templates.ts'
+} from './templates/templates.ts'
 
 export type NumberedOutgoing = Outgoing & {
   /** The number of its line or record, or of the copy, from 1. */

@@ -9,8 +9,8 @@ import {
   textFunction,
   timestamp,
   type Vocabulary,
-} from './template-functions.ts'
-import {compileTemplate, type Template} from './templates.ts'
+} from './templates/functions.ts'
+import {compileTemplate, type Template} from './templates/templates.ts'
 
 const textField = (get: (printed: Printed) => string | undefined) =>
   textFunction(({printed}) => get(printed!) ?? '')

@@ -3,7 +3,11 @@ import {UsageError} from '#core/base/errors.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from '#core/message/encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from '#core/message/headers.ts'
 import {runProgram, splitCommand, toVariables} from '#core/message/program.ts'
-import {compileBodyTemplate, compileHeaders, compileTemplate} from '#core/message/templates.ts'
+import {
+  compileBodyTemplate,
+  compileHeaders,
+  compileTemplate,
+} from '#core/message/templates/templates.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {serviceError} from './service.ts'
 

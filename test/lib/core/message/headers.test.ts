@@ -2,7 +2,7 @@ import {randomBytes} from 'node:crypto'
 import {describe, expect, test} from 'vitest'
 import {UsageError} from '#core/base/errors.ts'
 import {decodeHeaders, encodeHeaders, parseHeaders} from '#core/message/headers.ts'
-import {compileHeaders} from '#core/message/templates.ts'
+import {compileHeaders} from '#core/message/templates/templates.ts'
 
 describe('headers', () => {
   test('keep order and case, and lose the space around a value', () => {

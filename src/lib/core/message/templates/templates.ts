@@ -1,15 +1,11 @@
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {HeaderList} from './headers.ts'
-import {ActionParser} from './template-action.ts'
-import {Blocks, renderParts} from './template-blocks.ts'
-import {
-  createTemplateError,
-  type TemplateOptions,
-  UnsupportedTemplateError,
-} from './template-errors.ts'
-import type {TemplateValues} from './template-functions.ts'
+import type {HeaderList} from '../headers.ts'
+import {ActionParser} from './action.ts'
+import {Blocks, renderParts} from './blocks.ts'
+import {createTemplateError, type TemplateOptions, UnsupportedTemplateError} from './errors.ts'
+import type {TemplateValues} from './functions.ts'
 
 export type Template = {
   /** Whether the text can differ between messages. */

@@ -1,6 +1,6 @@
 import {describe, expect, test, vi} from 'vitest'
 import {UsageError} from '#core/base/errors.ts'
-import {compileTemplate} from '#core/message/templates.ts'
+import {compileTemplate} from '#core/message/templates/templates.ts'
 
 const render = (text: string, count = 1) => compileTemplate(text, 'body').render({count})
 const request = {subject: 'weather.london.now', data: Buffer.from('b o d y')}

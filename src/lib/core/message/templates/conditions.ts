@@ -1,4 +1,4 @@
-import type {Builtin, TemplateValue} from './template-functions.ts'
+import type {Builtin, TemplateValue} from './functions.ts'
 
 /** As in Go, everything is true except false, 0 and the empty text. */
 export const isTrue = (value: TemplateValue): boolean => Boolean(value)

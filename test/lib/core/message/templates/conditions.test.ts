@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {UsageError} from '#core/base/errors.ts'
-import {compileTemplate} from '#core/message/templates.ts'
+import {compileTemplate} from '#core/message/templates/templates.ts'
 import {generator} from '#support/random/random.ts'
 
 /** The text of a template or of a part of it, and its value for a count. */

@@ -1,5 +1,5 @@
-import {isTrue} from './template-conditions.ts'
-import type {Builtin, TemplateValues} from './template-functions.ts'
+import {isTrue} from './conditions.ts'
+import type {Builtin, TemplateValues} from './functions.ts'
 
 export type Keyword = 'if' | 'else if' | 'else' | 'end'
 

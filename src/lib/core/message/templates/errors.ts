@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {builtins, type Vocabulary} from './template-functions.ts'
+import {builtins, type Vocabulary} from './functions.ts'
 
 export type TemplateOptions = {inReply?: boolean; words?: Vocabulary}
 

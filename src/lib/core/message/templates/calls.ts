@@ -1,5 +1,5 @@
-import {CONDITIONS} from './template-conditions.ts'
-import type {TemplateOptions} from './template-errors.ts'
+import {CONDITIONS} from './conditions.ts'
+import type {TemplateOptions} from './errors.ts'
 import {
   type Builtin,
   builtins,
@@ -9,7 +9,7 @@ import {
   type TemplateValue,
   type ValueKind,
   type Vocabulary,
-} from './template-functions.ts'
+} from './functions.ts'
 
 /** `fixed` is the value of a constant. */
 export type Expression = Builtin & {fixed?: TemplateValue}

@@ -1,7 +1,7 @@
 import {nuid} from '@nats-io/nats-core'
 import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
-import type {Message} from './headers.ts'
+import type {Message} from '../headers.ts'
 
 /** A received message, or an entry of a bucket. */
 export type Printed = {
