@@ -4,7 +4,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {countSubject, infoWithSubject} from '#core/jetstream/read/getter.ts'
+import {countSubject, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {currentValue, noKey} from './read.ts'
 

@@ -2,7 +2,8 @@ import {greatest, type Integer, plus} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import {isAfterLast, type SequenceRange, streamState} from '../api/stream-state.ts'
-import {Getter, type StreamSource} from './getter.ts'
+import type {StreamSource} from './get-source.ts'
+import {Getter} from './getter.ts'
 import type {Start} from './position.ts'
 
 /** A part of a stream. */

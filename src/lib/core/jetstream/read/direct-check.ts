@@ -1,0 +1,80 @@
+// The server passes each direct get to the stream or to one of its mirrors, at random, and a mirror
+// can be behind. A message names its stream, but "not found" does not. That is therefore confirmed
+// with a neighbouring message of the stream, or with the state, which only the stream reports.
+
+import {type Integer, least, minus} from '#core/base/integers.ts'
+import {canListDeleted} from '../api/response-size.ts'
+import type {SequenceRange} from '../api/stream-state.ts'
+import {readStreamInfo} from '../api/streams.ts'
+import {countSubjects} from '../api/subject-list.ts'
+import type {DirectMessage} from './direct-message.ts'
+import {ignoreUnavailable, type StreamSource, sendDirect} from './get-source.ts'
+import type {MessageQuery} from './stored-message.ts'
+
+/** Checks the responses to direct gets for a stream with one replica. */
+export class DirectCheck {
+  private readonly source: StreamSource
+  /** Concurrent checks share this request. */
+  private findingNewest: Promise<Integer> | undefined
+
+  constructor(source: StreamSource) {
+    this.source = source
+  }
+
+  /** Whether it is certain that the stream itself would respond with this message, or with none. */
+  async isCurrent(
+    query: MessageQuery,
+    message: DirectMessage | undefined,
+    state: SequenceRange,
+  ): Promise<boolean> {
+    if (message) return message.stream === this.source.stream
+    if ('last_by_subj' in query) return this.hasNoneOn(query.last_by_subj)
+
+    const {seq, next_by_subj: subject} = query
+    if (seq > state.lastSequence) return true
+    return subject ? this.hasNoneFrom(seq, subject, state) : this.hasNoneAt(seq, state)
+  }
+
+  private async hasNoneAt(seq: Integer, state: SequenceRange): Promise<boolean> {
+    const next = await this.getNeighbour({seq, next_by_subj: '>'})
+    if (!next) return this.hasNoneFrom(seq, '>', state)
+    return next.stream === this.source.stream && next.delivered.sequence > seq
+  }
+
+  private async hasNoneFrom(seq: Integer, subject: string, state: SequenceRange): Promise<boolean> {
+    // Servers find no last message on `>` if the last sequence is deleted.
+    const {firstSequence, lastSequence, messages} = state
+    const deleted = minus(minus(lastSequence, firstSequence), messages)
+    if (subject === '>' && canListDeleted(this.source.api, deleted, lastSequence)) {
+      this.findingNewest ??= findNewest(this.source, lastSequence).finally(() => {
+        this.findingNewest = undefined
+      })
+      return (await this.findingNewest) < seq
+    }
+
+    const last = await this.getNeighbour({last_by_subj: subject})
+    if (!last) return this.hasNoneOn(subject)
+    return last.stream === this.source.stream && last.delivered.sequence < seq
+  }
+
+  private async hasNoneOn(subject: string): Promise<boolean> {
+    const {api, stream} = this.source
+    const counted = await api.ifPermitted((api) => countSubjects(api, stream, subject))
+    return counted?.total === 0
+  }
+
+  private getNeighbour(query: MessageQuery) {
+    return sendDirect(this.source, query).catch(ignoreUnavailable)
+  }
+}
+
+/** The newest sequence up to `last` whose message is not deleted, or 0. */
+async function findNewest({api, stream}: StreamSource, last: Integer): Promise<Integer> {
+  const {state} = readStreamInfo(
+    await api.request(`STREAM.INFO.${stream}`, {deleted_details: true}),
+  )
+  const deleted = new Set(Array.isArray(state.deleted) ? state.deleted : [])
+  let newest = least(last, state.last_seq)
+  while (deleted.has(newest)) newest = minus(newest, 1)
+  return newest < state.first_seq ? 0 : newest
+}

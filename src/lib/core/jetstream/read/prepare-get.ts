@@ -1,0 +1,57 @@
+import {type Integer, plus, readInteger} from '#core/base/integers.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {toSequenceRange} from '../api/stream-state.ts'
+import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
+import {mayCloseLeaf} from './get.ts'
+import {askAvailable, isDeniedOrAbsent, sendDirect} from './get-source.ts'
+import {Getter} from './getter.ts'
+import type {MessageQuery} from './stored-message.ts'
+
+/**
+ * Requests the information about a stream together with the gets that it may need, which saves a
+ * round trip.
+ *
+ * @returns the information and the state if the user may ask for them, and a function that works
+ *   like `Getter.get`
+ */
+export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
+  // The users of a stream without direct gets may lack the permission for them.
+  const isEarly = !api.isMinimal && !mayCloseLeaf(api, query)
+  const direct = isEarly ? sendDirect({api, stream}, query) : undefined
+  const isNotFound = direct?.then((message) => !message).catch(() => false)
+
+  const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
+  const reading = api
+    .ifPermitted((api) => infoWithSubject(api, stream, subject))
+    .catch((error) => {
+      if (!isDeniedOrAbsent(api, error)) throw error
+      return undefined
+    })
+  const leader = isEarly && asksLeaderEarly(api) ? askAvailable({api, stream}, query) : undefined
+  leader?.catch(() => {})
+
+  const info = await reading
+  const state = info && toSequenceRange(info)
+
+  const get = async () => {
+    // Without a leader, a replica can respond with its own state.
+    const isFromLeader = !state?.isClustered || state.leader !== undefined
+    const isUnknown = info && subject && isFromLeader && countSubject(info) === 0
+    if (isUnknown && state?.allowsDirect && (await isNotFound)) return undefined
+    return new Getter({api, stream, state}).get(query, {direct, leader})
+  }
+  return {info, state, get}
+}
+
+/** Only streams in a cluster need the leader, and many users with a login may not ask it. */
+const asksLeaderEarly = ({connection, permissions}: JetStreamApi): boolean =>
+  Boolean(connection.info?.cluster) && !connection.info?.auth_required && !permissions.hasLogin
+
+/** The information about a stream, with the number of messages on a subject for `countSubject`. */
+export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
+  readStreamInfo(await api.request(`STREAM.INFO.${stream}`, {subjects_filter: subject}))
+
+export const countSubject = ({state}: StreamInfo): Integer =>
+  Object.values(state.subjects ?? {})
+    .map(readInteger)
+    .reduce(plus, 0)
