@@ -1,5 +1,5 @@
-// An attempt reads with one consumer. It is opening, open (set by `open`), or ended: the consumer,
-// the timer, the connection and the signal can all call `end`, and the first outcome counts.
+// An attempt reads with one consumer. It can end before or after it has opened: the consumer, the
+// timer, the connection and the signal can all call `end`, and the first outcome counts.
 // The plan and the session outlast it. Only `message` advances the position, and never backwards.
 // After the end, its requests fail and its consumer passes on nothing, so it changes neither.
 
@@ -104,7 +104,7 @@ export class Attempt implements OrderedReader {
   private readonly consumer: OrderedConsumer
   private readonly ended = new AbortController()
   private resolve: (outcome: Outcome) => void = () => {}
-  /** Whether the consumer exists, and passes on its messages. */
+  /** Whether the consumer was created and started. It stays true after the end. */
   isOpen = false
   private isCheckingEnd = false
   /** Whether the user may not check the end with gets. */

@@ -31,7 +31,7 @@ export class StreamIdentity {
   /** The state at the last check. */
   state: SequenceRange
   private readonly stream: string
-  /** The newest message, if it was read after that check. */
+  /** The last message of that state, or a newer one that was read since. */
   private newest: SeenMessage
   private canGet = true
 

@@ -1,7 +1,8 @@
 // Each planned message is in the `pool` of all clients, expected by an `inbox`, `delayed`, or
-// handled, and then in `acks` until the server confirms it. Only `request` takes from the pool.
-// A duplicate, and the rest of a request that has ended or is lost, go back to it. So the clients
-// together receive the planned number, even if the server distributes the messages unevenly.
+// handled. If it needs an acknowledgement, it is then in `acks` until the server confirms that.
+// Only `request` takes from the pool. A duplicate, and the rest of a request that has ended or is
+// lost, go back to it. So the clients together receive the planned number, even if the server
+// distributes the messages unevenly.
 
 import {NotFoundError} from '#core/base/errors.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
