@@ -251,6 +251,15 @@ describe.each(['pull', 'push'] as const)('-T without acknowledgements on a %s co
     expect(await read('--no-ack')).toMatchObject({stderr: expect.stringMatching(WARNING), code: 0})
   })
 
+  test('does not warn if the consumer has no messages left', async () => {
+    const read = await createReader(4)
+    expect((await read('--raw --ack')).stdout).toBe(numbers(10))
+
+    const {stdout, stderr, code} = await read('--raw --no-ack')
+    expect({stdout, code}).toEqual({stdout: '', code: 0})
+    expect(stderr).not.toContain('WARNING')
+  })
+
   test.each([
     [10, '--no-ack'],
     [-1, '--no-ack'],
