@@ -4,6 +4,7 @@ import {Kvm} from '@nats-io/kv'
 import {beforeAll, expect, test} from 'vitest'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {testOnLinux} from '#support/linux.ts'
+import {startRecordingProxy} from '#support/proxies/record.ts'
 import {nats as program} from '#support/run/cli.ts'
 import {testRefusals} from '#support/run/refusals.ts'
 import {type Client, connectTo, until} from '#support/servers/client.ts'
@@ -50,11 +51,18 @@ test('kv import --skip-existing keeps 998 of 1000 values, and creates deleted ke
   // After 500 conflicts, the import reads all key names at once instead of one by one.
   await nats('kv import SKIP', {stdin: entriesOf(1000, 'old')})
   for (const key of ['k2', 'k999']) await kv.delete(key)
-  const {stdout, code} = await nats('kv import SKIP --skip-existing', {stdin: entriesOf(1010)})
+  const {url, published} = await startRecordingProxy(server, /\.GET\.KV_SKIP/)
+  const stdin = entriesOf(1010)
+  const {stdout, code} = await nats(`kv import SKIP --skip-existing -s ${url}`, {stdin})
   expect({stdout, code}).toEqual({
     stdout: 'Stored 12 entries in SKIP, skipped 998 that have a value\n',
     code: 0,
   })
+
+  // A request can be repeated, so the keys are counted.
+  const lookedUp = new Set(JSON.stringify(published).match(/\$KV\.SKIP\.k\d+/g))
+  expect(lookedUp.size).toBeGreaterThanOrEqual(500)
+  expect(lookedUp.size).toBeLessThan(1000)
 
   expect(await values('SKIP')).toMatchObject({
     k1: 'old',

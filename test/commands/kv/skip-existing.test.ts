@@ -1,6 +1,7 @@
 import {Kvm} from '@nats-io/kv'
 import {expect, test} from 'vitest'
 import {startDisconnectingProxy} from '#support/proxies/disconnect.ts'
+import {startRecordingProxy} from '#support/proxies/record.ts'
 import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 
@@ -46,10 +47,23 @@ test('its own keys do not count as existing after it has listed all keys', async
   // The second line of k999 waits for the first, and so for the list.
   const stdin =
     entry('own', 'a') + entries('k', 1000, 'new') + entry('k999', 'new') + entry('own', 'b')
-  const {stdout} = await nats('kv import LISTED --skip-existing --json', {stdin})
+  const {url, published} = await startRecordingProxy(server, /CONSUMER\.CREATE\.KV_LISTED/)
+  const {stdout} = await nats(`kv import LISTED --skip-existing --json -s ${url}`, {stdin})
 
+  expect(published, 'requests to list the keys').not.toEqual([])
   expect(JSON.parse(stdout)).toMatchObject({stored: 2, skipped: 1001})
   expect((await kv.get('own'))?.string()).toBe('b')
+})
+
+test('a few existing keys are looked up without listing all keys', async () => {
+  await kvm.create('FEW')
+  await nats('kv import FEW', {stdin: entries('k', 500, 'old')})
+  const {url, published} = await startRecordingProxy(server, /CONSUMER\.CREATE\.KV_FEW/)
+  const stdin = entries('k', 500, 'new')
+  const {stdout} = await nats(`kv import FEW --skip-existing --json -s ${url}`, {stdin})
+
+  expect(published, 'requests to list the keys').toEqual([])
+  expect(JSON.parse(stdout)).toMatchObject({stored: 0, skipped: 500})
 })
 
 test('lost acknowledgements leave no key with an old value', async () => {
