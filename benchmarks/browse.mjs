@@ -47,7 +47,10 @@ for (let round = 1; round <= ROUNDS; round++) {
 
   figures['first picture'].push(await until(/❯ S00000/, started))
   const pid = /PID (\d+)/.exec(output)[1]
+  const isByProblem = output.includes('by problem')
   figures['last streams'].push(await press('\u001b[F', new RegExp(`❯ ${last}`)))
+  // A short list begins in the order by problem, a long one by name. Lag comes after name.
+  if (isByProblem) await press('s', /by name[\s\S]*❯ S00000/)
   figures['sorted by lag'].push(await press('s', /by lag[\s\S]*❯ S00000/))
   if (round === ROUNDS) idle = await measureIdle(pid)
   child.stdin.write('q')
