@@ -16,6 +16,7 @@ const COMMANDS = {
   'string-width': TABLE,
   'table-layout': TABLE,
   histogram: 'bench pub greetings --msgs 1',
+  nkeys: 'pub greetings hello',
 }
 
 function compileWithout(patch) {
