@@ -2,12 +2,13 @@
 // work.
 import {setTimeout as sleep} from 'node:timers/promises'
 import {api, bare, makeStream, measured, nats, subscribed} from './bench-lab.mjs'
+import {scaled} from './lab.mjs'
 
 const STREAM = 'benchstream'
 const SUBJECT = 'bench.js'
 const BUCKET = 'benchbucket'
 const SIZE = 128
-const STORED = 1_500_000
+const STORED = scaled(1_500_000)
 const of = (messages, size) => ['--msgs', messages, ...(size ? ['--size', size] : [])]
 
 /** A publisher or requester, which needs no other program. */
@@ -133,51 +134,69 @@ function storeAndConsume(storage, messages) {
 }
 
 const KV = `KV_${BUCKET}`
-const keys = 30_000
+const keys = scaled(30_000)
 async function fillBucket() {
   await makeStream(KV, `$KV.${BUCKET}.>`, 'file')
   await nats('kv', 'put', '--bucket', BUCKET, ...of(keys, SIZE)).ended
 }
 
 export const cases = [
-  publish(16, 20_000_000),
-  publish(128, 15_000_000, {reference: 5_900_000}),
-  publish(1024, 6_000_000),
-  receive(5_000_000),
-  request(30_000, false),
-  request(30_000, true),
+  publish(16, scaled(20_000_000)),
+  publish(128, scaled(15_000_000), {reference: 5_900_000}),
+  publish(1024, scaled(6_000_000)),
+  receive(scaled(5_000_000)),
+  request(scaled(30_000), false),
+  request(scaled(30_000), true),
   ...['file', 'memory'].flatMap((storage) => [
-    toStream('sync', storage, 30_000, (count) => ['request', 'publish', SUBJECT, count, SIZE], {
-      ratio: 0.9,
-      reference: 52_000,
-    }),
-    toStream('async', storage, 1_000_000, (count) => ['js-async', SUBJECT, count, SIZE], {
+    toStream(
+      'sync',
+      storage,
+      scaled(30_000),
+      (count) => ['request', 'publish', SUBJECT, count, SIZE],
+      {
+        ratio: 0.9,
+        reference: 52_000,
+      },
+    ),
+    toStream('async', storage, scaled(1_000_000), (count) => ['js-async', SUBJECT, count, SIZE], {
       rate: 400_000,
       reference: 330_000,
     }),
-    toStream('atomic', storage, 1_000_000, (count) => ['js-atomic', SUBJECT, count, SIZE], {
+    toStream('atomic', storage, scaled(1_000_000), (count) => ['js-atomic', SUBJECT, count, SIZE], {
       reference: 430_000,
     }),
-    toStream('fast', storage, 2_000_000, (count) => ['js-fast', SUBJECT, count, SIZE], {
+    toStream('fast', storage, scaled(2_000_000), (count) => ['js-fast', SUBJECT, count, SIZE], {
       reference: 710_000,
     }),
-    storeAndConsume(storage, 1_000_000),
+    storeAndConsume(storage, scaled(1_000_000)),
     fromStream('ordered', storage, STORED, (count) => ['ordered', STREAM, count], {
       rate: 600_000,
       reference: 640_000,
     }),
-    fromStream('consume', storage, 1_000_000, (count) => ['pull', 'consume', STREAM, count], {
-      rate: 330_000,
-      reference: 340_000,
-    }),
-    fromStream('fetch', storage, 1_000_000, (count) => ['pull', 'fetch', STREAM, count], {
+    fromStream(
+      'consume',
+      storage,
+      scaled(1_000_000),
+      (count) => ['pull', 'consume', STREAM, count],
+      {
+        rate: 330_000,
+        reference: 340_000,
+      },
+    ),
+    fromStream('fetch', storage, scaled(1_000_000), (count) => ['pull', 'fetch', STREAM, count], {
       rate: 330_000,
       reference: 330_000,
     }),
-    fromStream('get sync', storage, 30_000, (count) => ['request', 'get', STREAM, count, SIZE], {
-      ratio: 0.9,
-      reference: 46_000,
-    }),
+    fromStream(
+      'get sync',
+      storage,
+      scaled(30_000),
+      (count) => ['request', 'get', STREAM, count, SIZE],
+      {
+        ratio: 0.9,
+        reference: 46_000,
+      },
+    ),
     // The server counts the remaining messages for each batch, which is slow in memory.
     ...(storage === 'file'
       ? [fromStream('get batch', storage, STORED, (count) => ['get-batch', STREAM, count], {})]

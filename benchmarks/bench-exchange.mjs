@@ -6,20 +6,22 @@ import {execFile} from 'node:child_process'
 import {join} from 'node:path'
 import {promisify} from 'node:util'
 import {close, human, machine, makeStream, median, subscribed, url} from './bench-lab.mjs'
-import {compileExecutable, folder} from './lab.mjs'
-import {compileOnce} from './runtime.mjs'
+import {BIN, env, folder, scaled} from './lab.mjs'
+import {commandFor} from './runtime.mjs'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 40)
-const REQUESTS = 5000
-const STORED = 30_000
+const REQUESTS = scaled(5000)
+const STORED = scaled(30_000)
 const SIZE = 128
 
-const run = promisify(execFile)
-const executable = compileExecutable()
+function run(script, args) {
+  const [program, ...words] = [...commandFor(script, folder), ...args]
+  return promisify(execFile)(program, words, {env})
+}
+
 const bare = (loop, ...args) =>
-  run(compileOnce(join(import.meta.dirname, 'bare', `${loop}.mjs`), folder), [url, ...args])
-const nats = (line) =>
-  run(executable, `bench ${line} --size ${SIZE} --json --server ${url}`.split(' '))
+  run(join(import.meta.dirname, 'bare', `${loop}.mjs`), [url, ...args])
+const nats = (line) => run(BIN, `bench ${line} --size ${SIZE} --json --server ${url}`.split(' '))
 
 async function readRate(running) {
   const {rate} = JSON.parse((await running).stdout)

@@ -14,9 +14,10 @@ import {
   ROUNDS,
   subscribed,
 } from './bench-lab.mjs'
+import {scaled} from './lab.mjs'
 
 const LONG = Number(process.env.MESSAGES ?? 50_000_000)
-const SHORT = 8_000_000
+const SHORT = scaled(8_000_000)
 const SIZE = 128
 const SUBJECT = 'bench.steady'
 /** The part of a run in which memory may grow. */

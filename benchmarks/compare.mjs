@@ -20,6 +20,8 @@ import {
   machine,
   median,
   ROUNDS,
+  SCALE,
+  scaled,
   startServer,
 } from './lab.mjs'
 import {createOrders} from './orders.mjs'
@@ -66,7 +68,7 @@ const BENCHMARKS = [
 ]
 
 /** Short commands vary more than long ones. */
-const MANY_ROUNDS = 25 * ROUNDS
+const MANY_ROUNDS = Math.ceil(25 * ROUNDS * SCALE)
 
 /** Whole commands, including their start. The progress bar of the Go client would delay its end. */
 const COMMANDS = [
@@ -76,10 +78,10 @@ const COMMANDS = [
   {args: ['kv', 'put', 'CONFIG', 'k1', 'v'], rounds: MANY_ROUNDS},
   {args: ['stream', 'info', 'ORDERS'], rounds: MANY_ROUNDS},
   {args: ['stream', 'ls'], rounds: MANY_ROUNDS},
-  {args: ['pub', 'other', 'hello', '--count', '100000']},
+  {args: ['pub', 'other', 'hello', '--count', String(scaled(100_000))]},
   {args: ['pub', 'lines', '--jetstream', '--send-on', 'newline'], input: 'lines'},
   {
-    args: ['consumer', 'next', 'ORDERS', 'NEXT', '--count', '2000'],
+    args: ['consumer', 'next', 'ORDERS', 'NEXT', '--count', String(scaled(2000))],
     before: () => nats('consumer reset ORDERS NEXT --sequence 1 --force'),
   },
   {
@@ -92,7 +94,7 @@ const COMMANDS = [
     before: () => nats('stream rm ORDERS --force'),
   },
   // After the backup, which fails if a consumer that the Go client has left expires meanwhile.
-  {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', '100000']},
+  {args: ['sub', '--stream', 'ORDERS', '--all', '--raw', '--count', String(scaled(100_000))]},
   {args: ['kv', 'ls', 'CONFIG']},
   // On a busy cluster, an acknowledgement can take longer than the default timeout.
   {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress', '--timeout', '1m']},
@@ -122,14 +124,14 @@ const BATCHES = [1, 10, 100, 500].flatMap((batch) =>
   })),
 )
 
-const OBJECT_BYTES = 300 * 1024 * 1024
+const OBJECT_BYTES = scaled(300 * 1024 * 1024)
 const execute = promisify(execFile)
 
 /** The rate that a benchmark prints, in messages per second. */
 async function measureRate([name, ...first], {args, msgs, sender, responder, before}) {
   before?.()
   const start = (words) =>
-    execute(name, [...first, 'bench', ...words, '--msgs', String(msgs), '--no-progress'], {
+    execute(name, [...first, 'bench', ...words, '--msgs', String(scaled(msgs)), '--no-progress'], {
       env,
       cwd: folder,
     })
@@ -219,11 +221,14 @@ function createData() {
   nats('stream add benchstream --subjects j --allow-batch --allow-fast --allow-direct --defaults')
   nats('stream add LINES --subjects lines --defaults')
   nats('stream add ORDERS --subjects orders --defaults')
-  nats('pub orders --jetstream --quiet --no-templates --send-on newline', createOrders(100_000))
+  nats(
+    'pub orders --jetstream --quiet --no-templates --send-on newline',
+    createOrders(scaled(100_000)),
+  )
   nats('consumer add ORDERS NEXT --pull --defaults')
   nats('backup stream ORDERS saved')
   nats('kv add CONFIG')
-  const values = createOrders(100_000).trim().split('\n')
+  const values = createOrders(scaled(100_000)).trim().split('\n')
   const entries = values.map((value, i) => `${JSON.stringify({key: `k${i}`, value})}\n`)
   nats('kv import CONFIG', entries.join(''))
   nats('object add FILES')
@@ -273,7 +278,7 @@ async function compareOnCluster() {
 async function compareBatches() {
   server = await startServer()
   nats('stream add benchstream --subjects j --defaults')
-  nats('bench js pub async j --msgs 100000')
+  nats(`bench js pub async j --msgs ${scaled(100_000)}`)
   await table('plain: bench, messages per second', BATCHES, measureRate, moreIsBetter)
 }
 

@@ -5,8 +5,12 @@ import {once} from 'node:events'
 import {connect, createServer} from 'node:net'
 import {setTimeout as sleep} from 'node:timers/promises'
 import {close, human, machine, nats, nc, ROUNDS, url} from './bench-lab.mjs'
+import {SCALE} from './lab.mjs'
 
 const TOLERANCE = 0.1
+/** Steps shorter than the default of 3 s show only that a search runs, not how exact it is. */
+const IS_SHORTENED = SCALE < 1
+const SEARCH = ['--find-rate', ...(IS_SHORTENED ? ['--duration', '100ms'] : [])]
 const BYTES_PER_SECOND = 2_000_000
 const SIZE = 4096
 /** The subject, the reply subject and the length of a message. */
@@ -100,13 +104,13 @@ for (const [name, [truth, start]] of Object.entries(cases)) {
   for (let round = 0; round < ROUNDS; round++) {
     const words = await start()
     const started = performance.now()
-    const {stdout} = await nats(...words.split(' '), '--find-rate').ended
+    const {stdout} = await nats(...words.split(' '), ...SEARCH).ended
     const {highest_rate: found, steps, limit, unsteady} = JSON.parse(stdout)
     const seconds = Math.round((performance.now() - started) / 1000)
     console.log(
       `${name}: ${human(found)} of ${human(truth)}/s; ${steps.length} steps in ${seconds} s, limited by ${limit.by}${unsteady ? ', unsteady' : ''}`,
     )
-    if (Math.abs(found - truth) > TOLERANCE * truth) process.exitCode = 1
+    if (!IS_SHORTENED && Math.abs(found - truth) > TOLERANCE * truth) process.exitCode = 1
   }
 }
 await close()

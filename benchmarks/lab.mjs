@@ -22,6 +22,10 @@ import {BIN, commandFor, compileOnce, IS_COMPILED} from './runtime.mjs'
 
 export {BIN}
 export const ROUNDS = Number(process.env.ROUNDS ?? 3)
+export const SCALE = Number(process.env.SCALE ?? 1)
+
+/** A number of messages or bytes, times SCALE. Some loops need a whole batch, so 1,000 is the least. */
+export const scaled = (amount) => Math.max(1000, Math.round(amount * SCALE))
 
 export const folder = mkdtempSync(join(tmpdir(), 'nats-bench-'))
 const cache = process.env.XDG_CACHE_HOME || join(homedir(), '.cache')

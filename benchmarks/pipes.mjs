@@ -5,7 +5,17 @@
 import {spawn, spawnSync} from 'node:child_process'
 import {once} from 'node:events'
 import {resolve} from 'node:path'
-import {BIN, compileExecutable, env, machine, median, ROUNDS, startServer} from './lab.mjs'
+import {
+  BIN,
+  compileExecutable,
+  env,
+  machine,
+  median,
+  ROUNDS,
+  SCALE,
+  scaled,
+  startServer,
+} from './lab.mjs'
 import {IS_COMPILED} from './runtime.mjs'
 
 const [path, ...words] = process.argv.slice(2)
@@ -22,7 +32,7 @@ const CASES = {
   'stream cat S --json': 3,
   'sub --stream S -T': 3,
   'kv ls K': 3,
-  'request echo hello --count 3000': 3,
+  [`request echo hello --count ${scaled(3000)}`]: 3,
   'object get O large --output -': 3,
 }
 
@@ -50,14 +60,14 @@ async function time(program, line, output) {
   return performance.now() - started
 }
 
-const {nc} = await startServer()
+const {nc, close} = await startServer()
 nc.subscribe('echo', {callback: (_, request) => void request.respond(request.data)})
 prepare('stream add S --subjects s --defaults')
-prepare(`pub s {{Count}}-${'x'.repeat(90)} --count 400000 --jetstream`)
+prepare(`pub s {{Count}}-${'x'.repeat(90)} --count ${scaled(400_000)} --jetstream`)
 prepare('kv add K')
-prepare('pub $KV.K.key-{{Count}} value --count 200000 --jetstream')
+prepare(`pub $KV.K.key-{{Count}} value --count ${scaled(200_000)} --jetstream`)
 prepare('object add O')
-prepare('object put O --name large', Buffer.alloc(200_000_000, 'a line\n'))
+prepare('object put O --name large', Buffer.alloc(scaled(200_000_000), 'a line\n'))
 
 console.log(`${machine}\nThe time of this build divided by that of the other; medians of pairs\n`)
 for (const [line, runs] of Object.entries(CASES)) {
@@ -65,11 +75,11 @@ for (const [line, runs] of Object.entries(CASES)) {
   const cells = []
   for (const output of ['pipe', 'socket']) {
     const ratios = []
-    for (let run = 0; run < runs * ROUNDS; run++) {
+    for (let run = 0; run < runs * ROUNDS * SCALE; run++) {
       ratios.push((await time(own, line, output)) / (await time(other, line, output)))
     }
     cells.push(`${output} ${median(ratios).toFixed(2)}`.padEnd(14))
   }
   console.log(line.padEnd(36) + cells.join(''))
 }
-process.exit()
+await close()

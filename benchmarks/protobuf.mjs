@@ -3,7 +3,18 @@
 //   npm run bench -- protobuf        COMPARE=other/bin/nats.js npm run bench -- protobuf
 import {writeFileSync} from 'node:fs'
 import {join, resolve} from 'node:path'
-import {BIN, folder, human, machine, median, ROUNDS, run, startServer, timed} from './lab.mjs'
+import {
+  BIN,
+  folder,
+  human,
+  machine,
+  median,
+  ROUNDS,
+  run,
+  scaled,
+  startServer,
+  timed,
+} from './lab.mjs'
 
 const PROGRAMS = [BIN, ...(process.env.COMPARE ? [resolve(process.env.COMPARE)] : [])]
 
@@ -29,19 +40,19 @@ const repeat = (length, create) => Array.from({length}, (_, i) => create(i))
 const small = {orderId: '1767225600000000123', customer: 'Kim', state: 'PAID'}
 const items = repeat(10, (i) => ({sku: `sku-${i}`, count: i + 1, price: 9.99}))
 const CASES = [
-  {name: '3 fields', count: 200_000, body: small},
+  {name: '3 fields', count: scaled(200_000), body: small},
   {
     name: '10 items',
-    count: 50_000,
+    count: scaled(50_000),
     body: {...small, at: '2026-01-01T00:00:00.5Z', items, labels: {a: 'b', c: 'd'}},
   },
-  {name: 'Struct', count: 20_000, body: {details: {items}}},
+  {name: 'Struct', count: scaled(20_000), body: {details: {items}}},
   {
     name: '500 floats',
-    count: 10_000,
+    count: scaled(10_000),
     body: {samples: repeat(500, (i) => Math.fround(Math.sin(i)))},
   },
-  {name: '500 integers', count: 20_000, body: {counts: repeat(500, (i) => i * 37)}},
+  {name: '500 integers', count: scaled(20_000), body: {counts: repeat(500, (i) => i * 37)}},
 ]
 
 async function runToEnd(args) {

@@ -6,6 +6,8 @@ import {compile} from '../scripts/build/compile.mjs'
 
 export const BIN = join(import.meta.dirname, '..', 'bin', 'nats.js')
 export const IS_COMPILED = process.env.RUNTIME !== 'node'
+/** With LOOPS=source, Bun runs the plain loops without compiling them. */
+const COMPILES_LOOPS = process.env.LOOPS !== 'source'
 
 /** NATS_PROGRAM names an executable that is compiled already. */
 const {NATS_PROGRAM} = process.env
@@ -26,5 +28,6 @@ export function compileOnce(script, folder) {
 export function commandFor(script, folder) {
   if (!/\.[cm]?js$/.test(script)) return [script]
   const isOwn = script === BIN || script.startsWith(import.meta.dirname)
-  return IS_COMPILED && isOwn ? [compileOnce(script, folder)] : [process.execPath, script]
+  if (!IS_COMPILED || !isOwn) return [process.execPath, script]
+  return script === BIN || COMPILES_LOOPS ? [compileOnce(script, folder)] : [fetchBun(), script]
 }
