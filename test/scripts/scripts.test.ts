@@ -2,12 +2,13 @@ import {spawnSync} from 'node:child_process'
 import {existsSync, readFileSync} from 'node:fs'
 import {dirname, join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {testOnLinux} from '#support/linux.ts'
 import {ROOT} from '#support/program/build.ts'
 
 describe.each([
-  ['bench', 'benchmarks/run.mjs', 'startup'],
-  ['release', 'scripts/release/run.mjs', 'rehearse'],
-])('npm run %s', (_, path, example) => {
+  ['bench', 'benchmarks/run.mjs', 'startup', 'benchmarks/list.mjs'],
+  ['release', 'scripts/release/run.mjs', 'rehearse', 'scripts/release/run.mjs'],
+])('npm run %s', (_, path, example, list) => {
   const script = join(ROOT, path)
 
   test.each([
@@ -22,7 +23,28 @@ describe.each([
   })
 
   test('has a file for each name', () => {
-    const files = readFileSync(script, 'utf8').match(/(?<=\[')[^']+/g)!
+    const files = readFileSync(join(ROOT, list), 'utf8').match(/(?<=\[')[^']+/g)!
     expect(files.filter((file) => !existsSync(join(dirname(script), file)))).toEqual([])
+  })
+})
+
+describe('the benchmarks at their smallest size', () => {
+  const runSmallest = (name: string, TIME_LIMIT: string) =>
+    spawnSync(process.execPath, [join(ROOT, 'benchmarks', 'smallest.mjs'), name], {
+      env: {...process.env, NATS_PROGRAM: join(ROOT, 'bin', 'nats.js'), TIME_LIMIT},
+      encoding: 'utf8',
+    })
+
+  testOnLinux('script and /proc', 'fail if one does not end in time', () => {
+    expect(runSmallest('browse', '0.001')).toMatchObject({
+      status: 1,
+      stderr: 'FAILED browse: it did not end within 0.001 s\n',
+    })
+  })
+
+  test('pass if one is left out', () => {
+    const {status, stdout} = runSmallest('patches', '60')
+    expect(stdout).toContain('Left out: ')
+    expect(status).toBe(0)
   })
 })
