@@ -86,7 +86,7 @@ const COMMANDS = [
   },
   {
     args: ['stream', 'backup', 'ORDERS', 'backup', '--no-progress'],
-    before: () => rmSync(join(folder, 'backup'), {recursive: true, force: true}),
+    before: removeBackup,
   },
   {args: ['backup', 'validate', 'saved']},
   {
@@ -99,6 +99,16 @@ const COMMANDS = [
   // On a busy cluster, an acknowledgement can take longer than the default timeout.
   {args: ['object', 'put', 'FILES', 'object', '--force', '--no-progress', '--timeout', '1m']},
   {args: ['object', 'get', 'FILES', 'object', '--output', 'copy', '--force', '--no-progress']},
+  // Random data cannot be compressed, so digests and copying take most of the time.
+  {
+    args: ['stream', 'backup', 'OBJ_RANDOM', 'backup', '--no-progress'],
+    before: removeBackup,
+  },
+  {args: ['backup', 'validate', 'saved-random']},
+  {
+    args: ['backup', 'restore', 'stream', 'saved-random', '--no-progress'],
+    before: () => nats('stream rm OBJ_RANDOM --force'),
+  },
 ]
 
 /** Left alone, the clients might create different consumers. */
@@ -217,6 +227,10 @@ function removeConsumer() {
   if (names.includes('nats-bench')) nats('consumer rm benchstream nats-bench --force')
 }
 
+function removeBackup() {
+  rmSync(join(folder, 'backup'), {recursive: true, force: true})
+}
+
 function createData() {
   nats('stream add benchstream --subjects j --allow-batch --allow-fast --allow-direct --defaults')
   nats('stream add LINES --subjects lines --defaults')
@@ -232,6 +246,9 @@ function createData() {
   const entries = values.map((value, i) => `${JSON.stringify({key: `k${i}`, value})}\n`)
   nats('kv import CONFIG', entries.join(''))
   nats('object add FILES')
+  nats('object add RANDOM')
+  nats('object put RANDOM object')
+  nats('backup stream OBJ_RANDOM saved-random')
 }
 
 function createReplicatedData() {
@@ -288,5 +305,7 @@ for (const part of PARTS) {
   else if (part === 'batches') await compareBatches()
   else await compareOnServer(part)
   await server.close()
-  for (const name of ['store', 'saved']) rmSync(join(folder, name), {recursive: true, force: true})
+  for (const name of ['store', 'saved', 'saved-random']) {
+    rmSync(join(folder, name), {recursive: true, force: true})
+  }
 }
