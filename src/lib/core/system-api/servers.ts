@@ -183,7 +183,7 @@ export class NoSystemAccountError extends CliError {}
 export const noSystemAccount = (): CliError =>
   new NoSystemAccountError('this command needs a system account user', {
     exitCode: ExitCode.Auth,
-    hint: 'log in as a system account user (--context, --creds, --user). `nats top` and `nats server list`, `info`, `report` and `doctor` also work with the HTTP monitoring port (--monitor URL)',
+    hint: 'log in as a system account user (--context, --creds, --user); to create one, see "Add a system account" in `nats help servers`. `nats top` and `nats server list`, `info`, `report` and `doctor` also work with the HTTP monitoring port (--monitor URL)',
   })
 
 /**
