@@ -160,12 +160,11 @@ export default class AuthInit extends NatsCommand {
     }
 
     for (const problem of untrustedAccounts(accounts)) this.inform(problem)
-    const {portLine, portFlag} = portSettings(urls)
     // Servers refuse a name with spaces.
     const serverName = JSON.stringify(`${name.replaceAll(' ', '_')}-1`)
     const keepsConfig = !isStdout(output) && existsSync(output) && !flags.force
     await add('Configuration', output, keepsConfig, () =>
-      writeNew(output, `server_name: ${serverName}\n${portLine}${JETSTREAM}\n\n${config}`, true),
+      writeNew(output, `server_name: ${serverName}\n${JETSTREAM}\n\n${config}`, true),
     )
 
     const sections = Object.entries({Created: toRows(created), Unchanged: toRows(unchanged)})
@@ -181,8 +180,9 @@ export default class AuthInit extends NatsCommand {
       )
     }
 
+    const portFlag = findPortFlag(urls)
     this.notice(
-      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)} --store_dir data${keepsConfig ? portFlag : ''}, or to try it: ${shellLine`nats server run --operator ${name}`}${portFlag}`,
+      `start a server with it: nats-server -c ${isStdout(output) ? 'FILE' : quoteForShell(output)} --store_dir data${portFlag}, or to try it: ${shellLine`nats server run --operator ${name}`}${portFlag}`,
     )
     this.notice(
       'without --store_dir, streams are kept in the temporary folder, which a reboot can empty',
@@ -201,11 +201,13 @@ export default class AuthInit extends NatsCommand {
   }
 }
 
-/** Only for a loopback URL: another host may be a load balancer, with a port of its own. */
-function portSettings(urls: string[]) {
+/**
+ * Only for a loopback URL: another host may be a load balancer, with a port of its own. A port in
+ * the configuration would compete with a `listen` that the user adds.
+ */
+function findPortFlag(urls: string[]): string {
   const port = urls.map((url) => LOOPBACK_PORT.exec(url)?.[1]).find(Boolean)
-  if (!port || port === '4222') return {portLine: '', portFlag: ''}
-  return {portLine: `port: ${port}\n`, portFlag: ` --port ${port}`}
+  return port && port !== '4222' ? ` --port ${port}` : ''
 }
 
 /**

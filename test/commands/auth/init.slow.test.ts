@@ -1,4 +1,4 @@
-import {mkdirSync, readFileSync, writeFileSync} from 'node:fs'
+import {mkdirSync, writeFileSync} from 'node:fs'
 import {delimiter, dirname, join} from 'node:path'
 import {expect, test} from 'vitest'
 import {place} from '#support/fixtures/auth-store.ts'
@@ -20,7 +20,7 @@ async function init(name: string, version: ServerVersion = 'newest') {
     expect(code, stderr).toBe(0)
     const [, permanent = '', trial = ''] = /with it: (.*), or to try it: (.*)/.exec(stderr) ?? []
     // Without the port, the line would start a server on the default port of this machine.
-    expect(trial).toContain(`--port ${port}`)
+    for (const line of [permanent, trial]) expect(line).toContain(`--port ${port}`)
     return {permanent, trial, login: /then log in: (.*)/.exec(stderr)![1]!}
   }
   return {...(await run()), run, options}
@@ -55,12 +55,9 @@ test.each(['2.9', '2.10', 'newest'] as const)(
   },
 )
 
-test('an existing configuration without the port is started with it', async () => {
+test('an existing configuration is started with the port too', async () => {
   const {run, options} = await init('FIRM')
-  const file = join(options.home, 'FIRM.conf')
-  writeFileSync(file, readFileSync(file, 'utf8').replace(/^port: .*\n/m, ''))
   const {permanent, login} = await run()
-  expect(permanent).toContain('--port')
   await expectLogin(permanent, login, options)
 })
 
@@ -75,7 +72,7 @@ test.each([
 ])('--url %s gives the port %s', async (url, port) => {
   const {stdout, stderr, code} = await nats(['auth', 'init', 'FIRM', '--url', url, '--output', '-'])
   expect(code).toBe(0)
-  expect(/^port: (.*)/m.exec(stdout)?.[1]).toBe(port)
+  expect(stdout).not.toMatch(/^(port|listen):/m)
   expect(/--port (\d+)/.exec(stderr)?.[1]).toBe(port)
 })
 
