@@ -24,7 +24,6 @@ export function listOutdated({plan, environment, agents = []}: BenchmarkResult):
   const isOldSearch = (version: string) =>
     plan.findRate && version === environment.nats && compareVersions(version, SEARCH_SINCE) < 0
   return [...versions]
-    .filter((version) => version !== VERSION)
     .filter(
       (version) => compareVersions(version, findMethodVersion(plan)) < 0 || isOldSearch(version),
     )
