@@ -108,8 +108,10 @@ export function describeIndex(commands, globalFlags) {
     guides: Object.keys(guides),
   }
   for (const id of TOPICS_WITH_FLAGS) {
-    const topic = id.split(':').reduce((above, name) => above.children[name], index.root)
     const below = commands.filter((command) => command.id.startsWith(`${id}:`))
+    // Tests build copies with only a few commands.
+    if (below.length === 0) continue
+    const topic = id.split(':').reduce((above, name) => above.children[name], index.root)
     setTopicFlags(topic, findSharedFlags(below, globalFlags))
   }
   return toTexts({'index.json': index, ...splitIndex(index)})
