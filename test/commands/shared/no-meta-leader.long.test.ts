@@ -65,7 +65,10 @@ test('single messages of a stream with a leader are read without a meta leader',
     await until(async () => (await server.nats('stream ls --timeout 1s')).stderr.includes('10008'))
   }
   await until(async () => /"cluster":(?!.*"leader")/.test(await ask('STREAM.INFO.SPLIT')))
-  expect(await ask('STREAM.MSG.GET.HITS', '{"seq": 1}')).toContain('10008')
+  // Either server can have sent the error above, and each notices the lost leader by itself.
+  for (const stream of ['HITS', 'INDIRECT', 'KV_CONFIG', 'OBJ_FILES']) {
+    await until(async () => (await ask(`STREAM.MSG.GET.${stream}`, '{"seq": 1}')).includes('10008'))
+  }
 
   await expectReads()
   expect(await nats('kv put CONFIG size large')).toMatchObject({code: 0})
