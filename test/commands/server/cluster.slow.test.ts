@@ -224,8 +224,8 @@ describe('server cluster', () => {
     expect(await system.nats('server cluster peer-remove N3 --force')).toMatchObject({
       code: 0,
       stdout: 'Removed server N3 from the JetStream cluster\n',
-      stderr: expect.stringContaining(
-        'WARNING: Server N3: it is down, so its streams are not known',
+      stderr: expect.stringMatching(
+        /WARNING: Server N3: it is down, so its streams are not known.*can lack unread messages/s,
       ),
     })
 

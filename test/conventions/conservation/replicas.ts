@@ -28,6 +28,8 @@ const AT_ONCE = 4
 const MAX_WAIT_MS = 90_000
 
 const WARNING = /\bwarning: .*can delete unread messages/i
+/** A server that is down cannot name its streams. */
+const UNNAMED = /\bwarning: .*an interest stream with two replicas can lack unread messages/i
 const REFUSAL = /\berror: .*would probably delete unread messages/
 /** `apply` reports a refusal like any change that failed, with the exit code 9. */
 const NOT_APPLIED =
@@ -234,9 +236,11 @@ function stopsCopying({servers}: Cluster, {shape, move}: Stream): boolean {
   return isAffected && !hasFix(servers[0]!, ['2.15.4'])
 }
 
-function readVerdict({stderr, code}: Result, {name}: Stream): Outcome['verdict'] {
+function readVerdict({stderr, code}: Result, {name, shape, move}: Stream): Outcome['verdict'] {
   if (code === 1 && REFUSAL.test(stderr)) return 'refused'
   if (code === 9 && NOT_APPLIED.test(stderr)) return 'refused'
+  const isInterestPair = shape.retention === 'interest' && move.replicas[0] === 2
+  if (isInterestPair && UNNAMED.test(stderr)) return 'warned'
   const names = new RegExp(`\\b${name}\\b`)
   const isWarned = stderr.split('\n').some((line) => WARNING.test(line) && names.test(line))
   return isWarned ? 'warned' : 'silent'

@@ -1,5 +1,6 @@
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
+import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {Args, confirmation, examples} from '#core/flags/flags.ts'
 import {ALL_STREAMS, type LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeServer} from '#core/jetstream/api/destructive/requests.ts'
@@ -40,7 +41,8 @@ export default class ServerClusterPeerRemove extends NatsCommand {
     const found = await pickMember(group, args.server)
     const {name, peer} = found
     const running = group.running.includes(name)
-    const {forecasts, isEmpty} = await forecastRemovedServer(servers, name, running)
+    const {version} = getServerInfo(api.connection)
+    const {forecasts, isEmpty} = await forecastRemovedServer(servers, name, running, version)
     if (isEmpty) {
       this.notice(`${name} has no streams; stop it after this`)
     } else if (running) {

@@ -1,6 +1,7 @@
 import {groupBy} from '#core/base/group.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
+import {serverHas} from '#core/base/server-versions.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
@@ -20,6 +21,8 @@ const ACCOUNT = {name: '', stream_detail: [STREAM]}
 const STREAMS = {accounts: true, streams: true}
 /** The replicas of a busy stream are behind for less than this. */
 const CATCH_UP_MS = 1000
+const NEW_REPLICAS =
+  'the new replica of an interest stream with two replicas can lack unread messages. Check with `nats server stream-check` afterwards'
 
 type Copy = ReturnType<typeof listCopies>[number]
 
@@ -31,6 +34,7 @@ export async function forecastRemovedServer(
   servers: Servers,
   name: string,
   isRunning: boolean,
+  version: string,
 ): Promise<{forecasts: Forecast[]; isEmpty: boolean}> {
   if (!isRunning) {
     const unknown =
@@ -39,7 +43,9 @@ export async function forecastRemovedServer(
       title: `Server ${name}`,
       stream: ALL_STREAMS,
       loss: NO_LOSS,
-      descriptions: [unknown],
+      descriptions: serverHas(version, 'losesInterestInMoves')
+        ? [unknown, NEW_REPLICAS]
+        : [unknown],
     }
     return {forecasts: [forecast], isEmpty: false}
   }

@@ -12,7 +12,7 @@ async function forecast(...copied: number[]) {
     read(answer('n1', select ? 100 : 200))
     if (!select) read(answer('n2', copied.shift()))
   }
-  const {forecasts} = await forecastRemovedServer({ask} as unknown as Servers, 'n1', true)
+  const {forecasts} = await forecastRemovedServer({ask} as unknown as Servers, 'n1', true, '2.15.4')
   return forecasts.flatMap(({descriptions}) => descriptions)
 }
 
