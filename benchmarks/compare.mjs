@@ -1,7 +1,8 @@
 // Compares this program with another `nats`, such as the Go client or an earlier build, in
 // interleaved runs: on one server, on a cluster with three replicas, and with TLS and credentials.
 // It needs openssl, and GNU time for the memory. Further arguments select `plain`, `cluster`, `TLS`
-// or `batches`, which is `bench js consume` with several batch sizes.
+// or `batches`, which is `bench js consume` with several batch sizes. ONLY selects rows by a regular
+// expression.
 //
 //   npm run bench -- compare /path/to/other/nats
 //   ROUNDS=7 npm run bench -- compare ../before/bin/nats.js cluster
@@ -37,6 +38,7 @@ if (selected.some((part) => !PARTS.includes(part))) {
   throw new Error(`select from ${PARTS.join(', ')}`)
 }
 
+const ONLY = new RegExp(process.env.ONLY ?? '')
 const other = resolve(path)
 /** By the title of its column. The other programs are compared with the first. */
 const programs = new Map([
@@ -197,7 +199,7 @@ async function table(title, cases, measure, ratio) {
     `\n${row([title, ...programs.keys()])}\n${row(['---', ...[...programs].map(() => '---')])}`,
   )
 
-  for (const each of cases) {
+  for (const each of cases.filter(({args}) => ONLY.test(args.join(' ')))) {
     const results = [...programs.values()].map((program) => ({program, values: []}))
     for (let round = 0; round < (each.rounds ?? ROUNDS); round++) {
       // The order rotates, because a run can leave work for the server or the disk.
