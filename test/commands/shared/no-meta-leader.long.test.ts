@@ -81,6 +81,10 @@ test('single messages of a stream with a leader are read without a meta leader',
 
   const waiting = nats.start(`${restricted} --timeout 1m`)
   await waiting.started
+  // With a filter, the search for the last message needs a consumer, and so the meta leader.
+  const last = nats.start('stream cat INDIRECT --subject indirect.a --last 1 --raw --timeout 1s')
+  await last.waitFor('stderr', /still trying/)
   heal()
+  expect(await last.done).toMatchObject({code: 0, stdout: 'text\n'})
   expect(await waiting.done).toMatchObject({code: 0, stdout: 'dark'})
 })

@@ -7,6 +7,7 @@ import {
   currentEnd,
   currentState,
   isAfterLast,
+  retryInOutage,
   type SequenceRange,
 } from '#core/jetstream/api/stream-state.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
@@ -169,7 +170,9 @@ export async function resolveSlice(
   const slice = {stream, subjects}
   if (last !== undefined) {
     const state = await currentState(api, stream)
-    const start = {sequence: await startOfLast(api, stream, subjects, last, state)}
+    // The search may need consumers, and the meta leader can return later than that of the stream.
+    const search = () => startOfLast(api, stream, subjects, last, state)
+    const start = {sequence: await retryInOutage(api, stream, search)}
     return follow
       ? {...slice, start, state}
       : unlessEmpty({...slice, start, end: state.lastSequence}, state)

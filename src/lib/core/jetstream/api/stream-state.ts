@@ -82,12 +82,23 @@ export function requireLeader(info: StreamInfo): StreamInfo {
  *
  * @throws as Outage.report; as streamInfo
  */
-export async function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<StreamInfo> {
+export function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<StreamInfo> {
   const {name} = given.config
-  const outage = new Outage({source: `stream ${name}`, isLimited: true, reporter: api.reporter})
+  return retryInOutage(api, name, async (isRepeated) =>
+    requireLeader(isRepeated ? await streamInfo(api, name) : given),
+  )
+}
+
+/** Repeats a read of a stream for up to a minute, while a leader or the connection is missing. */
+export async function retryInOutage<T>(
+  api: JetStreamApi,
+  stream: string,
+  read: (isRepeated: boolean) => Promise<T>,
+): Promise<T> {
+  const outage = new Outage({source: `stream ${stream}`, isLimited: true, reporter: api.reporter})
   for (;;) {
     try {
-      return requireLeader(outage.cause ? await streamInfo(api, name) : given)
+      return await read(outage.cause !== undefined)
     } catch (error) {
       if (!isOutage(error) || api.connection.isClosed()) throw error
       outage.report(error)
