@@ -90,7 +90,7 @@ const COMMANDS = [
     args: ['stream', 'backup', 'ORDERS', 'backup', '--no-progress'],
     before: removeBackup,
   },
-  {args: ['backup', 'validate', 'saved']},
+  {args: ['backup', 'validate', 'saved', '--no-progress']},
   {
     args: ['backup', 'restore', 'stream', 'saved', '--no-progress'],
     before: () => nats('stream rm ORDERS --force'),
@@ -106,7 +106,7 @@ const COMMANDS = [
     args: ['stream', 'backup', 'OBJ_RANDOM', 'backup', '--no-progress'],
     before: removeBackup,
   },
-  {args: ['backup', 'validate', 'saved-random']},
+  {args: ['backup', 'validate', 'saved-random', '--no-progress']},
   {
     args: ['backup', 'restore', 'stream', 'saved-random', '--no-progress'],
     before: () => nats('stream rm OBJ_RANDOM --force'),
