@@ -3,6 +3,7 @@ import {existsSync, readdirSync, readFileSync} from 'node:fs'
 import {writeFile} from 'node:fs/promises'
 import {createServer} from 'node:net'
 import {join} from 'node:path'
+import {nuid} from '@nats-io/transport-node'
 import * as cluster from '#topics/server-run/cluster.ts'
 import * as start from '#topics/server-run/start.ts'
 import {atEnd, temporaryFolder} from '../lifetime.ts'
@@ -99,8 +100,10 @@ export async function startCluster(
 /** Waits until the meta leader has received the available storage of this many servers. */
 export async function waitForPlacement(url: string, replicas: number): Promise<void> {
   const {createStream, api, nc} = await connectTo(url)
-  await createStream('READY', {num_replicas: replicas, storage: 'memory'})
-  await api('STREAM.DELETE.READY')
+  // A server may still be deleting the stream of an earlier call.
+  const name = `READY_${nuid.next()}`
+  await createStream(name, {num_replicas: replicas, storage: 'memory'})
+  await api(`STREAM.DELETE.${name}`)
   await nc.close()
 }
 

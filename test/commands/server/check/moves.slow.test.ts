@@ -6,7 +6,6 @@ const {servers, nats, appUrl, app} = await startSystem({config: (name) => `serve
 
 test('a move is not OK before it has ended, and is stuck without its new server', async () => {
   const setup = await connectTo(appUrl)
-  await setup.createStream('READY', {num_replicas: 3})
   await setup.createStream('S')
   await setup.api('CONSUMER.CREATE.S.C', {stream_name: 'S', config: {durable_name: 'C'}})
   const {config, cluster} = await setup.api('STREAM.INFO.S')
@@ -18,7 +17,6 @@ test('a move is not OK before it has ended, and is stuck without its new server'
   const as = (user: string) => url.replace('://', `://${user}:p@`)
   const owner = app.on(() => as('app'))
   const {api} = await connectTo(as('app'))
-  await api('STREAM.DELETE.READY')
   await target.freeze()
   await api('STREAM.UPDATE.S', {...config, placement: {tags: [target.name]}})
 
