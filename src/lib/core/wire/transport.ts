@@ -320,7 +320,11 @@ export class Transport implements NatsTransport {
     this.stage = 'websocket'
     const {createWebSocketStream, WebSocket} = await import('ws')
     const url = requestUrl(this.route.server).replace(/^wss/, 'ws')
-    const web = new WebSocket(url, {createConnection: () => this.socket as Socket})
+    const web = new WebSocket(url, {
+      createConnection: () => this.socket as Socket,
+      // With compression, servers close the connection after a write above their max_payload.
+      perMessageDeflate: false,
+    })
 
     // Create the stream within the event, so that no message is lost.
     web.once('open', () => {
