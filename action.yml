@@ -2,7 +2,7 @@ name: Set up nats
 description: Install the nats command line, and start a nats-server if needed
 inputs:
   version:
-    description: Version of nats, for example 0.16.0. By default that of the action's tag, or the newest
+    description: Version of nats, for example 0.17.0. By default that of the action's tag, or the newest
   sha256:
     description: Expected SHA-256 checksum of the archive. By default the one in the release
   server:

@@ -12,7 +12,7 @@ Usage: [VARIABLE=VALUE ...] sh install.sh
 
 Installs the executable of a release of nats. It takes no arguments, only these variables:
 
-  NATS_VERSION      the version, for example 0.16.0 (default: latest)
+  NATS_VERSION      the version, for example 0.17.0 (default: latest)
   NATS_SHA256       the expected checksum of the archive (default: the one in the release)
   NATS_INSTALL_DIR  the folder (default: one in PATH, usually ~/.local/bin)
   NATS_RELEASES     the address of the releases or a mirror (default: where this script was released)

@@ -112,3 +112,22 @@ test('a slow response is no backlog, also in a run without a search', async () =
   expect(run.seconds).toBeGreaterThan(5.2)
   expect(result.warnings).toEqual([])
 })
+
+// A loaded system suspends a client that busy-waits, which adds milliseconds to its latencies.
+test.each([
+  'latency l.idle --rate 1000',
+  'latency echo --request --rate 1000',
+  'service request echo --rate 200',
+  'js pub sync idle.sync --create --stream IDLE_SYNC --rate 500',
+  'js pub atomic idle.atomic --create --stream IDLE_ATOMIC --batch 5 --rate 500',
+  'kv put --bucket IDLE --rate 500',
+])('%s leaves the processor idle between messages', async (words) => {
+  const {run} = await bench(nats, `${words} --duration 2s`)
+  expect(run.client_load.utilization).toBeLessThan(0.5)
+})
+
+test('latency leaves out the delay of its timer', async () => {
+  const {run} = await bench(nats, 'latency l.timer --rate 20k --duration 1s')
+  const {run: reference} = await bench(nats, 'pubsub l.timer --rate 20k --duration 1s')
+  expect(run.latency!.p50).toBeLessThan(reference.latency!.p50 + 300)
+})

@@ -29,7 +29,7 @@ export const latency: BenchmarkKind<'subject'> = {
     window: ({way}) =>
       way === 'request' ? {messages: MAX_REQUESTS, flags: '--clients'} : undefined,
   },
-  timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission).`,
+  timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission), except for up to 2.5 ms of a late timer.`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(
     {...payload, ...subjects, throughput: rate, request},

@@ -98,6 +98,9 @@ export const whenAborted = (signal: AbortSignal): Promise<void> =>
     else signal.addEventListener('abort', () => resolve(), {once: true})
   })
 
+/** A client that waits for each answer uses a timer if its messages are this far apart. */
+export const MIN_TIMER_INTERVAL_MS = 2
+
 /**
  * The schedule of messages at a rate (open loop): a late client does not shift the times of later
  * messages. The first message is due after an interval, so that a run takes as long as the rate
@@ -140,8 +143,13 @@ export class Pace {
     return Math.max(0, Math.floor((clock() - this.start) / this.interval) + 1)
   }
 
-  /** Waits until a message is due, accurate to microseconds. */
-  exactly(index: number): Promise<void> {
+  /**
+   * Waits for the next message of a client that waits for each answer. Such a client cannot make up
+   * for a late timer with a burst, so it busy-waits at high rates. That needs a free core, because a
+   * loaded system suspends a busy process for milliseconds.
+   */
+  waitWithoutBursts(index: number): Promise<void> {
+    if (this.interval >= MIN_TIMER_INTERVAL_MS) return this.roughly(index)
     return until(this.due(index), this.signal)
   }
 

@@ -46,8 +46,6 @@ export type BenchExchangeOptions = {
    * it is late: that would double its work.
    */
   isService?: boolean
-  /** Sends messages exactly when they are due, not with the next tick of a timer. */
-  isPrecise?: boolean
   /**
    * Whether each message has only one answer, so that a few reply subjects are enough. A server
    * caches the routes of about a thousand subjects; a new subject costs half as much as storing a
@@ -91,7 +89,7 @@ export class Exchange implements Receiver<void> {
   constructor(client: BenchClient, plan: BenchmarkSettings, options: BenchExchangeOptions) {
     this.client = client
     this.plan = plan
-    this.options = {isPrecise: options.window === 1, ...options}
+    this.options = options
     this.inFlight = new SendTimes(options.window, options.isAnsweredOnce)
     this.reply = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
   }
@@ -161,7 +159,8 @@ export class Exchange implements Receiver<void> {
   private async sendOnSchedule(run: ClientRun, pace: Pace): Promise<void> {
     const {inFlight, options} = this
     while (inFlight.next < run.share.count && !run.isOver) {
-      await (options.isPrecise ? pace.exactly(inFlight.next) : pace.roughly(inFlight.next))
+      const {next} = inFlight
+      await (options.window === 1 ? pace.waitWithoutBursts(next) : pace.roughly(next))
       if (run.isOver) break
       this.send()
       if (this.isBlocked) await this.change(run.signal)

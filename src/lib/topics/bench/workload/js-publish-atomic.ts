@@ -70,8 +70,9 @@ class AtomicPublisher implements Workload {
     const {frames, options} = this
     const {tally, pace} = run
     const maxWait = getMaxWait(options.plan)
+    while (pace && pace.count() <= done && !run.isOver) await pace.waitWithoutBursts(done)
     const begun = clock()
-    const due = pace ? pace.due(done) : begun
+    const latencyStart = pace ? pace.latencyStart(done) : begun
 
     for (let isRetry = false; ; isRetry = true) {
       await options.client.whenConnected(run)
@@ -82,7 +83,7 @@ class AtomicPublisher implements Workload {
       const hasDuplicates = hasCode(outcome, ErrorCode.AtomicPublishContainsDuplicateMessage)
       if (outcome === 'stored' || (frames.ids && isRetry && hasDuplicates)) {
         tally.did(count, (count - 1) * frames.middle.bytes + frames.commit.bytes)
-        tally.latencies.record(clock() - due)
+        tally.latencies.record(clock() - latencyStart)
         return count
       }
 
@@ -142,7 +143,7 @@ class BatchAttempt {
         if (this.sent === 0) return {outcome: 'again', count: 0}
         this.count = this.sent + 1
       } else if (pace && due < 1) {
-        await pace.exactly(done + this.sent)
+        await pace.waitWithoutBursts(done + this.sent)
         continue
       }
 

@@ -4,6 +4,7 @@ import {goDuration} from '#core/output/human.ts'
 import {sendNow} from '#core/wire/connection.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {clock, pause} from '../measure/clock.ts'
+import {LatencyStarts} from '../measure/latency-starts.ts'
 import {BenchClient, type ClientRun} from './client.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {
@@ -128,7 +129,7 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
  */
 export function request(options: WorkloadOptions, window = 1): Workload {
   const {plan, client} = options
-  const exchange = new Exchange(client, plan, {window, isService: true, isPrecise: true})
+  const exchange = new Exchange(client, plan, {window, isService: true})
   const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
   const dialogue = {...framed, judge: (frame: Frame) => judgeReply(frame, framed.bytes)}
   return {work: (run) => exchange.run(run, dialogue)}
@@ -158,6 +159,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   let run = 0
   let now = 0
   let received = new ReceivedNumbers()
+  const starts = new LatencyStarts()
   let isReached = false
   receiver?.failed.catch(client.fail)
 
@@ -184,7 +186,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
       }
 
       now ||= clock()
-      tally.latencies.record(now - pace!.due(index))
+      tally.latencies.record(now - starts.get(pace!, index))
       tally.did(1, bytes, now)
     },
     chunk() {
@@ -221,7 +223,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
     const {share, pace, tally} = current
     while (tally.sent < share.count && !current.isOver && isCurrent(current)) {
       const {sent} = tally
-      await pace!.exactly(sent)
+      await pace!.roughly(sent)
       if (current.isOver) break
       const most = client.isConnected
         ? client.countSendable(frames.size, tally.unanswered)
@@ -229,6 +231,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
       if (most < 1) await delay(1)
       const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock, most)
       if (count < 1) continue
+      starts.noteSent(pace!, sent, count)
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
       else tally.lost += count
       tally.sent += count

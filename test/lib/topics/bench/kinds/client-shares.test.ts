@@ -130,12 +130,12 @@ test('due messages are counted from the start', () => {
 })
 
 test('waiting ends when a message is due, or when it is aborted', async () => {
-  const pace = new Pace(clock(), 50, 1, NEVER)
-  await pace.exactly(0)
+  const pace = new Pace(clock() + 20, 1000, 1, NEVER)
+  await pace.waitWithoutBursts(0)
   expect(clock()).toBeGreaterThanOrEqual(pace.due(0))
   const aborted = AbortSignal.abort()
   const far = new Pace(clock() + 1e9, 1, 1, aborted)
-  await far.exactly(0)
+  await far.waitWithoutBursts(0)
   await far.roughly(0)
 })
 

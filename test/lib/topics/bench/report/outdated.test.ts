@@ -45,3 +45,20 @@ test.each(['pub', 'kv get', 'js pub atomic', 'service serve'])(
     expect(['0.14.0', '0.16.0', VERSION].map(count)).toEqual([1, 0, 0])
   },
 )
+
+test.each([
+  [{kind: 'latency', rate: 5000}, 1],
+  [{kind: 'service request', rate: 500}, 1],
+  [{kind: 'service request', rate: 501}, 0],
+  [{kind: 'service request'}, 0],
+  [{kind: 'js pub sync', rate: 2000, clients: 4}, 1],
+  [{kind: 'js pub atomic', rate: 100}, 1],
+  [{kind: 'kv put', findRate: true}, 1],
+  [{kind: 'js pub async', rate: 100, batch: 1}, 1],
+  [{kind: 'js pub async', rate: 100, batch: 500}, 0],
+  [{kind: 'pubsub', rate: 100}, 0],
+])('%j gets %d with 0.16.0, and none from this program', (plan, expected) => {
+  const count = (version: string) =>
+    listOutdated({...resultOf(version, []), plan: {clients: 1, ...plan} as never}).length
+  expect(['0.16.0', VERSION].map(count)).toEqual([expected, 0])
+})

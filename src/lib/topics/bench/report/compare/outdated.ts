@@ -1,4 +1,5 @@
 import {compareVersions} from '#core/base/versions.ts'
+import {MIN_TIMER_INTERVAL_MS} from '../../measure/clock.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 
 /** The first version that measures as this one does. */
@@ -9,8 +10,30 @@ const WAITS_SINCE = '0.14.0'
 /** Until then, --sleep was busy waiting, except in the kinds that read through a consumer. */
 const SLEEP_SINCE = '0.16.0'
 const CONSUMING_KINDS: BenchmarkResult['plan']['kind'][] = ['js consume', 'js fetch', 'js ordered']
+/** Until then, `latency` and the clients that wait for each answer were busy waiting at any rate. */
+const TIMER_SINCE = '0.17.0'
+const SYNCHRONOUS_KINDS: BenchmarkResult['plan']['kind'][] = [
+  'service request',
+  'js pub sync',
+  'js pub atomic',
+  'kv put',
+]
 
-function findMethodVersion({kind, sleep, consumer}: BenchmarkResult['plan']): string {
+/** Whether a benchmark now waits for its schedule with a timer, and did not before TIMER_SINCE. */
+function hasChangedToTimer(plan: BenchmarkResult['plan']): boolean {
+  const {kind, rate, findRate, clients, batch} = plan
+  if (kind === 'latency') return true
+
+  const hasWindowOfOne = (kind === 'js pub async' || kind === 'js pubsub') && batch === 1
+  if (!SYNCHRONOUS_KINDS.includes(kind) && !hasWindowOfOne) return false
+  // A search begins with low rates.
+  if (findRate) return true
+  return rate !== undefined && (1000 * clients) / rate >= MIN_TIMER_INTERVAL_MS
+}
+
+function findMethodVersion(plan: BenchmarkResult['plan']): string {
+  const {kind, sleep, consumer} = plan
+  if (hasChangedToTimer(plan)) return TIMER_SINCE
   if (sleep && !CONSUMING_KINDS.includes(kind)) return SLEEP_SINCE
   return consumer?.doubleAck && consumer.acks !== 'none' ? WAITS_SINCE : METHOD_SINCE
 }
