@@ -150,9 +150,9 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
 
   private async removeOrphans(bucket: string, flags: FlagValues<typeof confirmation>, age: number) {
     const api = await this.jetstream()
-    const {contents, orphans} = await findOrphanedChunks(api, bucket, this.reporter)
+    const {contents, orphans, now} = await findOrphanedChunks(api, bucket, this.reporter)
     refuseBroken(bucket, contents, undefined)
-    const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= Date.now() - age)
+    const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= now - age)
 
     const recent = orphans.length - abandoned.length
     if (recent > 0) {

@@ -13,7 +13,7 @@ import {warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {positionFlag} from '#core/jetstream/read/position.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, serverClock} from '#core/output/human.ts'
 import {BulkCommand} from '#topics/stream/bulk/command.ts'
 import {
   matchAll,
@@ -66,11 +66,6 @@ export default class StreamPurge extends BulkCommand {
     refuseAll(words, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
-    const {before} = flags
-
-    if (before && 'time' in before && before.time > Date.now() + CLOCK_MS) {
-      this.warn('--before is in the future, so even the newest messages are deleted')
-    }
 
     const isBulk = await selectsMultipleStreams(api, words)
     return isBulk ? this.purgeSeveral(api, words, flags) : this.purgeOne(api, words[0], flags)
@@ -79,6 +74,7 @@ export default class StreamPurge extends BulkCommand {
   private async purgeOne(api: JetStreamApi, given: string | undefined, flags: Options) {
     const info = await streamInfo(api, await pickStream(api, given, pickOptions(flags)))
     const {name} = info.config
+    this.warnOfFuture(flags, info)
     // Counting can take long, and --force does not show the number.
     const isCounted = !flags.force || flags['dry-run'] === true
     const plan = await this.plan(api, info, flags, {isCounted})
@@ -101,6 +97,7 @@ export default class StreamPurge extends BulkCommand {
 
   private async purgeSeveral(api: JetStreamApi, words: string[], flags: Options) {
     const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
+    this.warnOfFuture(flags, streams[0])
     const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
       this.plan(api, info, flags, {isCounted: true}),
     )
@@ -142,6 +139,13 @@ export default class StreamPurge extends BulkCommand {
     this.warnOfJump(end, selection)
     const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
     return {info, selection: await correctSelection(api, info, selection), count}
+  }
+
+  private warnOfFuture({before}: Options, info: StreamInfo | undefined) {
+    if (!before || !('time' in before) || before.age !== undefined) return
+    if (before.time > serverClock(info) + CLOCK_MS) {
+      this.warn('--before is in the future, so even the newest messages are deleted')
+    }
   }
 
   private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {

@@ -1,4 +1,5 @@
 import {FUNCTIONS} from './functions.ts'
+import {NOW} from './now.ts'
 import {negate} from './numbers.ts'
 import {isBetween, OPERATORS, search, toRegExp} from './operators.ts'
 import type {Presence, Tree} from './parse.ts'
@@ -20,6 +21,7 @@ export const PRINTED = Symbol('printed')
 
 /** The values of the names in an expression. */
 export type Scope = object & {
+  [NOW]?: number
   /**
    * Returns an object as it is printed, or one of its fields. A field that is left out is
    * undefined.
@@ -163,6 +165,7 @@ function compileCall(tree: Tree & {type: 'call'}): Evaluate {
   if (!called) throw new TypeError(`the call of ${tree.name} was not checked`)
   const args = tree.args.map(compileTree)
   if ('apply' in called) {
+    if (tree.name === 'now') return (scope) => called.apply(scope[NOW])
     return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))
   }
 

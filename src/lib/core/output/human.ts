@@ -144,9 +144,11 @@ export function utcTime(time: string): string {
 }
 
 /**
- * Time of a response by the server's clock, in milliseconds since the epoch; ours if it has none.
+ * Time of a response by the server's clock, in milliseconds since the epoch; ours if it has none, as
+ * on server 2.9. An age that decides a deletion must count from this time.
  */
-export const serverClock = ({ts}: {ts?: string}): number => Date.parse(ts ?? '') || Date.now()
+export const serverClock = ({ts}: {ts?: string} = {}): number =>
+  isTime(ts) ? Date.parse(ts) : Date.now()
 
 /** Time between an RFC 3339 time and `now`: `98ms`, or `never` without a time. */
 export const age = (time: string | undefined, now: number): string =>

@@ -1,4 +1,5 @@
 import {Condition} from '#core/expression/condition.ts'
+import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
@@ -12,7 +13,7 @@ import {isConsumerOfCopy} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /** Criteria of `consumer find` and `consumer cluster balance`. */
@@ -62,7 +63,6 @@ export type FindConsumerOptions = FlagValues<typeof findFlags> & {'api-level'?: 
 export function consumerFilter(
   options: FindConsumerOptions,
   reporter: Reporter,
-  now = Date.now(),
 ): (infos: ListedConsumer[]) => ListedConsumer[] {
   const {idle, created, leader, expression, 'api-level': level} = options
   const criteria = new Criteria<ListedConsumer>(options.invert)
@@ -79,13 +79,13 @@ export function consumerFilter(
     reporter.warn(`--${flag} 0 is ignored; to filter by 0, use --expression 'state.${field} == 0'`)
   }
   const isIdle = (info: ConsumerInfo, time: number) =>
-    now - Date.parse(info.delivered?.last_active ?? info.created) >= time
+    serverClock(info) - Date.parse(info.delivered?.last_active ?? info.created) >= time
   // A consumer that is younger than --idle cannot have been idle for that long.
   const isIdleUnknown = (info: ConsumerInfo) =>
     idle !== undefined && idle > 0 && isLastDeliveryUnknown(info) && isIdle(info, idle)
   byState.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
   byState.add(idle !== undefined && !options.invert, ({name}) => !isConsumerOfCopy(name))
-  criteria.add(created, (info, age) => now - Date.parse(info.created) >= age)
+  criteria.add(created, (info, age) => serverClock(info) - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
   byState.add(options.pinned, ({priority_groups}) =>
@@ -123,7 +123,12 @@ function compileCondition(source: string): Condition {
   return new Condition(source, objectType({config: fields.config ?? ANY, state: info, info}))
 }
 
-const toScope = (info: ConsumerInfo) => ({config: info.config, state: info, info})
+const toScope = (info: ConsumerInfo) => ({
+  config: info.config,
+  state: info,
+  info,
+  [NOW]: serverClock(info),
+})
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
 const countReplicas = (info: ListedConsumer) =>

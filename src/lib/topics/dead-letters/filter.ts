@@ -1,6 +1,7 @@
 import {chooseEncoding} from '#core/base/decode-text.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '#core/codecs/filter.ts'
+import {NOW} from '#core/expression/now.ts'
 import {BOOLEAN, NUMBER, TEXT, TIME, type ValueType} from '#core/expression/types.ts'
 import {checkSubject, matcher} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -32,9 +33,9 @@ const FIELDS: {[name: string]: ValueType} = {
 }
 
 class LetterScope extends MessageScope {
-  constructor({letter, message, problem}: LetterWithMessage) {
+  constructor({letter, message, problem}: LetterWithMessage, now: number) {
     super(message?.message, {sequence: letter.sequence, time: message?.time})
-    Object.assign(this, letter, {stored: isStored(problem), problem})
+    Object.assign(this, letter, {stored: isStored(problem), problem, [NOW]: now})
   }
 
   get encoding() {
@@ -44,8 +45,8 @@ class LetterScope extends MessageScope {
   }
 }
 
-/** Both methods throw as those of MessageFilter. */
-export type LetterFilter = {matches(found: LetterWithMessage): boolean; finish(): void}
+/** Both methods throw as those of MessageFilter. `now` is the server's time, for `now()`. */
+export type LetterFilter = {matches(found: LetterWithMessage, now: number): boolean; finish(): void}
 
 type Options = {
   subjects?: string[]
@@ -72,12 +73,12 @@ export function createLetterFilter({
   const options = {decoder, reporter, isStrict, fields: FIELDS}
   const filter = expression === undefined ? undefined : new MessageFilter(expression, options)
 
-  function matches(found: LetterWithMessage): boolean {
+  function matches(found: LetterWithMessage, now: number): boolean {
     const message = found.message?.message
     if (isOnSubject && !(message && isOnSubject(message.subject))) return false
     if (!filter) return true
 
-    const scope = new LetterScope(found)
+    const scope = new LetterScope(found, now)
     const isMatch = filter.matches(scope)
     // `data != "keep"` must not select a message only because it cannot be read now.
     const isUnreadable = !message && isStored(found.problem)

@@ -15,7 +15,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {nearLimits} from '#core/jetstream/health/stream.ts'
-import {counted} from '#core/output/human.ts'
+import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {createLetterFilter, type LetterFilter} from './filter.ts'
 import {findStores, type Letter, readLetters} from './letters.ts'
@@ -129,14 +129,15 @@ export function selector(
     }
 
     const all = await readLetters(api, stores, reporter)
-    const start = since === undefined ? 0 : Date.now() - since
+    const now = serverClock(stores[0])
+    const start = since === undefined ? 0 : now - since
     const letters = (ids.length > 0 ? withIds(all, ids) : all).filter(
       (letter) =>
         (stream === undefined || letter.stream === stream) &&
         (consumer === undefined || letter.consumer === consumer) &&
         Date.parse(letter.given_up) >= start,
     )
-    return {stores, all, read: () => readMatching(api, letters, filter, reporter)}
+    return {stores, all, read: () => readMatching(api, letters, filter, now, reporter)}
   }
 }
 
@@ -154,11 +155,12 @@ async function* readMatching(
   api: JetStreamApi,
   letters: Letter[],
   filter: LetterFilter,
+  now: number,
   reporter: Reporter,
 ) {
   const unread: string[] = []
   for await (const found of readMessages(api, letters, reporter)) {
-    if (filter.matches(found)) yield found
+    if (filter.matches(found, now)) yield found
     else if (found.problem && isStored(found.problem)) unread.push(found.problem)
   }
 

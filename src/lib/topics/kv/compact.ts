@@ -7,6 +7,7 @@ import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {frameEntry} from './entry.ts'
@@ -28,9 +29,9 @@ export async function compact(
 ) {
   refuseMirror(bucket, 'compact')
   const {api, stream, name} = bucket
-  const {end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
+  const {state, end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 
-  const oldest = Date.now() - age
+  const oldest = serverClock(state) - age
   const requests: {filter: string; seq: Integer}[] = []
   const kept = new Set<string>()
   const message: Receiver['message'] = (frame, delivered) => {

@@ -6,7 +6,7 @@ import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
 import {findTtl} from '#core/message/ttl.ts'
-import {span} from '#core/output/human.ts'
+import {serverClock, span} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue} from './entry.ts'
@@ -38,7 +38,7 @@ async function findNewLifetime(bucket: Bucket, ttl: Integer): Promise<number> {
 function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): boolean {
   if (bucket.info?.config.max_msgs_per_subject === 1) return false
 
-  const now = Date.parse(bucket.info?.ts ?? '') || Date.now()
+  const now = serverClock(bucket.info)
   const age = Math.max(0, now - created) * 1e6
   const block = encodeHeaders(headers ?? [])
   return getLifetime(bucket, block && findTtl(Buffer.from(block))) - age > lifetime

@@ -11,6 +11,7 @@ import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {ReadContext, Slice} from '#core/jetstream/read/slice.ts'
 import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
 import {decodeHeaders, omittedSize} from '#core/message/headers.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
@@ -106,8 +107,8 @@ export type Orphan = {
 export const ABANDONED = 24 * 3_600_000
 
 /**
- * Finds orphaned chunks, and returns them with the contents of the bucket. If there is broken
- * metadata, no orphans are returned, because they may belong to it.
+ * Finds orphaned chunks, and returns them with the contents of the bucket and the server's time
+ * (`now`). If there is broken metadata, no orphans are returned, because they may belong to it.
  *
  * @throws as readContents
  */
@@ -117,10 +118,11 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
   // would seem to have no object.
   const filter = chunkSubject(bucket, '*')
   const list = await withBucketNotFound(OBJECT, bucket, requestSubjects(api, stream, filter))
+  const now = serverClock(list.info)
 
   const contents = await readContents(api, bucket, reporter)
-  if (contents.broken.length > 0) return {contents, orphans: []}
-  if (!list.subjects && explainsState(contents, list)) return {contents, orphans: []}
+  if (contents.broken.length > 0) return {contents, orphans: [], now}
+  if (!list.subjects && explainsState(contents, list)) return {contents, orphans: [], now}
 
   // This ends at the last sequence from before the metadata was read.
   const subjects =
@@ -150,7 +152,7 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
     if (orphan.chunks > 0) orphans.push(orphan)
   }
 
-  return {contents, orphans}
+  return {contents, orphans, now}
 }
 
 /** Whether the objects account for all subjects and messages of the stream. */

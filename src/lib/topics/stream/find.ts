@@ -1,4 +1,5 @@
 import {Condition} from '#core/expression/condition.ts'
+import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
 import {count, durationFlag, Flags, type FlagValues, limit, textFlag} from '#core/flags/flags.ts'
@@ -15,7 +16,7 @@ import {
   streamNames,
 } from '#core/jetstream/api/streams.ts'
 import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
-import {isTime} from '#core/output/human.ts'
+import {isTime, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /** Filter flags of `stream find` and `stream cluster balance`. */
@@ -63,7 +64,7 @@ export async function findStreams(
   reporter: Reporter,
   isWanted = (_name: string) => true,
 ) {
-  const {criteria, byState} = buildCriteria(options, Date.now())
+  const {criteria, byState} = buildCriteria(options)
   const condition =
     options.expression === undefined ? undefined : compileCondition(options.expression)
   criteria.add(condition, (info, condition) =>
@@ -94,9 +95,14 @@ function compileCondition(source: string): Condition {
   return new Condition(source, objectType({config, state, info: objectType(fields, true)}))
 }
 
-const toScope = (info: StreamInfo) => ({config: info.config, state: info.state, info})
+const toScope = (info: StreamInfo) => ({
+  config: info.config,
+  state: info.state,
+  info,
+  [NOW]: serverClock(info),
+})
 
-function buildCriteria(options: FindStreamOptions, now: number) {
+function buildCriteria(options: FindStreamOptions) {
   const {idle, created, leader, 'api-level': level} = options
   const criteria = new Criteria<ListedStream>(options.invert)
   const byState = new Criteria<StreamInfo>(options.invert)
@@ -112,9 +118,13 @@ function buildCriteria(options: FindStreamOptions, now: number) {
   byState.add(options.empty, ({state}) => state.messages === 0)
   byState.add(
     idle,
-    ({state}, time) => !isTime(state.last_ts) || now - Date.parse(state.last_ts) > time,
+    ({state, ts}, time) =>
+      !isTime(state.last_ts) || serverClock({ts}) - Date.parse(state.last_ts) > time,
   )
-  criteria.add(created, (info, age) => isTime(info.created) && now - Date.parse(info.created) > age)
+  criteria.add(
+    created,
+    (info, age) => isTime(info.created) && serverClock(info) - Date.parse(info.created) > age,
+  )
   const consumers = Number(options.consumers ?? -1)
   byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
   byState.add(!byState.isEmpty && !options.invert, ({config}) => !isMqttStream(config.name))

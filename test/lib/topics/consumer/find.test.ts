@@ -33,8 +33,7 @@ const found = (options: FindConsumerOptions) =>
   consumerFilter(
     options,
     SILENT,
-    NOW,
-  )(LIST)
+  )(LIST.map((info) => ({...info, ts: new Date(NOW).toISOString()})))
     .map(({name}) => name)
     .join(' ')
 

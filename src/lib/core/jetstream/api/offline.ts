@@ -2,6 +2,8 @@
 // and also with its configuration and a state of zeros. The types of listings hide those zeros.
 
 import type {Condition} from '#core/expression/condition.ts'
+import {NOW} from '#core/expression/now.ts'
+import {serverClock} from '#core/output/human.ts'
 
 /** A symbol, so that JSON output has the entry as the server sent it. */
 const OFFLINE = Symbol('offline')
@@ -28,7 +30,10 @@ export const showState = <Item extends object>(
 class UnknownState extends Error {}
 
 /** Evaluates --expression for an offline stream or consumer; undefined if it reads the state. */
-export function evaluateOffline(condition: Condition, item: {config: object}): boolean | undefined {
+export function evaluateOffline(
+  condition: Condition,
+  item: {config: object; ts?: string},
+): boolean | undefined {
   const info = new Proxy(item, {
     // Expressions call `Object.hasOwn` before they read a field.
     getOwnPropertyDescriptor(target, field) {
@@ -36,7 +41,7 @@ export function evaluateOffline(condition: Condition, item: {config: object}): b
       return Reflect.getOwnPropertyDescriptor(target, field)
     },
   })
-  const scope = {config: item.config, state: info, info}
+  const scope = {config: item.config, state: info, info, [NOW]: serverClock(item)}
   try {
     return condition.holds(scope)
   } catch (error) {

@@ -26,6 +26,8 @@ export type SequenceRange = {
   created: string
   /** The time of this state by the clock of the server, or a lower bound of it. */
   time: number
+  /** For `serverClock`: the same time as the server writes it. Server 2.9 does not. */
+  ts?: string
   retention: string
   replicas: number
   /** Whether only one server has the stream, also while it is moved or scaled. */
@@ -136,6 +138,7 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
     created: String(created),
     // Server 2.9 does not report its time.
     time: readTime(ts) || Math.max(readTime(last_ts), readTime(created)),
+    ts: ts ? String(ts) : undefined,
     retention: String(retention),
     replicas: Number(num_replicas),
     isSingle: Number(num_replicas) === 1 && !followers,

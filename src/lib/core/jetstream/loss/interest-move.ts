@@ -7,6 +7,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
@@ -47,7 +48,7 @@ export function judgeMove(stream: MovedStream, move: Move, version: string): Ris
   const isMeasured =
     serverHas(version, 'movesConsumersLate') && !serverHas(version, 'mayHaveFixedMoves')
   if (replacesHalf(config, move)) {
-    const age = (ts ? Date.parse(ts) : Date.now()) - Date.parse(state.last_ts ?? '')
+    const age = serverClock({ts}) - Date.parse(state.last_ts ?? '')
     const isRecent = state.messages > 0 && age < SNAPSHOT_MS
     return isMeasured && replicas > 1 && isRecent ? 'certain' : 'possible'
   }

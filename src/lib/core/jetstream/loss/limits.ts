@@ -1,4 +1,5 @@
 import {half, type Integer, isInteger, least, minus, plus} from '#core/base/integers.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {atMost, exactly, type Loss, mergeLosses, whenInactive} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
@@ -114,7 +115,7 @@ async function countExpiring(
   {config, state, ts}: StreamInfo,
   maxAge: Integer,
 ): Promise<Integer> {
-  const now = Date.parse(ts ?? '') || Date.now()
+  const now = serverClock({ts})
   const oldest = now + EXPIRING_SOON - Number(maxAge) / 1e6
   if (Date.parse(state.first_ts ?? '') >= oldest) return 0
 

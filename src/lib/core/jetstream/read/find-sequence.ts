@@ -1,4 +1,5 @@
 import {type Integer, plus} from '#core/base/integers.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -9,7 +10,8 @@ import type {Position} from './position.ts'
 import {readSlice} from './reader.ts'
 
 /**
- * The sequence of the first message from a position on; the next one if there is none yet.
+ * The sequence of the first message from a position on; the next one if there is none yet. An
+ * age counts from the server's clock, because the result can decide what is deleted or skipped.
  *
  * @throws as checkPosition
  */
@@ -26,14 +28,16 @@ export async function findSequence(
   }
 
   const state = await currentState(api, stream)
+  const time = start.age === undefined ? start.time : serverClock(state) - start.age
   let found = plus(state.lastSequence, 1)
-  if (state.messages === 0 || isAfterLast(start.time, state)) return found
+  if (state.messages === 0 || isAfterLast(time, state)) return found
 
   const message: Receiver['message'] = (_, {sequence}) => {
     found = sequence
     return true
   }
-  const slice = {stream, subjects: [], start, end: state.lastSequence, state, headersOnly: true}
+  const end = state.lastSequence
+  const slice = {stream, subjects: [], start: {time}, end, state, headersOnly: true}
   await readSlice(api, slice, {message}, {reporter})
   return found
 }

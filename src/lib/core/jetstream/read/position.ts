@@ -5,9 +5,10 @@ import {Flags} from '#core/flags/flags.ts'
 
 /**
  * A sequence, or a time in milliseconds since the epoch. A sequence with a `flag` was given where a
- * time is possible too, and must pass `checkPosition`.
+ * time is possible too, and must pass `checkPosition`. A time that was given as an `age` in
+ * milliseconds counts from the local clock; `findSequence` counts from the server's instead.
  */
-export type Position = {sequence: Integer; flag?: string} | {time: number}
+export type Position = {sequence: Integer; flag?: string} | {time: number; age?: number}
 
 /**
  * Where to start reading: at a position, with the last message, the last one of each subject, or
@@ -25,7 +26,7 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
   if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence, flag}
 
   const ago = parseDuration(text)
-  if (ago !== undefined && ago >= 0) return {time: now - ago}
+  if (ago !== undefined && ago >= 0) return {time: now - ago, age: ago}
 
   const time = parseMicroseconds(text)
   if (time !== undefined) return {time}

@@ -3,6 +3,7 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
+import {serverClock} from '#core/output/human.ts'
 import {isTemporaryStream, TEMPORARY} from '../config/temporary.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Change} from './change.ts'
@@ -21,7 +22,7 @@ export async function findLeftovers(api: JetStreamApi, wanted: Wanted): Promise<
       const info = await api.optional((api) => ifFound(streamInfo(api, stream)))
       if (!info || !isTemporaryStream(info.config)) return
 
-      const age = (Date.parse(info.ts ?? '') || Date.now()) - Date.parse(info.created ?? '')
+      const age = serverClock(info) - Date.parse(info.created ?? '')
       if (age < MIN_AGE_MS) return
 
       const removal = {kind: 'stream', stream, action: 'delete', before: info.config} as const

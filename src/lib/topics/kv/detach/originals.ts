@@ -1,8 +1,10 @@
 // The entries that a mirror has stored under the name of its origin.
+
 import type {Integer} from '#core/base/integers.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {parseTtl} from '#core/message/ttl.ts'
+import {serverClock} from '#core/output/human.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {type Entry, frameEntry} from '../entry.ts'
 import {readRevisions} from '../scan.ts'
@@ -14,7 +16,7 @@ export const TTL = 'Nats-TTL'
  * Infinity for `never`, and undefined without a TTL. It follows the clock of the server.
  */
 export function createTtlReader({info}: Bucket): (entry: Entry) => number | undefined {
-  const offset = (Date.parse(info?.ts ?? '') || Date.now()) - Date.now()
+  const offset = serverClock(info) - Date.now()
   return ({headers, created}) => {
     const ttl = parseTtl(headers?.find(([name]) => name === TTL)?.[1])
     return ttl && Math.ceil((created + ttl / 1e6 - Date.now() - offset) / 1000)
