@@ -8,6 +8,8 @@ const USERS = `no_auth_user: all
     {user: leader, password: p, permissions: {publish: {deny: "$JS.API.DIRECT.>"}}}
   ] } }`
 
+const FROM_REPLICA = 'the value comes from a replica, and may be outdated'
+
 /** Each command, and a part of its output. */
 const READS = [
   ['kv get CONFIG theme --raw', 'dark'],
@@ -44,16 +46,21 @@ test('single messages of a stream with a leader are read without a meta leader',
 
   // A command that waited for this timeout would be killed.
   const patient = {env: {NATS_TIMEOUT: '10m'}, timeout: 30_000}
-  async function expectReads() {
+  async function expectReads(warnings: number) {
     for (const [line, text] of READS) {
       const stdout = expect.stringContaining(text)
-      expect(await nats(line, patient), line).toMatchObject({code: 0, stdout, stderr: ''})
+      const result = await nats(line, patient)
+      expect(result, line).toMatchObject({code: 0, stdout})
+      const isCheck = line.startsWith('server check')
+      const shown = isCheck ? result.stdout : result.stderr
+      expect(shown.split(FROM_REPLICA).length - 1, line).toBe(warnings)
+      if (isCheck || warnings === 0) expect(result.stderr, line).toBe('')
     }
     await nats.fails('kv get CONFIG missing', 3, 'key not found', patient)
     await nats.fails('counter get missing --stream HITS', 3, 'not initialized', patient)
   }
 
-  await expectReads()
+  await expectReads(0)
 
   const heal = cluster.cutOff(cluster.slice(0, 2))
   const ask = async (subject: string, body = '') =>
@@ -70,7 +77,7 @@ test('single messages of a stream with a leader are read without a meta leader',
     await until(async () => (await ask(`STREAM.MSG.GET.${stream}`, '{"seq": 1}')).includes('10008'))
   }
 
-  await expectReads()
+  await expectReads(1)
   expect(await nats('kv put CONFIG size large')).toMatchObject({code: 0})
   await until(async () => (await nats('kv get CONFIG size --raw')).stdout === 'large')
 

@@ -7,7 +7,7 @@ import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
 import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {getFromReplica} from '#core/jetstream/read/get.ts'
+import {getFromReplica, warnOfReplica} from '#core/jetstream/read/get.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
@@ -59,7 +59,7 @@ export async function readShownValue(
       () => undefined,
     )
     if (!found) throw error
-    reporter.inform(`${error.message}: the value comes from a replica, and may be outdated`)
+    warnOfReplica(reporter, error)
     return checkValue(assumed, found, key, revision)
   }
 }

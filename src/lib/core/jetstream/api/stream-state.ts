@@ -65,18 +65,24 @@ export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
   time >= lastTime + 1
 
 /** A replica without a leader still answers, with a state that may be old. */
-export function isLeaderless(info: StreamInfo): boolean {
-  const {isClustered, isSingle, leader} = toSequenceRange(info)
-  return isClustered && !isSingle && !leader
+export const isLeaderlessState = ({isClustered, isSingle, leader}: SequenceRange): boolean =>
+  isClustered && !isSingle && !leader
+
+export const isLeaderless = (info: StreamInfo): boolean => isLeaderlessState(toSequenceRange(info))
+
+export class NoLeaderError extends CliError {
+  constructor() {
+    super('the stream has no leader', {
+      exitCode: ExitCode.Timeout,
+      hint: 'most of its servers must be running, and reachable from the one that you are connected to',
+    })
+  }
 }
 
-/** @throws CliError (6) if the stream has no leader */
+/** @throws NoLeaderError (6) */
 export function requireLeader(info: StreamInfo): StreamInfo {
-  if (!isLeaderless(info)) return info
-  throw new CliError('the stream has no leader', {
-    exitCode: ExitCode.Timeout,
-    hint: 'most of its servers must be running, and reachable from the one that you are connected to',
-  })
+  if (isLeaderless(info)) throw new NoLeaderError()
+  return info
 }
 
 /**
@@ -116,6 +122,10 @@ export async function retryInOutage<T>(
  */
 export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
   toSequenceRange(requireLeader(await streamInfo(api, stream)))
+
+/** Like `streamState`, but also accepts the state of a replica without a leader. */
+export const availableState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
+  toSequenceRange(await streamInfo(api, stream))
 
 /** Like `streamState`, but waits for a leader. */
 export const currentState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>

@@ -39,13 +39,15 @@ type Outcome = 'more' | 'all' | 'done' | CliError
 
 /**
  * A method for `readSlice` that uses batched direct gets (ADR-31) from any replica, for at most one
- * subject. Each batch starts after the last message, so there are no gaps or duplicates.
+ * subject. Each batch starts after the last message, so there are no gaps or duplicates. It also
+ * reads a stream without a quorum, which is the only way to save the data of its last replica.
  *
  * @throws also CliError if the stream does not allow direct gets
  */
 export async function readDirect(session: ReadSession, given: Slice, receiver: Receiver) {
   const {api, signal} = session
   session.usesGets = true
+  session.allowReadingWithoutLeader()
   const start = await session.begin(() => resolveStart(session, given))
   const slice = {...given, start}
   /** Whether a request gets only one response, as through an import with the type singleton. */
@@ -81,8 +83,8 @@ async function resolveStart(session: ReadSession, {start, subjects}: Slice): Pro
   if (!('last' in start || 'new' in start)) return start
 
   const {api, stream, state} = session
-  const newest =
-    'last' in start ? await getNewestSequence(new Getter(session), subjects, state) : undefined
+  const getter = new Getter(session, {acceptsAnyReplica: session.isReadingWithoutLeader})
+  const newest = 'last' in start ? await getNewestSequence(getter, subjects, state) : undefined
   return {sequence: newest ?? plus((state ?? (await streamState(api, stream))).lastSequence, 1)}
 }
 
@@ -108,12 +110,12 @@ async function recover(session: ReadSession, cause: CliError): Promise<void> {
   }
 }
 
-/** The replica may be behind the leader, so the leader decides, if this user may ask it. */
+/** The replica may be behind the leader, so the leader decides, if there is one that this user may ask. */
 async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
   const {api, position, reporter} = session
   const {end} = slice
   if (end === undefined) return false
-  if (end === 'pending' || position >= end) return true
+  if (end === 'pending' || position >= end || session.isReadingWithoutLeader) return true
 
   try {
     return await session.retry(() => reachedEnd(session, slice, position))

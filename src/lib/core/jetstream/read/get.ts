@@ -1,4 +1,5 @@
 import type {Integer} from '#core/base/integers.ts'
+import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary, type JetStreamApi} from '../api/api.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
 import {type SequenceRange, streamState, toSequenceRange} from '../api/stream-state.ts'
@@ -36,7 +37,8 @@ export async function getMessage(
 
 /**
  * Like `getMessage`, for callers that can use a message that is slightly old. Without a meta leader,
- * servers refuse STREAM.MSG.GET even if the stream works. A direct get is used then.
+ * servers refuse STREAM.MSG.GET even if the stream works. A direct get is used then, with a
+ * warning.
  *
  * @param onDirect called if the result may be old
  */
@@ -57,10 +59,12 @@ export async function getAvailableMessage(
     return false
   }
 
+  let refusal: Error
   try {
     return await getMessage(api.with({givesUp}), stream, query, state)
   } catch (error) {
     if (!isWorking || !isTemporary(error)) throw error
+    refusal = error as Error
   }
 
   const direct = await api.ifPermitted(async (api) => ({
@@ -68,8 +72,25 @@ export async function getAvailableMessage(
   }))
   // A user without the permission can only wait for the election.
   if (!direct) return getMessage(api, stream, query, state)
+  warnOfReplica(api.reporter, refusal)
   onDirect?.()
   return direct.message && toStored(direct.message)
+}
+
+export const FROM_REPLICA = 'the value comes from a replica, and may be outdated'
+
+/** Each command has its own reporter. */
+const warnedOfReplica = new WeakSet<Reporter>()
+
+/**
+ * Warns that a replica has answered instead of the leader, once for each command.
+ *
+ * @param cause why the leader has not answered
+ */
+export function warnOfReplica(reporter: Reporter, cause: Error): void {
+  if (warnedOfReplica.has(reporter)) return
+  warnedOfReplica.add(reporter)
+  reporter.inform(`${cause.message}: ${FROM_REPLICA}`)
 }
 
 /**

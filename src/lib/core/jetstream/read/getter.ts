@@ -41,14 +41,19 @@ export class Getter {
   mayBeBehind = false
   private readonly source: StreamSource
   private readonly needsCurrent: boolean
+  private readonly acceptsAnyReplica: boolean
   private readonly check: DirectCheck
   /** Direct gets have failed, or a mirror responds to them. */
   private prefersLeader = false
   private hasDirectAnswer = false
   private first: Promise<unknown> | undefined
 
-  /** @param options.needsCurrent leave out step 3, and wait for a meta leader */
-  constructor(source: StreamSource, {needsCurrent = false} = {}) {
+  /**
+   * @param options.needsCurrent leave out step 3, and wait for a meta leader
+   * @param options.acceptsAnyReplica begin as with --minimal-requests
+   */
+  constructor(source: StreamSource, {needsCurrent = false, acceptsAnyReplica = false} = {}) {
+    this.acceptsAnyReplica = acceptsAnyReplica || source.api.isMinimal
     this.needsCurrent = needsCurrent
     this.source = source
     this.check = new DirectCheck(source)
@@ -75,9 +80,9 @@ export class Getter {
   private async fetch(query: MessageQuery, sent: SentGets): Promise<Fetched | undefined> {
     const {api, state} = this.source
     const allowsDirect = state?.allowsDirect !== false
-    if (allowsDirect && !this.prefersLeader && (api.isMinimal || state?.isSingle)) {
+    if (allowsDirect && !this.prefersLeader && (this.acceptsAnyReplica || state?.isSingle)) {
       const answer = await this.askDirect(query, sent).catch(ignoreUnavailable)
-      if (answer && (answer.isCurrent || api.isMinimal)) return this.accept(answer)
+      if (answer && (answer.isCurrent || this.acceptsAnyReplica)) return this.accept(answer)
       this.prefersLeader = true
     }
 

@@ -11,7 +11,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {ELECTION_MS, isNotFound, type JetStreamApi} from '../api/api.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
 import {LargeResponseError} from '../api/response-size.ts'
-import type {SequenceRange} from '../api/stream-state.ts'
+import {isLeaderlessState, NoLeaderError, type SequenceRange} from '../api/stream-state.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
@@ -49,6 +49,8 @@ export class ReadSession {
   hasBegun: boolean
   /** Whether it reads with gets, which do not fail if the stream is replaced between two of them. */
   usesGets = false
+  /** Whether a replica is read because the stream had no leader at the last check. */
+  isReadingWithoutLeader = false
   /** Temporary consumers that may still exist. */
   readonly consumers = new Set<OrderedConsumer>()
   private readonly ended = new AbortController()
@@ -56,6 +58,7 @@ export class ReadSession {
   /** Undefined if the user may not ask for the state of the stream. */
   private identity: StreamIdentity | undefined
   private hadOutage = false
+  private needsLeader = true
   /** The last request whose response may have been too large. */
   private unanswered: {position: Integer; time: number} | undefined
   private checkedAt = performance.now()
@@ -107,6 +110,20 @@ export class ReadSession {
     return this.identity?.state
   }
 
+  /** For direct gets: while the stream has no leader, warn and go on instead of waiting for one. */
+  allowReadingWithoutLeader(): void {
+    this.needsLeader = false
+    if (this.state && isLeaderlessState(this.state)) this.warnOfNoLeader()
+  }
+
+  private warnOfNoLeader(): void {
+    if (this.isReadingWithoutLeader) return
+    this.isReadingWithoutLeader = true
+    this.reporter.warn(
+      `stream ${this.stream} has no leader: the messages come from a replica, which may be behind`,
+    )
+  }
+
   /** Passes on a message. Returns true if the receiver wants no more. */
   deliver(receiver: Receiver, frame: Frame, delivered: Delivered): boolean {
     this.noteProgress()
@@ -137,7 +154,9 @@ export class ReadSession {
     try {
       // A consumer ends with its stream, and its user may lack the permission for gets.
       await this.identity?.check(api, this.usesGets || (this.hadOutage && !api.isMinimal))
+      this.isReadingWithoutLeader = false
     } catch (error) {
+      if (error instanceof NoLeaderError && !this.needsLeader) return this.warnOfNoLeader()
       // The permissions of a user can change.
       if (!isDenied(error)) throw error
       this.identity = undefined

@@ -8,7 +8,7 @@ import {readOrigin, streamInfo} from '#core/jetstream/api/streams.ts'
 import {Bucket, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {bucketInfo, checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
 import {mirrorProblems} from '#core/jetstream/health/mirror.ts'
-import {getAvailableMessage} from '#core/jetstream/read/get.ts'
+import {FROM_REPLICA, getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {counted, duration, serverClock} from '#core/output/human.ts'
@@ -122,10 +122,8 @@ export const kv = defineCheck({
 
       const bucket = Bucket.of(api, info)
       const {messages, bytes} = info.state
-      const stored =
-        key === undefined
-          ? undefined
-          : await getAvailableMessage(api, bucket.stream, {last_by_subj: bucket.subject(key)})
+      const {stored, notes = []} =
+        key === undefined ? {} : await getLast(api, bucket.stream, bucket.subject(key))
       const isFound =
         stored !== undefined && readOperation(toMessage(stored).headers).operation === 'PUT'
 
@@ -136,6 +134,7 @@ export const kv = defineCheck({
           ...(key === undefined
             ? []
             : [criticalUnless(isFound, `key ${key} ${isFound ? 'found' : 'not found'}`)]),
+          ...notes,
         ],
         measures: [
           {
@@ -179,13 +178,13 @@ export const message = defineCheck({
 
     return ready('Stream Message', async (target) => {
       const api = await target.jetstream()
-      const [now, stored] = await allInOrder([
+      const [now, {stored, notes}] = await allInOrder([
         readServerClock(api, stream),
-        getAvailableMessage(api, stream, {last_by_subj: subject}),
+        getLast(api, stream, subject),
       ])
       if (!stored) {
         return {
-          statuses: [criticalUnless(false, `no message on ${stream} > ${subject}`)],
+          statuses: [criticalUnless(false, `no message on ${stream} > ${subject}`), ...notes],
           measures: [],
         }
       }
@@ -209,6 +208,7 @@ export const message = defineCheck({
         ...(pattern && !pattern.test(body)
           ? [criticalUnless(false, `the body does not match ${pattern.source}`)]
           : []),
+        ...notes,
       ]
 
       const isGood = statuses.every(({level}) => level === 'ok')
@@ -231,4 +231,13 @@ async function readServerClock(api: JetStreamApi, stream: string): Promise<numbe
 function timeIn(body: string): number | undefined {
   const text = body.trim()
   return /^\d{1,12}(\.\d+)?$/.test(text) ? Number(text) * 1000 : undefined
+}
+
+/** Monitoring systems read only stdout, so the warning about a replica becomes a status in `notes`. */
+async function getLast(api: JetStreamApi, stream: string, subject: string) {
+  const notes: CheckStatus[] = []
+  const stored = await getAvailableMessage(api, stream, {last_by_subj: subject}, undefined, () =>
+    notes.push(criticalUnless(true, FROM_REPLICA)),
+  )
+  return {stored, notes}
 }

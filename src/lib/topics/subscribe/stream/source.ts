@@ -3,9 +3,9 @@ import {toRequirement} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import {currentEnd, streamServerHas} from '#core/jetstream/api/stream-state.ts'
+import {availableState, currentEnd, streamServerHas} from '#core/jetstream/api/stream-state.ts'
 import {streamNames} from '#core/jetstream/api/streams.ts'
-import {checkSequence} from '#core/jetstream/read/check-sequence.ts'
+import {checkSequence, warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
 import type {Start} from '#core/jetstream/read/position.ts'
 import type {Slice} from '#core/jetstream/read/slice.ts'
@@ -67,7 +67,7 @@ export async function planSlice(
     ...(flags.direct ? [{what: '--direct', needs: 'batchedGet'} as const] : []),
   ]
   // The state has the version of the server, without the permission for the account's information.
-  const state = features.length > 0 ? await stateIfPermitted(api, stream) : undefined
+  const state = features.length > 0 ? await readState(api, stream, flags) : undefined
   const uncertain = features.filter(({needs}) => !state || !streamServerHas(api, state, needs))
   await checkFeatures(
     api,
@@ -76,15 +76,21 @@ export async function planSlice(
 
   const sequence = flags['start-sequence']
   if (sequence && sequence > 1) {
-    await checkSequence(api, stream, '--start-sequence', sequence, reporter)
+    const flag = '--start-sequence'
+    if (state) warnIfBeyond(flag, sequence, {stream, last: state.lastSequence}, reporter)
+    else await checkSequence(api, stream, flag, sequence, reporter)
   }
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
   const slice = {stream, subjects, start: readStart(flags), headersOnly, state}
-  return flags['terminate-at-end']
-    ? {...slice, ...(await currentEnd(api, stream, reporter))}
-    : slice
+  if (!flags['terminate-at-end']) return slice
+  if (state) return {...slice, end: state.lastSequence}
+  return {...slice, ...(await currentEnd(api, stream, reporter))}
 }
+
+/** Only --direct can read without a leader, so all other readers wait for one. */
+const readState = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
+  direct ? api.ifPermitted((api) => availableState(api, stream)) : stateIfPermitted(api, stream)
 
 export function readStart(flags: SubscribeFlags): Start {
   if (flags.last) return {last: true}
