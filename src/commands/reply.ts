@@ -119,7 +119,7 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
 
   private show(request: Message, number: number): void {
     this.notice(`[#${number}] Received on subject "${request.subject}":`)
-    for (const line of headerLines(request.headers ?? [])) this.notice(line)
+    for (const line of headerLines(request.headers ?? [])) this.reporter.showData(line)
     if (this.jsonOutput) write(`${encodeRecord(request, Date.now())}\n`)
     else this.log(renderBody(request.data, {raw: true}))
   }

@@ -34,7 +34,7 @@ export default class ContextInfo extends ContextCommand {
 
     const record = this.show(saved, attempt)
     if (args.name === undefined) this.noteOverrides()
-    if (attempt?.ok === false) throw connectionFailure(attempt, record)
+    if (attempt?.ok === false) throw connectionFailure(attempt, name, record)
     return record
   }
 

@@ -7,7 +7,7 @@ import type {
 } from '#core/jetstream/api/destructive/announcement.ts'
 import type {Replacement} from '#core/output/layout/replaced.ts'
 import {type QuestionKind, shouldAsk} from '#core/output/prompt/questions.ts'
-import type {Reporter} from '#core/output/reporter.ts'
+import {type Reporter, toWarning} from '#core/output/reporter.ts'
 import {styled, type Text} from '#core/output/sanitize.ts'
 import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from '#core/output/stdout.ts'
 import {isErrorTerminal, isOutputTerminal} from '#core/output/terminal.ts'
@@ -129,7 +129,7 @@ export class Changes {
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
     const {describeReplacement, hasUnnamed} = await import('#core/output/layout/replaced.ts')
-    this.reporter.warn(describeReplacement(replacement))
+    this.reporter.report({...toWarning(describeReplacement(replacement)), isData: true})
     return hasUnnamed(replacement)
   }
 

@@ -237,7 +237,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       events: {
         reporter: this.reporter,
         lost: this.interruption.fail,
-        trace: flags.trace ? (text) => this.printNotice({text, isTrace: true}) : undefined,
+        trace: flags.trace ? (text) => this.printNotice({text, isData: true}) : undefined,
       },
       pool: this.program?.session,
       change:
@@ -358,7 +358,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** All lines of the reporter pass here. A command that draws on the screen overrides it. */
   protected printNotice(notice: Notice): void {
-    const isAdvice = this.connections && !notice.isTrace
+    const isAdvice = this.connections && !notice.isData
     const text = isAdvice ? this.connections.addFlags(notice.text, 'hh:mm:ss '.length) : notice.text
     writeNotice({...notice, text})
   }

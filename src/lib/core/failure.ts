@@ -32,8 +32,10 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
 
   const described =
     error instanceof UsageError ? await describeUsageError(error, run) : describeError(error)
-  // If the connection has failed, its flags may be the mistake.
-  if (connections && described.hint && !(error instanceof ConnectionError)) {
+  // If the connection has failed, its flags may be the mistake, which `context explain` examines.
+  const needsFlags =
+    !(error instanceof ConnectionError) || described.hint?.includes('nats context explain')
+  if (connections && described.hint && needsFlags) {
     described.hint = connections.addFlags(described.hint, 'nats: hint: '.length)
   }
   if (lostWildcard && !(error instanceof InvalidLiteralSubject)) {

@@ -2,6 +2,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {sameConnection} from '#core/connection/same-connection.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
@@ -96,4 +97,94 @@ test.each(['apply --dry-run', 'diff'])('the plan of %s names the flags', async (
   writeFileSync(join(home, 'exchange.yaml'), file)
   const {stdout} = await nats(`${command} -f exchange.yaml --context stage`, options)
   expect(stdout).toMatch(/nats stream edit .*\n +to reach the same server, add --context stage/)
+})
+
+describe('the login of advice', async () => {
+  const {url} = await startServer({
+    jetstream: true,
+    config: `system_account: SYS, no_auth_user: app, accounts {
+      APP { jetstream: enabled, users: [{user: app, password: secret}] }
+      SYS { users: [{user: sys, password: secret}] }
+    }`,
+  })
+  const home = temporaryFolder()
+  const run = (line: string) => nats(line, {home})
+  await nats.each(
+    [
+      `context add app --server ${url} --select`,
+      `context add shop --server ${url} --user app --password secret`,
+      `context add wrong --server ${url} --user app --password wrong`,
+      `context add admin --server ${url} --user sys --password secret`,
+      `context add site --server ${url}`,
+      `context add site-sys --server ${url} --user sys --password secret`,
+      'stream add JOBS --subjects jobs --retention interest --defaults',
+      'kv add CACHE --max-bucket-size 1100',
+      `kv put CACHE key ${'0'.repeat(1020)}`,
+    ],
+    {home},
+  )
+
+  test('is repeated without its password', async () => {
+    const login = '--user app --password secret'
+    for (const line of ['lint JOBS', 'kv put CACHE other value --ttl 1h']) {
+      const {stdout, stderr} = await run(`${line} ${login}`)
+      expect(stdout + stderr, line).toContain("--user app --password '***'")
+      expect(stdout + stderr, line).not.toContain('secret')
+    }
+  })
+
+  test.each([
+    ['--context admin', `--server ${url}`],
+    ['--user sys --password secret', `--server ${url}`],
+    ['--context site-sys --user sys --password secret', '--context site'],
+  ])('of server doctor %s is that of the account for a bucket', async (flags, advised) => {
+    const {stdout} = await run(`server doctor --check full --json ${flags}`)
+    const commands = stdout.match(/nats kv edit CACHE[^"]*/g)
+    expect(commands).not.toBeNull()
+    for (const command of commands!) expect(command.slice(-advised.length)).toBe(advised)
+    expect(commands!.join()).not.toMatch(/admin|sys/)
+  })
+
+  test('is left out if the hint asks for another one', async () => {
+    const {stderr, code} = await run('server list --context shop')
+    expect([code, stderr]).toEqual([4, expect.stringContaining('log in as a system account user')])
+    expect(stderr).not.toContain('shop')
+  })
+
+  test.each([
+    ['stream ls --context wrong', /context explain.*\n.*add --context wrong\n/],
+    ['context info wrong --connect', /`nats context explain wrong --connect`/],
+  ])('is named for `context explain` after %s', async (line, hint) => {
+    expect(await run(line)).toMatchObject({code: 4, stderr: expect.stringMatching(hint)})
+  })
+})
+
+test.each([
+  [{token: 'secret'}, '--token ***'],
+  [{user: 'secret'}, '--user ***'],
+  [{jwt: 'user.jwt', seed: 'secret'}, '--jwt user.jwt --seed ***'],
+  [{'socks-proxy': 'socks5://u:secret@proxy:1080'}, '--socks-proxy socks5://u:***@proxy:1080'],
+])('%j is repeated as %s', (flags, shown) => {
+  expect(
+    sameConnection({...flags, 'no-context': true})
+      .slice(1)
+      .join(' '),
+  ).toBe(shown)
+})
+
+test('headers and values that read like a command stay as they are', async () => {
+  const text = 'nats stream ORDERS is full'
+  const flags = ['--context', 'stage', '--js-domain', 'hub']
+  const header = ['--header', `Reason: ${text}`]
+  const reply = nats.start(['reply', 'full', 'no', '--count', '1', ...header, ...flags], options)
+  await reply.waitFor('stderr', /Listening/)
+  const request = await nats(['request', 'full', 'tea', ...header, ...flags], options)
+
+  writeFileSync(join(home, 'text.yaml'), `streams: [{name: TEXT, description: ${text}}]`)
+  const diff = await nats('diff -f text.yaml --context stage', options)
+
+  for (const shown of [request.stderr, (await reply.done).stderr, diff.stdout]) {
+    expect(shown).toContain(text)
+    expect(shown).not.toContain('same server')
+  }
 })

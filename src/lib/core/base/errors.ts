@@ -131,8 +131,10 @@ export const PAYLOAD_LIMITS =
 /** The hint for messages that are too large. */
 export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
 
-export const PERMISSION_HINT =
-  'request the permission (`nats help permissions`), or use other credentials (--context, --creds, --user)'
+/** For hints that ask for another login. These do not get the flags of the refused one. */
+export const LOGIN_FLAGS = '(--context, --creds, --user)'
+
+export const PERMISSION_HINT = `request the permission (\`nats help permissions\`), or use other credentials ${LOGIN_FLAGS}`
 
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i

@@ -1,15 +1,20 @@
 // Without the flags of the running command, a suggested one would act on another server or domain.
 
-import {maskUrls} from '#core/base/secrets.ts'
+import {LOGIN_FLAGS} from '#core/base/errors.ts'
+import {MASK, maskUrls} from '#core/base/secrets.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {isContextNamed, selectedContext} from './context-store/store.ts'
-import {shownLocation} from './login/location.ts'
+import {LOCATIONS, shownLocation} from './login/location.ts'
 
-const LOCATIONS = ['creds', 'nkey', 'tlscert', 'tlskey', 'tlsca']
 const CONNECTION = [
   'context',
   'no-context',
   'server',
+  'socks-proxy',
+  'http-proxy',
+  'user',
+  'password',
+  'token',
   ...LOCATIONS,
   'tlsname',
   'tlsfirst',
@@ -27,9 +32,17 @@ export function sameConnection(flags: Given): string[] {
     const value = given[name]
     if (value === true) return [`--${name}`]
     if (typeof value !== 'string') return []
-    if (name === 'server') return ['--server', maskUrls(value)]
-    return [`--${name}`, LOCATIONS.includes(name) ? shownLocation(value) : value]
+    return [`--${name}`, maskValue(name, value, given)]
   })
+}
+
+function maskValue(flag: string, value: string, given: Given): string {
+  // A user without a password is a token.
+  const isToken = flag === 'token' || (flag === 'user' && !given.password)
+  if (value !== '' && (isToken || flag === 'password')) return MASK
+  if (flag === 'server' || flag.endsWith('-proxy')) return maskUrls(value)
+  if (!LOCATIONS.some((name) => name === flag)) return value
+  return shownLocation(value, flag === 'jwt' || flag === 'seed')
 }
 
 /** The variable may have been set for one command only. */
@@ -43,15 +56,17 @@ const JETSTREAM_COMMAND =
   /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
 
 const OTHER_COMMAND =
-  /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
+  /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|context explain|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
 
 /**
- * Completes a hint or notice that suggests a command, unless that has the flags already.
+ * Completes a hint or notice that suggests a command, unless that has the flags already, or asks
+ * for another login.
  *
  * @param indent the spaces before the added line
  */
 export function addConnectionFlags(text: string, given: Given, indent: number): string {
   if (text.search(JETSTREAM_COMMAND) < 0 && !OTHER_COMMAND.test(text)) return text
+  if (text.includes(LOGIN_FLAGS)) return text
 
   const {'js-domain': domain, 'minimal-requests': _, ...others} = given
   const domainFlag = domain ? `--js-domain ${quoteForShell(String(domain))}` : ''
@@ -61,6 +76,5 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
 
   const flags = shellLine`${sameConnection(others)}`
   if (text.includes(flags)) return inDomain
-  const login = given.user || given.token ? ', and the same login' : ''
-  return `${inDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}${login}`
+  return `${inDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
 }

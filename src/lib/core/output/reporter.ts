@@ -5,8 +5,8 @@ export type Notice = {
   isWarning?: boolean
   /** Whether --json omits it. */
   isOptional?: boolean
-  /** A line of --trace, which shows data as it is. */
-  isTrace?: boolean
+  /** Whether it shows headers, values or --trace, which are never taken for advice and changed. */
+  isData?: boolean
 }
 
 /** For code that returns warnings beside other lines. */
@@ -25,6 +25,11 @@ export class Reporter {
   /** Prints a status line, unless --json is given. */
   notice(text: string): void {
     this.report({text, isOptional: true})
+  }
+
+  /** Like `notice`, for headers and values: see `Notice.isData`. */
+  showData(text: string): void {
+    this.report({text, isOptional: true, isData: true})
   }
 
   /** Prints a status line, also with --json. */

@@ -1,5 +1,5 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
-import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
+import {CliError, ExitCode, LOGIN_FLAGS, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {counted} from '#core/output/human.ts'
 import {
@@ -183,7 +183,7 @@ export class NoSystemAccountError extends CliError {}
 export const noSystemAccount = (): CliError =>
   new NoSystemAccountError('this command needs a system account user', {
     exitCode: ExitCode.Auth,
-    hint: 'log in as a system account user (--context, --creds, --user); to create one, see "Add a system account" in `nats help servers`. `nats top` and `nats server list`, `info`, `report` and `doctor` also work with the HTTP monitoring port (--monitor URL)',
+    hint: `log in as a system account user ${LOGIN_FLAGS}; to create one, see "Add a system account" in \`nats help servers\`. \`nats top\` and \`nats server list\`, \`info\`, \`report\` and \`doctor\` also work with the HTTP monitoring port (--monitor URL)`,
   })
 
 /**

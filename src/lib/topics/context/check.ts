@@ -1,4 +1,5 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
+import {shellLine} from '#core/base/text.ts'
 import {parseDecode} from '#core/codecs/kind.ts'
 import {contextPath, readContext, type SavedContext} from '#core/connection/context-store/store.ts'
 import {needsProgram} from '#core/connection/login/secrets.ts'
@@ -107,10 +108,11 @@ export async function tryConnection(
 
 export const connectionFailure = (
   {error, exitCode}: ConnectionResult & {ok: false},
+  name: string,
   result: unknown,
 ): CliError =>
   new CliError(error, {
     exitCode,
     result,
-    hint: '`nats context explain --connect` shows which step fails',
+    hint: `\`${shellLine`nats context explain ${name} --connect`}\` shows which step fails`,
   })

@@ -245,7 +245,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   ): void {
     if (!raw) {
       this.notice(`Received with rtt ${goDuration(rtt)}`)
-      for (const line of headerLines(message.headers ?? [])) this.notice(line)
+      for (const line of headerLines(message.headers ?? [])) this.reporter.showData(line)
     }
     if (this.jsonOutput) {
       write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * NS_PER_MS)}`)}\n`)

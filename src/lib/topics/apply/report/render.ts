@@ -58,9 +58,10 @@ export async function renderPlan(changes: Change[], {addFlags}: Connections): Pr
     delete: red,
   }
 
-  const lines = changes.map((change) =>
-    paragraph(paint[change.action](renderHeading(change)), addFlags(renderDetails(change), 4), 4),
-  )
+  const lines = changes.map((change) => {
+    const details = renderDetails(change, (remarks) => addFlags(remarks, 4))
+    return paragraph(paint[change.action](renderHeading(change)), details, 4)
+  })
   return join([...lines, paragraph('', summarizeChanges(changes))], '\n')
 }
 
@@ -94,15 +95,16 @@ export function summarizeChanges(changes: Change[]): string {
   return `${counted(changes.length, 'change')}: ${counts.join(', ')}`
 }
 
-function renderDetails(change: Change): string {
+/** @param completeAdvice gets the remarks, but not the values, which can read like a command */
+function renderDetails(change: Change, completeAdvice = (remarks: string) => remarks): string {
   const {fixed, forbidden, problem, unchecked} = change
   const previousOwners = change.kind === 'stream' && change.previousOwners
   const isLeftover =
     change.kind === 'stream' && change.action === 'delete' && isTemporaryStream(change.before)
   const names = fixed.map((field) => writtenName(field, change))
 
-  const parts = [
-    change.kind === 'key' ? valueChange(change) : listSettings(change).join(', '),
+  const values = change.kind === 'key' ? valueChange(change) : listSettings(change).join(', ')
+  const remarks = [
     fixed.length > 0 &&
       !forbidden &&
       `needs --recreate, because ${names.join(', ')} cannot be changed`,
@@ -114,6 +116,7 @@ function renderDetails(change: Change): string {
     problem && `not possible: ${problem}`,
     problem && change.hint,
   ].filter(Boolean)
+  const parts = [values, completeAdvice(remarks.join('; '))].filter(Boolean)
   return parts.length > 0 ? `: ${parts.join('; ')}` : ''
 }
 

@@ -2,6 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {quoteForShell} from '#core/base/text.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
+import {LOGINS} from '#core/connection/settings/partner.ts'
 import {type Advice, advise} from '#core/jetstream/health/advice.ts'
 import {counted, number} from '#core/output/human.ts'
 import {
@@ -328,19 +329,29 @@ const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
 
 /** Adds the connection flags to each suggested command, with the context that it needs. */
 export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
-  const addTo = (command: string): string => {
-    const context = command.startsWith('nats server ') ? others.system : others.account
-    const same = sameConnection({...given, context: context ?? given.context})
-    const needsOtherLogin = others.server && /^nats (stream|consumer) /.test(command)
-    const flags = needsOtherLogin && same.length > 0 ? ['--server', others.server!] : same
-    return command.replace(UP_TO_FLAGS, (start) => [start, ...flags.map(quoteForShell)].join(' '))
-  }
+  const forServers = sameConnection({...given, context: others.system ?? given.context})
+  const forAccount = chooseAccountFlags(given, others)
+  const addTo = (line: string): string =>
+    line.replace(UP_TO_FLAGS, (command) => {
+      const flags = /^( && )?nats server /.test(command) ? forServers : forAccount
+      return [command, ...flags.map(quoteForShell)].join(' ')
+    })
   const add = <T extends Note & {command: string}>(item: T): T => ({
     ...item,
     command: addTo(item.command),
     ways: item.ways?.map((way) => ({...way, command: way.command && addTo(way.command)})),
   })
   return {...diagnosis, findings: diagnosis.findings.map(add), notes: diagnosis.notes.map(add)}
+}
+
+/** All commands but `server …` need the login of the account, not that of the system account. */
+function chooseAccountFlags(given: Json, {account, server}: OtherContexts): string[] {
+  const same = sameConnection(given)
+  if (server) return same.length > 0 ? ['--server', server] : []
+  if (!account) return same
+
+  const withoutLogin = Object.fromEntries(LOGINS.map((name) => [name, undefined]))
+  return sameConnection({...given, ...withoutLogin, tlskey: undefined, context: account})
 }
 
 export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<Text> {
