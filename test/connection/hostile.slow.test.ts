@@ -48,9 +48,8 @@ const wrongInfo = {
     nonce: 5,
   }),
   'without a max_payload': infoLine({...INFO, max_payload: undefined}),
-  'with a max_payload of 0': infoLine({...INFO, max_payload: 0}),
+  'with a max_payload of -2': infoLine({...INFO, max_payload: -2}),
   'with URLs that are not text': infoLine({...INFO, connect_urls: [null, 1, {}]}),
-  'with invalid addresses': infoLine({...INFO, connect_urls: ['::bad::', 'h:99999999', 'a b']}),
   'with many numbers as keys': infoLine({...INFO, more: Array(1000).fill({999: 0})}),
   'with URLs that are not a list': infoLine({...INFO, connect_urls: 'h:1'}),
 }
@@ -159,6 +158,18 @@ describe('a server that sends after the login', () => {
       const {url} = await startPeer({afterLogin})
       expect(await nats([...command, '-s', url])).toMatchObject({code: 0})
     }
+  })
+
+  test('advertised addresses that cannot be used', async () => {
+    const greeting = infoLine({
+      ...INFO,
+      connect_urls: [':4222', '::bad::', 'h:99999999', 'a b', ''],
+    })
+    const {url} = await startPeer({greeting})
+    expect(await nats(['pub', 'x', 'y', '-s', url])).toMatchObject({code: 0})
+
+    const mixed = infoLine({...INFO, connect_urls: [':4222', 'n2:4222']})
+    expect(String(checkedInfo(Buffer.from(mixed)))).toContain('"connect_urls":["n2:4222"]')
   })
 
   test('a max_payload of -1, which means no limit', async () => {

@@ -58,8 +58,8 @@ export function checkedInfo(operation: Buffer): Buffer {
 
 /**
  * Checks the fields of INFO that nats.js relies on
- * (https://docs.nats.io/reference/reference-protocols/nats-protocol#info), and replaces a
- * max_payload of -1 (no limit).
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol#info). Replaces a max_payload
+ * of -1 (no limit), and drops advertised addresses that cannot be used, such as `:4222`.
  */
 export function checkInfo(info: unknown): ServerInfo {
   const fail = (problem: string) => new ServerFault(`its INFO ${problem}`)
@@ -77,15 +77,19 @@ export function checkInfo(info: unknown): ServerInfo {
   if (typeof version !== 'string' || !/\d+\.\d+\.\d+/.test(version)) {
     throw fail('has no valid version')
   }
-  if (!Number.isInteger(max) || ((max as number) <= 0 && max !== -1)) {
+  if (!Number.isInteger(max) || (max as number) < -1) {
     throw fail('has no valid max_payload')
   }
-  if (urls !== undefined && urls !== null && !(Array.isArray(urls) && urls.every(isAddress))) {
+  const isText = (url: unknown) => typeof url === 'string'
+  if (urls !== undefined && urls !== null && !(Array.isArray(urls) && urls.every(isText))) {
     throw fail('has connect_urls that are not addresses')
   }
 
-  return {...(info as ServerInfo), ...(max === -1 ? {max_payload: Number.MAX_SAFE_INTEGER} : {})}
+  const checked = {...(info as ServerInfo)}
+  if (max === -1) checked.max_payload = Number.MAX_SAFE_INTEGER
+  checked.connect_urls &&= checked.connect_urls.filter(isAddress)
+  return checked
 }
 
-const isAddress = (value: unknown): boolean =>
-  typeof value === 'string' && value !== '' && !/\s/.test(value) && URL.canParse(`http://${value}`)
+const isAddress = (value: string): boolean =>
+  value !== '' && !/\s/.test(value) && URL.canParse(`http://${value}`)
