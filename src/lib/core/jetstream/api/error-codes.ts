@@ -28,6 +28,7 @@ export const ErrorCode = {
   StreamInvalidConfig: 10052,
   StreamMessageExceedsMaximum: 10054,
   StreamMirrorNotUpdatable: 10055,
+  StreamMismatch: 10056,
   StreamNameExist: 10058,
   StreamNotFound: 10059,
   StreamNotMatch: 10060,

@@ -15,14 +15,14 @@ import {createConsumer, removeConsumer} from './temporary.ts'
  */
 export async function consumeOne(
   api: JetStreamApi,
-  stream: string,
+  givenStream: string,
   query: MessageQuery,
   {headersOnly = false} = {},
 ): Promise<DirectMessage | undefined> {
   const isLast = 'last_by_subj' in query
   const subject = isLast ? query.last_by_subj : query.next_by_subj
-  const {name, pending} = await createConsumer(api, {
-    stream,
+  const {name, stream, pending} = await createConsumer(api, {
+    stream: givenStream,
     subjects: subject ? [subject] : [],
     start: isLast ? {last: true} : {sequence: query.seq},
     headersOnly,

@@ -176,7 +176,7 @@ export class OrderedConsumer {
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
     this.batch = Math.min(options.batch, consumer.maxBatch)
     if (mode !== 'push') {
-      this.requests = new PullRequests(api, options.stream, consumer.name, inbox)
+      this.requests = new PullRequests(api, consumer.stream, consumer.name, inbox)
       expectRefusal(api.connection, this.requests.subject)
     }
     return consumer
@@ -211,14 +211,13 @@ export class OrderedConsumer {
     if (!isConnected(api.connection)) return false
 
     // The response to the creation may be late, or lost.
-    const mayExist = created.then(
-      () => true,
-      (error) => !isAnswer(error),
-    )
-    if ((await within(RELEASE_MS, mayExist)) === false) return true
+    const response = await within(RELEASE_MS, Promise.allSettled([created]))
+    const [outcome] = response ?? []
+    if (outcome?.status === 'rejected' && isAnswer(outcome.reason)) return true
+    const {stream} = outcome?.status === 'fulfilled' ? outcome.value : options
     // Its messages that are still on their way are no reason to wait.
     const limit = REMOVE_MS + this.link.roundTrip
-    return (await within(limit, removeConsumer(api, options.stream, name))) === true
+    return (await within(limit, removeConsumer(api, stream, name))) === true
   }
 
   /**
@@ -268,6 +267,7 @@ export class OrderedConsumer {
 
     const consumer = {
       name,
+      stream: this.options.stream,
       pending: delivery.pending + 1,
       after: minus(delivery.sequence, 1),
       isUnused: true,

@@ -6,6 +6,7 @@ import {ApiError, hasErrorCode, type JetStreamApi} from '../api/api.ts'
 import {Announcement} from '../api/destructive/announcement.ts'
 import {deleteConsumer, sendConsumer} from '../api/destructive/requests.ts'
 import {ErrorCode} from '../api/error-codes.ts'
+import {nameForSubjects} from '../api/mapped-stream.ts'
 import {formatStartTime, type Start} from './position.ts'
 
 /** How long to wait for the removal of a consumer. */
@@ -40,6 +41,8 @@ type ConsumerOptions = Omit<ReadOptions, 'batch'> & {name?: string; deliver?: st
 
 export type CreatedConsumer = {
   name: string
+  /** The name of its stream in requests, which differs from the given one if that is mapped. */
+  stream: string
   pending: number
   /** The consumer starts after this sequence. */
   after: Integer
@@ -127,6 +130,7 @@ async function requestConsumer(
   const info = await sendConsumer(reader, stream, config, Announcement.forOwnData(stream))
   return {
     name,
+    stream: nameForSubjects(api, stream, info.stream_name),
     pending: Number(readInteger(info.num_pending)),
     after: readInteger(info.delivered?.stream_seq),
     isUnused: !info.delivered?.consumer_seq,
@@ -170,8 +174,8 @@ export async function countPending(
   source: Pick<ReadOptions, 'stream' | 'subjects' | 'isList'>,
   start: Start,
 ): Promise<number> {
-  const {name, pending} = await createConsumer(api, {...source, start})
-  await removeConsumer(api, source.stream, name)
+  const {name, stream, pending} = await createConsumer(api, {...source, start})
+  await removeConsumer(api, stream, name)
   return pending
 }
 

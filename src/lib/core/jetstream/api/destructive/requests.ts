@@ -2,6 +2,7 @@ import {type Integer, readInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
+import {findRealName, nameForSubjects} from '../mapped-stream.ts'
 import type {StreamConfig} from '../streams.ts'
 import {ALL_STREAMS, type Announcement} from './announcement.ts'
 
@@ -139,8 +140,18 @@ export async function sendConsumer(
   announcement.check(stream)
   // With the filter in the subject of the request, the server can check permissions.
   const filter = config.filter_subject ? `.${config.filter_subject}` : ''
-  const subject = `CONSUMER.CREATE.${stream}.${config.name}${filter}`
-  return readConsumer(await api.request(subject, {stream_name: stream, config, action}))
+  const send = async (inSubject: string, inBody: string) => {
+    const subject = `CONSUMER.CREATE.${inSubject}.${config.name}${filter}`
+    return readConsumer(await api.request(subject, {stream_name: inBody, config, action}))
+  }
+
+  try {
+    return await send(stream, stream)
+  } catch (error) {
+    const real = await findRealName(api, stream, error)
+    if (real === undefined) throw error
+    return send(nameForSubjects(api, stream, real), real)
+  }
 }
 
 /** @param sequence of the next message; by default the one after the last acknowledged message */
