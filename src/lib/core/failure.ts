@@ -11,6 +11,7 @@ import type {Connections} from '#core/connection/connections.ts'
 import type {Syntax} from '#core/flags/syntax.ts'
 import type {Token} from '#core/flags/tokens.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {isStderrDiscarded} from '#core/output/terminal.ts'
 
 type FailedRun = {
   command: Syntax
@@ -25,7 +26,7 @@ type FailedRun = {
 /** Describes the error of a command, with a hint that fits its command line and its connection. */
 export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
   const {connections, lostWildcard} = run
-  if (connections?.isUsed) {
+  if (connections?.isUsed && !isStderrDiscarded()) {
     const {explainApiError} = await import('#core/jetstream/hints/explain.ts')
     await explainApiError(error, run.command, connections.isMinimal)
   }

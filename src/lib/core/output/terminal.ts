@@ -14,16 +14,19 @@ const known: boolean[] = []
 export const isTerminal = (fd: 0 | 1 | 2): boolean =>
   (known[fd] ??= isDevice(fd) && process.getBuiltinModule('node:tty').isatty(fd))
 
+/** Whether stderr is /dev/null. Nobody reads a hint then, so no request is sent to find one. */
+export const isStderrDiscarded = (): boolean => findDevice(2) === 'null'
+
 /** Avoids loading node:tty, which takes 4 ms, for pipes, files and /dev/null. */
-function isDevice(fd: number): boolean {
+const isDevice = (fd: number): boolean => findDevice(fd) === 'other'
+
+function findDevice(fd: number): 'null' | 'other' | undefined {
   try {
     const status = fstatSync(fd)
-    return (
-      status.isCharacterDevice() &&
-      status.rdev !== statSync('/dev/null', {throwIfNoEntry: false})?.rdev
-    )
+    if (!status.isCharacterDevice()) return undefined
+    return status.rdev === statSync('/dev/null', {throwIfNoEntry: false})?.rdev ? 'null' : 'other'
   } catch {
-    return false
+    return undefined
   }
 }
 

@@ -6,6 +6,7 @@ import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {countSubject, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {currentValue, noKey} from './read.ts'
 
 /** `revisions` is undefined if the user may not read the state of the bucket, and for a mirror. */
@@ -32,7 +33,7 @@ export async function inspectKey(
     return {bucket, revisions, hasValue: true, isSeen: Boolean(revisions || value)}
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error
-    const hint = await error.findHint?.().catch(() => undefined)
+    const hint = !isStderrDiscarded() && (await error.findHint?.().catch(() => undefined))
     reporter.notice(hint ? `${error.message}; ${hint}` : error.message)
     return {bucket, revisions, hasValue: false, isSeen: true}
   }

@@ -2,6 +2,7 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {goDuration, number} from '#core/output/human.ts'
+import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
@@ -167,6 +168,7 @@ export async function explainFilters(
   info: Late['info'],
 ): Promise<string | undefined> {
   if (typeof info === 'string' || info.num_pending || info.num_ack_pending) return undefined
+  if (isStderrDiscarded()) return undefined
 
   const {stream_name: stream, name, config} = info
   const {findUnlikelyFilters, readStreamForFilters} = await import('../change/plausibility.ts')

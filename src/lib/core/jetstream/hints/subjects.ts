@@ -2,6 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {covers} from '#core/message/subject.ts'
 import {shortList} from '#core/output/human.ts'
+import {isStderrDiscarded} from '#core/output/terminal.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {isName} from '../api/name.ts'
@@ -27,7 +28,7 @@ export async function explainMissingAck(api: JetStreamApi, subject: string) {
 // Hints for a command that has failed because it got the name of a stream in place of a subject.
 
 async function findNamedStream(api: JetStreamApi, subject: string): Promise<string | undefined> {
-  if (!isName(subject)) return undefined
+  if (!isName(subject) || isStderrDiscarded()) return undefined
 
   const names = (await inTime(streamNames(api.asOptional))) ?? []
   if (names.includes(subject)) return subject
