@@ -96,6 +96,7 @@ describe('Condition', () => {
     'state.bytes == 1024 ** 4',
     '2 + 3 * 4 - 1 == 13',
     '2 ** 3 ** 2 == 512',
+    '-2 ** 2 == -4 and -2 ^ 2 == -4 and (-2) ** 2 == 4 and 2 ** -1 == 0.5 and -2 * 3 + 1 == -5',
     '10 % 4 == 2 and 7 / 2 == 3.5',
     'len(config.subjects) == 2 && len(config.name) == 6',
     'any(info.cluster.replicas, {not .current})',
