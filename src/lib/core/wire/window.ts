@@ -7,7 +7,7 @@ const WINDOW_MS = 1500
 const WINDOW_ROUND_TRIPS = 3
 /** Two chunks of an object. */
 const MIN_BYTES = 256 * 1024
-/** A window waits in memory. On a local network, more is not faster. */
+/** A window waits in memory. On a local network, more is faster only for uploads of objects. */
 const MAX_LOCAL_BYTES = 4 * 1024 * 1024
 /** Half of what a server buffers for a client, and a quarter of what it does for a stream. */
 const MAX_BYTES = 32 * 1024 * 1024
@@ -48,10 +48,11 @@ export class Window {
    * In bytes. It grows with each round trip until the link is full.
    *
    * @param roundTrip in milliseconds
+   * @param maxLocalBytes the limit on a local network
    */
-  size(roundTrip: number): number {
+  size(roundTrip: number, maxLocalBytes = MAX_LOCAL_BYTES): number {
     const carried = this.rate * (WINDOW_MS + WINDOW_ROUND_TRIPS * roundTrip)
-    const useful = Math.max(MAX_LOCAL_BYTES, roundTrip * MAX_BYTES_PER_MS)
+    const useful = Math.max(maxLocalBytes, roundTrip * MAX_BYTES_PER_MS)
     return Math.floor(Math.max(MIN_BYTES, Math.min(carried, useful, MAX_BYTES)))
   }
 }

@@ -62,21 +62,23 @@ export class InFlight<T extends Outgoing> {
   private bytes = 0
   private last = 0
   private readonly link: Link
+  private readonly maxLocalBytes: number | undefined
   /** The window of the link, as it was at the last `resize`. */
   private maxBytes: number
   /** The oldest message that waits for an answer, and when it was last sent. */
   private head = {number: 0, sent: 0}
   private readonly headWait: Wait
 
-  constructor(connection: NatsConnection) {
+  constructor(connection: NatsConnection, maxLocalBytes?: number) {
     this.link = getLink(connection)
-    this.maxBytes = this.link.sendWindow
+    this.maxLocalBytes = maxLocalBytes
+    this.maxBytes = this.link.sendWindowUpTo(maxLocalBytes)
     this.headWait = new Wait(connection)
   }
 
   /** Adapts the limit to the link, which would take too long for each message. */
   resize(): void {
-    this.maxBytes = this.link.sendWindow
+    this.maxBytes = this.link.sendWindowUpTo(this.maxLocalBytes)
   }
 
   get size(): number {

@@ -52,6 +52,8 @@ type StreamPublisherOptions<T> = {
   stream?: SubjectStream
   /** See `getIntendedStream`. */
   isInDomain?: boolean
+  /** The bytes that may be in flight on a local network, instead of the default of the link. */
+  maxLocalBytes?: number
   /** Ends the waiting in `ready` and `answeredAll`. */
   signal?: AbortSignal
 }
@@ -94,7 +96,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {connection} = api
     this.api = api
     this.options = options
-    this.inFlight = new InFlight(connection)
+    this.inFlight = new InFlight(connection, options.maxLocalBytes)
     this.streams = streamLookup(api, options.stream)
     this.intended = getIntendedStream(api, options.isInDomain)
 
