@@ -59,11 +59,9 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
     const filter = createFilter(flags)
 
     this.changes.begin()
-    const source = new StoredBackup(args.source, {
-      progress: flags.progress,
-      log: (text) => this.log(text),
-      signal: this.interrupt,
-    })
+    const log = (text: string) => this.log(text)
+    const output = {progress: flags.progress, log, signal: this.interrupt}
+    const source = new StoredBackup(args.source, output, {alwaysDigest: true})
     const {version} = this.config
     const report = await editBackup(source, {target: args.target, filter, flags, version})
 

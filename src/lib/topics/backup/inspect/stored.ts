@@ -19,20 +19,25 @@ export type ReadProgress = {progress: boolean; log: (text: string) => void; sign
 export class StoredBackup {
   readonly description: BackupDescription
   readonly path: string
-  /** SHA-256 of the archive, after it was read. */
+  /** SHA-256 of the archive, after it was read. Only computed if it is needed. */
   digest: Buffer | undefined
   private readonly folder: string
   private readonly size: number
   private readonly output: ReadProgress
+  private readonly needsDigest: boolean
   private progress: Progress | undefined
   private done = 0
 
-  /** @throws NotFoundError (3) if the folder has no complete backup */
-  constructor(folder: string, output: ReadProgress) {
+  /**
+   * @param options.alwaysDigest compute `digest` even if the backup has none to compare with
+   * @throws NotFoundError (3) if the folder has no complete backup
+   */
+  constructor(folder: string, output: ReadProgress, {alwaysDigest = false} = {}) {
     this.folder = folder
     this.output = output
     this.description = readDescription(folder)
     this.path = archivePath(folder)
+    this.needsDigest = alwaysDigest || this.description.archive?.digest !== undefined
 
     const found = statIfExists(this.path)
     if (!found?.isFile()) {
@@ -60,15 +65,15 @@ export class StoredBackup {
    * @throws CliError if the archive is not the one that backup.json or an earlier pass had
    */
   async pass<T>(read: (onRead: (piece: Buffer) => void) => Promise<T>): Promise<T> {
-    const hash = createHash('sha256')
+    const hash = this.needsDigest ? createHash('sha256') : undefined
     try {
       const result = await read((piece) => {
         this.output.signal.throwIfAborted()
-        hash.update(piece)
+        hash?.update(piece)
         this.done += piece.length
         this.progress?.update(this.done)
       })
-      this.checkDigest(hash.digest())
+      if (hash) this.checkDigest(hash.digest())
       return result
     } finally {
       this.progress?.finish()
