@@ -50,7 +50,7 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
  * a warning, and only if other messages have to wait.
  */
 function blocked(info: ConsumerInfo): HealthProblem[] {
-  if (!isAtMaxAckPending(info)) return []
+  if (info.paused || !isAtMaxAckPending(info)) return []
   const {config, num_pending: pending = 0} = info
   // Every job reaches a limit of 1, and the server pushes a backlog until it reaches any limit.
   if ((config.max_ack_pending === 1 || info.push_bound) && isFirstAttempt(info)) return []

@@ -38,6 +38,7 @@ describe('a consumer with 48 unacknowledged messages', () => {
     ['a delivery subject', {deliver_subject: 'out'}, {}, []],
     ['a pause', {}, {paused: true}, ['warning paused']],
     ['a limit of 48', {max_ack_pending: 48}, {}, ['critical blocked']],
+    ['a pause at that limit', {max_ack_pending: 48}, {paused: true}, ['warning paused']],
   ])('with %s', (_, config, state, problems) => {
     expect(listProblems(600, config, state)).toEqual(problems)
   })
