@@ -176,7 +176,7 @@ export const QUEUE_CHECKS = {
   'restart-loss': {
     severity: 'warning',
     title: 'Interest streams that lose messages when their server restarts',
-    why: 'A single server 2.14.10 or 2.15 deletes unacknowledged messages if the stream has a mirror or is a source.',
+    why: 'A single server 2.14.10 or later deletes unacknowledged messages if the stream has a mirror or is a source.',
     find: ({stream: {config, cluster}, consumers, sourcing}) => {
       if (config.retention !== 'interest' || !isSingle(cluster)) return []
       const isLoadedLater = ({name}: Consumer) =>
