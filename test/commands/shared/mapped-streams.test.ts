@@ -41,7 +41,27 @@ describe.each([
     await client.api('CONSUMER.DELETE.north.till')
   })
 
+  if (subjects.length > 3) {
+    test('bench js consume reads it', async () => {
+      expect(await nats('bench js consume --stream sales --msgs 3')).toMatchObject({code: 0})
+      expect(await listConsumers()).toEqual([])
+    })
+  }
+
   test('a stream that does not exist is still not found', async () => {
     await nats.fails('consumer add south till --pull --defaults', 3, 'stream not found')
   })
+})
+
+test('a mapped bucket is refused instead of being listed as empty', async () => {
+  const toBucket = (subject: string) => mapTo(subject).replace(/sales|north/g, 'KV_$&')
+  const {nats} = await startServer({
+    jetstream: true,
+    config: `no_auth_user: shop, accounts { SHOP {
+      jetstream: enabled, users: [{user: shop, password: p}]
+      mappings { ${[...STREAM, ...CONSUMER].map(toBucket).join('\n')} }
+    } }`,
+  })
+  await nats.each(['kv add north', 'kv put north theme dark'])
+  await nats.fails('kv ls sales', 1, '(10056)')
 })

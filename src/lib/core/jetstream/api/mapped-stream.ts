@@ -3,6 +3,7 @@
 
 import {hasErrorCode, ifFound, type JetStreamApi} from './api.ts'
 import {ErrorCode} from './error-codes.ts'
+import {isBucket} from './stream-state.ts'
 import {streamInfo} from './streams.ts'
 
 /**
@@ -12,6 +13,8 @@ import {streamInfo} from './streams.ts'
  */
 export async function findRealName(api: JetStreamApi, stream: string, error: unknown) {
   if (!hasErrorCode(error, ErrorCode.StreamMismatch, ErrorCode.StreamNotFound)) return undefined
+  // The subjects of a bucket contain its name too, so a reader would find a mapped one empty.
+  if (isBucket(stream)) return undefined
 
   const lookUp = (api: JetStreamApi) => ifFound(streamInfo(api, stream))
   // "Not found" usually means just that, so the request for it is optional.

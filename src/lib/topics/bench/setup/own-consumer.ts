@@ -35,7 +35,7 @@ export async function setUpOwnConsumer(
   first: StreamInfo,
 ): Promise<WorkloadSetup> {
   const {plan, api, reporter} = context
-  const stream = first.config.name
+  const stream = context.plan.stream!.name
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
   const subscription = connection.subscribe(inbox, {
