@@ -2,7 +2,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {sameConnection} from '#core/connection/same-connection.ts'
+import {addConnectionFlags, sameConnection} from '#core/connection/same-connection.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
@@ -133,6 +133,11 @@ describe('the login of advice', async () => {
     }
   })
 
+  test('names the user of a variable beside a password', async () => {
+    const {stdout} = await nats('lint JOBS --password secret', {home, env: {NATS_USER: 'app'}})
+    expect(stdout).toContain("--user app --password '***'")
+  })
+
   test.each([
     ['--context admin', `--server ${url}`],
     ['--user sys --password secret', `--server ${url}`],
@@ -187,4 +192,13 @@ test('headers and values that read like a command stay as they are', async () =>
     expect(shown).toContain(text)
     expect(shown).not.toContain('same server')
   }
+})
+
+test('a quoted value beside advice stays as it is', () => {
+  const values = 'description "nats stream \\" nats kv ls" → "nats kv other"'
+  const flags = {'js-domain': 'hub', 'no-context': true}
+  expect(addConnectionFlags(values, flags, 0)).toBe(values)
+  expect(addConnectionFlags(`${values}; run nats stream edit S`, flags, 0)).toContain(
+    `${values}; run nats --js-domain hub stream edit S`,
+  )
 })

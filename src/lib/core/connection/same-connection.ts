@@ -27,7 +27,12 @@ type Given = {[name: string]: unknown}
 
 /** Selects the flags that another command needs to reach the same streams, without secrets. */
 export function sameConnection(flags: Given): string[] {
-  const given: Given = {...flags, context: flags.context || findContextOfVariable(flags)}
+  const given: Given = {
+    ...flags,
+    context: flags.context || findContextOfVariable(flags),
+    // A password alone would log in without a user, and so possibly to another account.
+    user: flags.user ?? (flags.password ? process.env.NATS_USER : undefined),
+  }
   return CONNECTION.flatMap((name) => {
     const value = given[name]
     if (value === true) return [`--${name}`]
@@ -38,7 +43,8 @@ export function sameConnection(flags: Given): string[] {
 
 function maskValue(flag: string, value: string, given: Given): string {
   // A user without a password is a token.
-  const isToken = flag === 'token' || (flag === 'user' && !given.password)
+  const hasPassword = Boolean(given.password || process.env.NATS_PASSWORD)
+  const isToken = flag === 'token' || (flag === 'user' && !hasPassword)
   if (value !== '' && (isToken || flag === 'password')) return MASK
   if (flag === 'server' || flag.endsWith('-proxy')) return maskUrls(value)
   if (!LOCATIONS.some((name) => name === flag)) return value
@@ -58,6 +64,9 @@ const JETSTREAM_COMMAND =
 const OTHER_COMMAND =
   /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|context explain|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
 
+/** Messages put values in double quotes, and commands never. */
+const QUOTED_VALUE = /("(?:[^"\\\n]|\\.)*")/
+
 /**
  * Completes a hint or notice that suggests a command, unless that has the flags already, or asks
  * for another login.
@@ -65,14 +74,17 @@ const OTHER_COMMAND =
  * @param indent the spaces before the added line
  */
 export function addConnectionFlags(text: string, given: Given, indent: number): string {
-  if (text.search(JETSTREAM_COMMAND) < 0 && !OTHER_COMMAND.test(text)) return text
+  // The parts with an odd index are values.
+  const parts = text.split(QUOTED_VALUE)
+  const advice = parts.filter((_, index) => index % 2 === 0).join(' ')
+  if (advice.search(JETSTREAM_COMMAND) < 0 && !OTHER_COMMAND.test(advice)) return text
   if (text.includes(LOGIN_FLAGS)) return text
 
   const {'js-domain': domain, 'minimal-requests': _, ...others} = given
   const domainFlag = domain ? `--js-domain ${quoteForShell(String(domain))}` : ''
-  const inDomain = text.includes(domainFlag)
-    ? text
-    : text.replace(JETSTREAM_COMMAND, () => `nats ${domainFlag} `)
+  const addDomain = (part: string, index: number) =>
+    index % 2 === 0 ? part.replace(JETSTREAM_COMMAND, () => `nats ${domainFlag} `) : part
+  const inDomain = text.includes(domainFlag) ? text : parts.map(addDomain).join('')
 
   const flags = shellLine`${sameConnection(others)}`
   if (text.includes(flags)) return inDomain
