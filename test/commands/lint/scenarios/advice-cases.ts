@@ -212,7 +212,7 @@ const FULL: Case[] = [
       ]),
     {says: /^nats kv edit B --max-bucket-size 2KiB$/},
     {
-      says: /`nats kv compact --older-than 0s --dry-run`/,
+      says: /`nats kv compact BUCKET --older-than 0s --dry-run`/,
       act: ({app}) => app('kv compact B --older-than 0s --force'),
     },
   ),

@@ -61,7 +61,7 @@ function makeRoom({config}: LintedStream): AdviceList {
   const kind = findBucketKind(config.name)
   if (kind) {
     const compact =
-      'if it has many deleted keys, remove their history: `nats kv compact --older-than 0s --dry-run` shows what that deletes'
+      'if it has many deleted keys, remove their history: `nats kv compact BUCKET --older-than 0s --dry-run` shows what that deletes'
     return [kind === KV && advise(compact)]
   }
   if (hasOnlyDeadLetters(config)) {
