@@ -47,7 +47,7 @@ export async function eachStream<T>(
  */
 export function asError(
   what: string,
-  {done, hasEffect}: BackupOutcome<unknown>,
+  {done, hasEffect}: Omit<BackupOutcome<unknown>, 'failed'>,
   result: {failed: FailedStream[]},
 ): CliError {
   const {length} = result.failed
