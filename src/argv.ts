@@ -6,7 +6,7 @@ import {
   flagTable,
   isSecretFlag,
   shownFlag,
-  words,
+  toTypedCommand,
 } from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
 import {
@@ -234,7 +234,7 @@ function readFlag(start: Start, globals: FlagTable): Start | undefined {
   const tokens = [...readTokens(rest.slice(0, 2), flags)].filter(isFlagToken)
   const {flag, end} = tokens.findLast(({at}) => at === 0) ?? token
   if (rest.length < end) {
-    const page = node.flags?.[flag.name] ? `${words(id)} COMMAND --help` : 'help flags'
+    const page = node.flags?.[flag.name] ? `${toTypedCommand(id)} COMMAND --help` : 'help flags'
     throw new UsageError(`--${flag.name} needs a value`, `see: nats ${page}`)
   }
 
@@ -318,7 +318,7 @@ export class UnknownCommand extends UsageError {
   constructor(word: string, {node, id, help, rest, lastFlag = ''}: Start) {
     // The word may be part of a secret that contains a space, and must not be printed.
     const secret = rest.length > 0 && isSecretFlag(lastFlag)
-    const prefix = id ? `${words(id)} ` : ''
+    const prefix = id ? `${toTypedCommand(id)} ` : ''
     const hint = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
     const unknown = `unknown command ${secret ? 'after the flags' : quote(prefix + word)}`
     super(rest.length > 0 ? unknown : `${prefix}needs a command after its flags`, hint)
@@ -339,7 +339,7 @@ export class UnknownLeadingFlag extends UsageError {
 
   constructor(flag: string, topic: string) {
     super(
-      `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${words(topic)}` : ''}`,
+      `unknown flag '${shownFlag(flag)}'${topic ? ` before a command of ${toTypedCommand(topic)}` : ''}`,
       'put the flags of a command after its name',
     )
     this.flag = flag

@@ -2,10 +2,10 @@ import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, examples, Flags, repeatable} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, Flags, repeatable} from '#core/flags/flags.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {formatAssetTitle} from '#topics/apply/config/defaults.ts'
 import {
   listPaths,
@@ -45,7 +45,7 @@ export default class Apply extends NatsCommand {
       aliases: ['force'],
       summary: 'Skip the confirmation, except for deleting messages',
     }),
-    'dry-run': confirmation['dry-run'],
+    'dry-run': confirmationFlags['dry-run'],
     recreate: Flags.boolean({
       summary: 'Delete and recreate resources that the server cannot change',
     }),
@@ -89,7 +89,7 @@ export default class Apply extends NatsCommand {
       const failing = refused.length + possible.filter((one) => one.forbidden || one.problem).length
       if (failing === 0) throw new Exit(ExitCode.Different, preview)
       throw new CliError(
-        `${number(failing)} of ${counted(planned.length, 'change')} would not be applied`,
+        `${formatNumber(failing)} of ${counted(planned.length, 'change')} would not be applied`,
         {
           exitCode: ExitCode.Partial,
           hint: refused.length > 0 ? NEEDS_RECREATE : undefined,
@@ -136,7 +136,7 @@ export default class Apply extends NatsCommand {
       refused.length > 0 ? NEEDS_RECREATE : '',
       open.some(({isTemporary}) => isTemporary) ? 'run the command again to complete them' : '',
     ]
-    const notApplied = `${number(count)} of ${counted(planned.length, 'change')} not applied`
+    const notApplied = `${formatNumber(count)} of ${counted(planned.length, 'change')} not applied`
 
     throw new CliError(interrupt.aborted ? `interrupted: ${notApplied}` : notApplied, {
       exitCode: interrupt.aborted ? interrupt.reason.exitCode : ExitCode.Partial,

@@ -4,9 +4,9 @@ import {NatsCommand} from '#core/command.ts'
 import {
   durationFlag,
   Flags,
-  optionalTextFlag,
   textFlag,
-  withFallbacks,
+  textOrNoneFlag,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
@@ -50,7 +50,7 @@ export default class Events extends NatsCommand<Json> {
   static override commonFlags = ['all', 'js-advisory', 'srv-advisory', 'about', 'short']
   static override flags = withGroups(
     GROUPS,
-    withFallbacks(
+    withDefaultsInHelp(
       {
         all: Flags.boolean({
           char: 'a',
@@ -68,7 +68,7 @@ export default class Events extends NatsCommand<Json> {
           multipleNonGreedy: true,
           summary: 'Events on this subject, for example service latencies (repeatable)',
         }),
-        stream: optionalTextFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
+        stream: textOrNoneFlag('STREAM', 'Events in this stream: stored ones, then new ones'),
         since: durationFlag({summary: 'With --stream: start with the events from this long ago'}),
         'terminate-at-end': Flags.boolean({
           char: 'T',
@@ -79,7 +79,7 @@ export default class Events extends NatsCommand<Json> {
         severity: Flags.option({options: EVENT_SEVERITIES})({
           summary: 'Only events of this severity or higher',
         }),
-        filter: optionalTextFlag(
+        filter: textOrNoneFlag(
           'REGEX',
           'Only events with JSON that matches this regular expression',
         ),

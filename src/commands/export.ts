@@ -1,7 +1,7 @@
 import {existsSync, readdirSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, force, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {Args, examples, Flags, force, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {makeFolder} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {describeUnknown} from '#topics/apply/export/essential.ts'
@@ -34,7 +34,7 @@ export default class Export extends NatsCommand {
       description: 'Only these streams or buckets, with their consumers',
     }),
   }
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       output: textFlag(
         'PATH',

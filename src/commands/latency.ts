@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {type Settings, servers} from '#core/connection/settings/settings.ts'
-import {durationFlag, examples, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {durationFlag, examples, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {findPipeOrDevice} from '#core/os/files.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
 import {assert, randomPayload, rateFlag, size} from '#topics/bench/plan/flags.ts'
@@ -17,7 +17,7 @@ export default class Latency extends BenchCommand {
     '--server-b nats://n2.example.net',
     '--server-b nats://n2.example.net --rate 10k --duration 30s --json',
   )
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       'server-b': textFlag('URL', 'Server to receive on (required)'),
       size: size({summary: 'Message size, at least 8 bytes'}),

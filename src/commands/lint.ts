@@ -1,7 +1,7 @@
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
-import {Args, durationFlag, examples, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {Args, durationFlag, examples, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {shortList} from '#core/output/human.ts'
 import type {LintCheckName} from '#topics/diagnosis/lint/catalog.ts'
 import {lint, RULE_NAMES, renderLintReport} from '#topics/diagnosis/lint/lint-report.ts'
@@ -41,7 +41,7 @@ export default class Lint extends NatsCommand {
       helpValue: 'SEVERITY',
       summary: 'Exit with 10 on problems of this severity or worse',
     }),
-    ...withFallbacks(
+    ...withDefaultsInHelp(
       {idle: durationFlag({summary: 'Report durable consumers that had no clients for this long'})},
       {idle: '30d'},
     ),

@@ -1,4 +1,4 @@
-import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, mayBeEmpty} from '#core/flags/flags.ts'
 import type {Composer} from '#core/message/composer.ts'
@@ -44,7 +44,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
   static override flags = publishFlags
   static override contradictions = [contradictions]
   static override redundantFlags = redundantFlags
-  static override goClient: GoClient = {times: ['schedule-at']}
+  static override goClient: GoCompatibility = {times: ['schedule-at']}
 
   /**
    * `elapsed` is in nanoseconds. With `--jetstream`, each message has a line with its

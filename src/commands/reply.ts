@@ -1,15 +1,15 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
   Args,
-  count,
+  countFlag,
   durationFlag,
-  emptyIsNone,
+  emptyMeansNotGiven,
   examples,
   Flags,
   header,
   mayBeEmpty,
-  withFallback,
+  withDefaultInHelp,
 } from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {describeDraining, drainFlags} from '#core/message/drain.ts'
@@ -47,14 +47,14 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
   }
   static override commonFlags = ['echo', 'command', 'queue', 'header', 'count']
   static override flags = {
-    echo: withFallback(
+    echo: withDefaultInHelp(
       'without a body and --command',
       Flags.boolean({
         summary: 'Reply with the body and headers of the request',
       }),
     ),
     command: Flags.string({
-      ...emptyIsNone,
+      ...emptyMeansNotGiven,
       helpValue: 'COMMAND',
       summary: 'Reply with the output of this command',
     }),
@@ -68,11 +68,11 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
     sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
     ...encodeFlags,
-    count: count({summary: 'Stop after this many replies; 0 for no limit', default: 0}),
+    count: countFlag({summary: 'Stop after this many replies; 0 for no limit', default: 0}),
     ...drainFlags,
   }
   static override contradictions = [{command: ['echo']}]
-  static override goClient: GoClient = {drains: true}
+  static override goClient: GoCompatibility = {drains: true}
 
   /** One line per request. */
   async run() {

@@ -1,11 +1,11 @@
-import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {
   Args,
-  count,
+  countFlag,
   durationFlag,
   Flags,
   mayBeEmpty,
-  withFallbacks,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {throwWithStreamHint} from '#topics/publish/no-responders.ts'
@@ -36,10 +36,10 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
   static override commonFlags = ['header', 'count', 'raw', 'replies', 'json']
   static override flags = withGroups(
     requestGroups,
-    withFallbacks(
+    withDefaultsInHelp(
       {
         ...requestFlags,
-        replies: count({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
+        replies: countFlag({summary: 'Number of replies to wait for; 0 for all within --timeout'}),
         'reply-timeout': durationFlag({
           summary: 'Maximum wait for another reply, if several are expected',
         }),
@@ -55,7 +55,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       {replies: '1', 'reply-timeout': '300ms'},
     ),
   )
-  static override goClient: GoClient = {successes: ['no reply']}
+  static override goClient: GoCompatibility = {successes: ['no reply']}
 
   /** `rtt` is the time until the reply. */
   async run() {

@@ -3,13 +3,13 @@ import {delay} from '#core/base/timer.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
   Args,
-  count,
+  countFlag,
   examples,
   Flags,
   limit,
+  numberFlag,
   textFlag,
-  valueFlag,
-  withFallbacks,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
 import {writeNamedFile} from '#core/os/output-file.ts'
 import {showLive} from '#core/output/live/live-screen.ts'
@@ -33,7 +33,7 @@ import {
  */
 const PAGE = 1024
 
-const seconds = valueFlag(
+const seconds = numberFlag(
   'SECONDS',
   'a time; give seconds or a duration, for example 2 or 500ms',
   parseSeconds,
@@ -55,8 +55,8 @@ export default class Top extends NatsCommand {
   }
   static override commonFlags = ['sort', 'conns', 'interval', 'subs']
   static override flags = {
-    conns: count({char: 'n', default: 1024, summary: 'Maximum number of connections'}),
-    ...withFallbacks(
+    conns: countFlag({char: 'n', default: 1024, summary: 'Maximum number of connections'}),
+    ...withDefaultsInHelp(
       {interval: seconds({char: 'd', summary: 'Time between updates'})},
       {interval: '1'},
     ),

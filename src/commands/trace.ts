@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, header, mayBeEmpty} from '#core/flags/flags.ts'
@@ -32,7 +32,7 @@ export default class Trace extends NatsCommand {
     }),
     header,
   }
-  static override goClient: GoClient = {successes: [ExitCode.NoResponders]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.NoResponders]}
 
   /** Also printed with exit codes 4 and 7. Times are those of each server's clock. */
   async run() {

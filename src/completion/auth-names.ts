@@ -3,9 +3,9 @@ import {
   type Account,
   ignoreBroken,
   listAccounts,
+  listOperators,
   listRoles,
   listUsers,
-  operators,
 } from '#topics/auth/store/store.ts'
 import type {GivenWords} from './line.ts'
 import type {Candidate} from './shells.ts'
@@ -13,7 +13,7 @@ import type {Candidate} from './shells.ts'
 /** The accounts of the operator on the command line or the selected one, or all accounts. */
 function accounts({'--operator': flag, operator: arg, account}: GivenWords): Account[] {
   const wanted = [flag, arg].flat().at(-1) ?? selectedOperator()
-  const all = operators(ignoreBroken)
+  const all = listOperators(ignoreBroken)
   const chosen = all.filter(({name}) => name === wanted)
   const found = (chosen.length > 0 ? chosen : all).flatMap((operator) =>
     listAccounts(operator, ignoreBroken),
@@ -25,7 +25,7 @@ function accounts({'--operator': flag, operator: arg, account}: GivenWords): Acc
 /** Names in the store of operators, accounts and users. */
 export const authNames = {
   operator: (): Candidate[] =>
-    operators(ignoreBroken).map(({name, claims}) => ({value: name, about: claims.sub})),
+    listOperators(ignoreBroken).map(({name, claims}) => ({value: name, about: claims.sub})),
   'auth account': (given: GivenWords): Candidate[] =>
     accounts({...given, account: []}).map((account) => ({
       value: account.name,

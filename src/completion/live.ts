@@ -2,7 +2,7 @@ import {createHash} from 'node:crypto'
 import {readdirSync, readFileSync, rmSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import {parsePlainJson} from '#core/base/json.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {openConnection} from '#core/connection/connect.ts'
 import {contextInUse} from '#core/connection/context-store/store.ts'
 import {withSystemLogin} from '#core/connection/login/local-login.ts'
@@ -17,13 +17,13 @@ import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {bucketNames, KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {listSubjectsIfSafe} from '#core/jetstream/read/subjects.ts'
 import {makeFolder, writeWhole} from '#core/os/files.ts'
 import {ownCache, renameFile} from '#core/os/platform.ts'
 import {SILENT} from '#core/output/reporter.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {LiveServers} from '#core/system-api/live.ts'
 import type {EndpointKind as Monitored} from '#core/system-api/servers.ts'
 import {scanKeys} from '#topics/kv/scan.ts'
@@ -75,7 +75,7 @@ export async function liveNames(kind: LiveKind, {word, given}: NameQuery): Promi
   // Otherwise, the cache of a distant server would never get a new name.
   const isCached = cached?.names.some((name) => name.toLowerCase().startsWith(word.toLowerCase()))
   const found = new Set<string>()
-  const isComplete = await within(
+  const isComplete = await waitAtMost(
     isCached ? CACHED_WAIT_MS : MAX_WAIT_MS,
     requestNames(settings, kind, place, found).catch(() => false),
   )
@@ -126,7 +126,7 @@ async function requestNames(
 type List = (api: JetStreamApi, place: Place, add: (name: string) => void) => Promise<void>
 
 const fromServers =
-  (kind: Monitored, names: (answer: Answer) => string[]): List =>
+  (kind: Monitored, names: (answer: ServerResponse) => string[]): List =>
   async (api, _, add) => {
     await new LiveServers(api.connection, api.timeout).ask({kind}, (answer) =>
       names(answer).forEach(add),
@@ -152,7 +152,7 @@ const lists: Record<LiveKind, List> = {
   peer: async (api, {stream = ''}, add) => {
     const {cluster} = await streamInfo(api, stream)
     add(cluster?.leader ?? '')
-    for (const {name} of listPeers(cluster)) add(name)
+    for (const {name} of listFollowers(cluster)) add(name)
   },
   subject: async (api, {stream, filter}, add) => {
     // Listing the subjects of all streams is expensive for the server.
@@ -176,7 +176,7 @@ const lists: Record<LiveKind, List> = {
   },
   member: fromServers('STATSZ', ({server}) => [server.name]),
   cluster: fromServers('STATSZ', ({server}) => [server.cluster]),
-  account: fromServers('ACCOUNTZ', ({data}) => conform(data.accounts, [''])),
+  account: fromServers('ACCOUNTZ', ({data}) => fitToModel(data.accounts, [''])),
   service: fromServices(({name}) => [name]),
   instance: fromServices(({id}) => [id]),
   endpoint: fromServices(({endpoints}) => withLabels(endpoints).map(({label}) => label)),

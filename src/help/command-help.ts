@@ -1,4 +1,4 @@
-import {expandExamples, words} from '#core/base/flag-words.ts'
+import {expandExamples, toTypedCommand} from '#core/base/flag-words.ts'
 import {usage} from '#core/flags/syntax.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import {columns} from '#core/output/terminal.ts'
@@ -39,7 +39,7 @@ export function shortCommandHelp(
     args,
     listing(commonFlags ? 'Common flags' : 'Flags', shown.map(shortFlagRow)),
     section('Examples', chooseExamples(expandExamples(command), width)),
-    `${commonFlags ? 'All flags and details' : 'Details'}: nats ${words(id)} --help`,
+    `${commonFlags ? 'All flags and details' : 'Details'}: nats ${toTypedCommand(id)} --help`,
   ]
 }
 

@@ -1,6 +1,6 @@
 import {posix} from 'node:path'
 import {lexer, type Token, type Tokens, walkTokens} from 'marked'
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
 import {columns} from '#core/output/terminal.ts'
@@ -82,7 +82,9 @@ function taskLines({rows}: Tokens.Table, width: number): string[] {
 /** Wraps only the last column. If there is too little room for it, each row becomes a block. */
 function tableLines({header, rows}: Tokens.Table, width: number): string[] {
   const cells = [header, ...rows].map((row) => row.map(plain))
-  const widths = header.slice(0, -1).map((_, i) => largest(cells.map((row) => row[i]!.length)) + 2)
+  const widths = header
+    .slice(0, -1)
+    .map((_, i) => maxOfList(cells.map((row) => row[i]!.length)) + 2)
   const left = widths.reduce((sum, each) => sum + each, 0)
   if (width - left < MIN_COLUMN) return rowBlocks(cells, width)
 

@@ -1,5 +1,5 @@
 import {ExitCode} from '#core/base/errors.ts'
-import {expandExamples, words} from '#core/base/flag-words.ts'
+import {expandExamples, toTypedCommand} from '#core/base/flag-words.ts'
 import type {Impact, ImpactOfFlags} from '#core/connection/settings/impact.ts'
 import {usage} from '#core/flags/syntax.ts'
 import type {Index, Node} from '../argv.ts'
@@ -133,8 +133,8 @@ function listTopics(path: string[], node: Node): Program['topics'] {
 
 function describeCommand(command: Command, output: Output[]): CommandHelp {
   return {
-    name: words(command.id),
-    aliases: unlessEmpty(command.aliases.map(words)),
+    name: toTypedCommand(command.id),
+    aliases: unlessEmpty(command.aliases.map(toTypedCommand)),
     summary: command.summary,
     description: command.description,
     impact: command.impact,
@@ -162,9 +162,11 @@ function describeCommand(command: Command, output: Output[]): CommandHelp {
 
 /** The command in its first example, without other shell syntax. */
 function jsonExample(command: Command): string {
-  const own = new RegExp(`nats ${words(command.id)}(?= |$)([^|&;<>\\n'"]|'[^']*'|"[^"]*")*`)
+  const own = new RegExp(
+    `nats ${toTypedCommand(command.id)}(?= |$)([^|&;<>\\n'"]|'[^']*'|"[^"]*")*`,
+  )
   const [line] = expandExamples(command).flatMap((text) => own.exec(text)?.[0].trim() ?? [])
-  return line?.includes(' --json') ? line : `${line ?? `nats ${words(command.id)}`} --json`
+  return line?.includes(' --json') ? line : `${line ?? `nats ${toTypedCommand(command.id)}`} --json`
 }
 
 /** Members without information are omitted. */

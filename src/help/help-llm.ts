@@ -1,4 +1,4 @@
-import {words} from '#core/base/flag-words.ts'
+import {toTypedCommand} from '#core/base/flag-words.ts'
 import type {Impact} from '#core/connection/settings/impact.ts'
 import type {Index} from '../argv.ts'
 import {type CommandHelp, describeProgram, type FlagHelp, type Program} from './help-json.ts'
@@ -25,7 +25,7 @@ export function renderMarkdownHelp(
   readFile: (name: string) => string,
 ): string {
   const program = describeProgram(id, index, readFile)
-  const name = words(id)
+  const name = toTypedCommand(id)
   const command = program.commands.find((command) => command.name === name)
 
   const blocks = [

@@ -1,4 +1,4 @@
-import {words} from '#core/base/flag-words.ts'
+import {toTypedCommand} from '#core/base/flag-words.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import {columns} from '#core/output/terminal.ts'
@@ -190,7 +190,7 @@ const connectionHelp = (globalFlags: Record<string, Flag>): Parts => [
 
 const topicStart = (id: string, {summary}: Node): Parts => [
   `${summary}.`,
-  section('Usage', [`nats ${words(id)} COMMAND …`]),
+  section('Usage', [`nats ${toTypedCommand(id)} COMMAND …`]),
 ]
 
 /** A topic without a guide of its own has that of the topic above it. */
@@ -215,7 +215,7 @@ function shortTopicHelp(id: string, topic: Node): Parts {
       common.flatMap((name) => all.filter(([other]) => other === name)),
     ),
     section('More commands', wrap(joinNames(others), columns() - 2)),
-    `What each command does: nats ${words(id)} --help`,
+    `What each command does: nats ${toTypedCommand(id)} --help`,
     topicGuideLine(id),
   ]
 }

@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
 import {columns} from '#core/output/terminal.ts'
@@ -32,7 +32,7 @@ export const paragraph = (text: string): string => wrap(text, columns()).join('\
 export const section = (title: string, lines: string[]): Section | false =>
   lines.length > 0 && {title, lines}
 
-export const measureNames = (rows: Row[]): number => largest(rows.map(([name]) => name.length))
+export const measureNames = (rows: Row[]): number => maxOfList(rows.map(([name]) => name.length))
 
 /**
  * Two columns. The left one has at most 34 characters; after a longer name, the text begins on the

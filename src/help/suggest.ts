@@ -1,4 +1,4 @@
-import {nearest, words} from '#core/base/flag-words.ts'
+import {findSimilarWord, toTypedCommand} from '#core/base/flag-words.ts'
 import {
   COMMAND_ADVICE,
   COMMAND_SYNONYMS,
@@ -41,7 +41,7 @@ function findAdvice(error: UnknownCommand | UnknownLeadingFlag): string | undefi
 
   const {word, topic, id, isSecret} = error
   if (TYPOGRAPHIC_DASH.test(word)) return ASCII_DASH
-  if (nearest(word, Object.keys(topic.children))) return undefined
+  if (findSimilarWord(word, Object.keys(topic.children))) return undefined
   return suggestMode(id, isSecret || !word ? undefined : word)
 }
 
@@ -80,7 +80,7 @@ export function suggest(
   if (!id || isSecret) return undefined
 
   const names = listVisible(topic).map(([name]) => name)
-  return `the commands of \`nats ${words(id)}\` are ${names.join(', ')}`
+  return `the commands of \`nats ${toTypedCommand(id)}\` are ${names.join(', ')}`
 }
 
 /** The command line with our name in place of a synonym, if that command only reads. */
@@ -126,7 +126,7 @@ function suggestInTopic(
   {word, following: [next = ''], topic, id}: UnknownCommand,
   root: Node,
 ): string[] {
-  const inTopic = (command: string) => `${words(id)} ${command}`
+  const inTopic = (command: string) => `${toTypedCommand(id)} ${command}`
   const own = findByMeaning(word, topic)
   if (own) return [inTopic(own)]
 
@@ -210,6 +210,6 @@ function findSimilar(word: string, topic: Node): string | undefined {
     }
   }
 
-  const near = nearest(word, [...suggestions.keys()])
+  const near = findSimilarWord(word, [...suggestions.keys()])
   return near && suggestions.get(near)
 }

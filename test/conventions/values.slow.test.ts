@@ -90,13 +90,13 @@ describe('an empty value', () => {
     })
   })
 
-  const declaring = (property: 'mayBeEmpty' | 'emptyIsNone') =>
+  const declaring = (property: 'mayBeEmpty' | 'emptyMeansNotGiven') =>
     settings.filter(({declared}) => property in declared).map(({title}) => title)
 
   test('counts as omitted only for these flags', () => {
     // Reports ignore empty filters, and checks an empty --outfile.
     const isReport = /^(account|server|stream) (list|ls|report|request|watch) |--outfile$/
-    expect(declaring('emptyIsNone').filter((name) => !isReport.test(name))).toEqual([
+    expect(declaring('emptyMeansNotGiven').filter((name) => !isReport.test(name))).toEqual([
       'account restore --cluster',
       'account restore --tag',
       'audit analyze --load',

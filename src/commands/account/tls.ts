@@ -1,6 +1,6 @@
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {durationFlag, examples, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {durationFlag, examples, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {goDuration} from '#core/output/human.ts'
 import {getCertificate} from '#core/wire/internals.ts'
 import type {CertificateInfo} from '#topics/account/certificates.ts'
@@ -16,7 +16,7 @@ export default class AccountTls extends NatsCommand {
     '--server tls://nats.example.net --no-pem --expire-warn 30d',
     '--server tls://nats.example.net --ocsp --json',
   )
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       'expire-warn': durationFlag({
         summary: 'Fail if a certificate expires within this time; 0 to disable',

@@ -1,9 +1,9 @@
 import {existsSync} from 'node:fs'
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, Exit, ExitCode, UsageError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, examples, Flags, force, optionalTextFlag} from '#core/flags/flags.ts'
+import {Args, countFlag, examples, Flags, force, textOrNoneFlag} from '#core/flags/flags.ts'
 import {isStdout, readNamedFile} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
@@ -38,7 +38,7 @@ export default class AuditAnalyze extends NatsCommand {
     archive: Args.string({description: 'Archive that `nats audit gather` wrote'}),
   }
   static override flags = {
-    'max-examples': count({default: 5, summary: 'Maximum number of examples for each check'}),
+    'max-examples': countFlag({default: 5, summary: 'Maximum number of examples for each check'}),
     skip: Flags.string({
       helpValue: 'CODE',
       options: NAMES,
@@ -46,18 +46,15 @@ export default class AuditAnalyze extends NatsCommand {
       multipleNonGreedy: true,
       summary: 'Skip this check, or this suite of checks (repeatable)',
     }),
-    load: optionalTextFlag(
-      'FILE',
-      'Show a report written by --save instead of checking an archive',
-    ),
-    save: optionalTextFlag('FILE', 'Also write the report to a JSON file'),
+    load: textOrNoneFlag('FILE', 'Show a report written by --save instead of checking an archive'),
+    save: textOrNoneFlag('FILE', 'Also write the report to a JSON file'),
     force: {...force, summary: 'Replace the --save file without confirmation'},
     markdown: Flags.boolean({summary: 'Print the report as Markdown'}),
     verbose: Flags.boolean({
       summary: 'Show the number of servers, accounts, streams and leaf nodes in the archive',
     }),
   }
-  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Different, ExitCode.Partial]}
 
   /** The report has the format of the Go client. Also printed with exit codes 9 and 10. */
   async run() {

@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {type CheckInfo, describeCheck} from '#topics/diagnosis/audit/analysis.ts'
 import {CHECKS} from '#topics/diagnosis/audit/checks.ts'
@@ -32,5 +32,5 @@ export default class AuditChecks extends NatsCommand {
 /** `memory (90%), store (90%)` */
 const formatSettings = ({configuration}: CheckInfo) =>
   Object.values(configuration)
-    .map(({key, default: value, unit}) => `${key} (${number(value)}${unit})`)
+    .map(({key, default: value, unit}) => `${key} (${formatNumber(value)}${unit})`)
     .join(', ')

@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {emptyIsNone, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
+import {emptyMeansNotGiven, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
 import {isStdout, refuseStdout} from '#core/os/files.ts'
 import {watchReplacement, writeNamedFile} from '#core/os/output-file.ts'
@@ -55,7 +55,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
   static override commonFlags = ['output', 'cluster', 'streams', 'consumers', 'config']
   static override flags = withGroups(GROUPS, {
     output: Flags.string({
-      ...emptyIsNone,
+      ...emptyMeansNotGiven,
       char: 'o',
       helpValue: 'FILE',
       summary: 'File to write or replace (default: nats-audit-DATE-TIME.zip)',

@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, durationFlag, examples, withFallbacks} from '#core/flags/flags.ts'
+import {Args, durationFlag, examples, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {renderFindings, worstFirst} from '#core/output/layout/findings.ts'
 import {CHECKS, checkStore} from '#topics/auth/check.ts'
@@ -16,7 +16,7 @@ export default class AuthCheck extends NatsCommand {
   static override examples = examples('', 'ACME --expire-warn 60d --json')
   static override exitCodes = {10: 'critical problems found'}
   static override args = {operator: Args.string({description: 'Operator to check (default: all)'})}
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {'expire-warn': durationFlag({summary: 'Warn about JWTs that expire within this time'})},
     {'expire-warn': '14d'},
   )

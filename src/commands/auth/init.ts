@@ -11,7 +11,7 @@ import {
   Flags,
   forceOverrideFlag,
   textFlag,
-  withFallbacks,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
 import {isStdout} from '#core/os/files.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
@@ -57,7 +57,7 @@ export default class AuthInit extends NatsCommand {
   static override args = {
     name: Args.string({required: true, description: 'Name of the operator, and of the context'}),
   }
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       account: Flags.string({
         helpValue: 'NAME',

@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {listAccountStreams} from '#topics/backup/folder.ts'
 import {readEachBackup} from '#topics/backup/inspect/account.ts'
 import {readBackupContents} from '#topics/backup/inspect/contents.ts'
@@ -44,9 +44,11 @@ The backup must be from nats-server 2.15 or later.`
     const contents = await readBackupContents(backup, {checkSizes: true})
 
     const {config, entries, consumers, messages, num_subjects, first_seq, last_seq} = contents
-    const counts = `${number(entries)} entries, ${number(consumers.length)} consumers, ${number(messages)} messages, ${number(num_subjects)} subjects`
+    const counts = `${formatNumber(entries)} entries, ${formatNumber(consumers.length)} consumers, ${formatNumber(messages)} messages, ${formatNumber(num_subjects)} subjects`
     const range =
-      messages > 0 ? `sequences ${number(first_seq)} to ${number(last_seq)}` : 'no messages'
+      messages > 0
+        ? `sequences ${formatNumber(first_seq)} to ${formatNumber(last_seq)}`
+        : 'no messages'
     this.log(`OK: ${counts}, ${range}`)
     return {stream: config.name, entries, consumers, messages, num_subjects, first_seq, last_seq}
   }

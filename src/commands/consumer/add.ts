@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, Flags, lossFlags, textFlag, withGroups} from '#core/flags/flags.ts'
@@ -79,7 +79,7 @@ export default class ConsumerAdd extends NatsCommand {
   static override takesPrintedValues = true
   static override contradictions = [contradictions, {'dry-run': ['output']}]
   static override argumentAdvice = {invalid: 'give a subject with --filter'}
-  static override goClient: GoClient = {times: ['deliver', 'pause']}
+  static override goClient: GoCompatibility = {times: ['deliver', 'pause']}
 
   async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {
     const {args, flags, raw} = await this.parse(ConsumerAdd)

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, lossFlags, withGroups} from '#core/flags/flags.ts'
@@ -47,7 +47,7 @@ export default class ConsumerCopy extends NatsCommand {
   static override takesPrintedValues = true
   static override keepsSettings = true
   static override contradictions = [contradictions]
-  static override goClient: GoClient = {times: ['deliver', 'pause']}
+  static override goClient: GoCompatibility = {times: ['deliver', 'pause']}
 
   async run() {
     const {args, flags, raw} = await this.parse(ConsumerCopy)

@@ -1,6 +1,6 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, examples, withGroups} from '#core/flags/flags.ts'
+import {countFlag, examples, withGroups} from '#core/flags/flags.ts'
 import {describeMissingConsumers, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
@@ -21,12 +21,12 @@ export default class ConsumerFind extends NatsCommand {
   static override flags = withGroups(findGroups, {
     all: allStreamsFlag,
     ...findFlags,
-    'api-level': count({
+    'api-level': countFlag({
       summary: 'Only consumers that need at least this level of the JetStream API',
     }),
   })
   static override contradictions = [{pull: ['push']}]
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   async run() {
     const {args, flags} = await this.parse(ConsumerFind)

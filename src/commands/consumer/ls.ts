@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {consumerNames} from '#core/jetstream/api/consumers.ts'
@@ -38,7 +38,7 @@ export default class ConsumerLs extends NatsCommand {
   static override argumentAdvice = {
     invalid: '`nats consumer info STREAM CONSUMER` shows one consumer',
   }
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   /** Names, or objects with --all-streams. With --unhealthy, the objects include `problems`. */
   async run() {

@@ -2,7 +2,7 @@ import {CliError, UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
+import {Args, countFlag, durationFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
 import {
   type ConsumerConfig,
   consumerInfoIfPermitted,
@@ -53,7 +53,7 @@ ${COMMAND_HELP}`
     raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
     ...printFlags,
     wait: durationFlag({summary: 'Maximum random delay before each acknowledgement'}),
-    count: count({default: 1, summary: 'Number of messages to fetch'}),
+    count: countFlag({default: 1, summary: 'Number of messages to fetch'}),
     ...commandFlags,
   })
   static override contradictions = [

@@ -1,11 +1,11 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {pickBoth} from '#core/jetstream/api/consumers.ts'
-import {offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {counted, dateTime, goDuration} from '#core/output/human.ts'
 import {askText} from '#core/output/prompt/ask.ts'
@@ -41,8 +41,8 @@ export default class ConsumerPause extends BulkCommand {
       description: 'Duration (1h) or time to pause until; local time without a zone',
     }),
   }
-  static override flags = {all: offerAll, ...confirmation}
-  static override goClient: GoClient = {times: ['consumer', 'until']}
+  static override flags = {all: pickFromAllFlag, ...confirmationFlags}
+  static override goClient: GoCompatibility = {times: ['consumer', 'until']}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Paused | Paused[]> {

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {allInOrder} from '#core/base/concurrent.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags, type FlagValues} from '#core/flags/flags.ts'
@@ -9,7 +9,7 @@ import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 import {consumerWarnings} from '#core/jetstream/health/consumer.ts'
-import {counted, number, shortList} from '#core/output/human.ts'
+import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {csvAndWatch} from '#core/system-api/flags.ts'
@@ -48,7 +48,7 @@ export default class ConsumerReport extends NatsCommand {
     ...csvAndWatch,
   }
   static override contradictions = [{csv: ['json', 'watch', 'leaders']} as const]
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   /** `problems` only with --unhealthy. */
   async run() {
@@ -96,9 +96,9 @@ async function createReport(
 
   const where = stream ?? counted(streams.length, 'stream')
   const total = found.consumers.length
-  const shown = consumers.length === total ? '' : `${number(consumers.length)} of `
+  const shown = consumers.length === total ? '' : `${formatNumber(consumers.length)} of `
 
-  const title = `Consumer report for ${where} with ${shown}${number(total)} consumers`
+  const title = `Consumer report for ${where} with ${shown}${formatNumber(total)} consumers`
   const messages = new Map(streams.map(({config, state}) => [config.name, state.messages]))
   const text = (): Text => {
     const options = {title, messages, raw, streams: stream === undefined, problems: unhealthy}

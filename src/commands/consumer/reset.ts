@@ -1,7 +1,7 @@
 import {type Integer, minus} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, examples, sequence} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, sequenceFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {pickBoth} from '#core/jetstream/api/consumers.ts'
 import {resetConsumer} from '#core/jetstream/api/destructive/requests.ts'
@@ -28,11 +28,11 @@ export default class ConsumerReset extends NatsCommand {
   static override args = consumerArgs
   static override flags = {
     all: allStreamsFlag,
-    sequence: sequence({summary: 'Stream sequence of the next message to deliver'}),
+    sequence: sequenceFlag({summary: 'Stream sequence of the next message to deliver'}),
     from: positionFlag({
       summary: 'Deliver from this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',
     }),
-    ...confirmation,
+    ...confirmationFlags,
   }
   static override contradictions = [{sequence: ['from']}]
 

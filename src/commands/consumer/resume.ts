@@ -1,5 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
-import {confirmation} from '#core/flags/flags.ts'
+import {confirmationFlags} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
@@ -31,7 +31,7 @@ export default class ConsumerResume extends BulkCommand {
     'nats consumer pause ORDERS DISPATCH 1h -f && nats consumer resume ORDERS DISPATCH -f',
   ]
   static override args = consumersArgs
-  static override flags = {all: allStreamsFlag, ...confirmation}
+  static override flags = {all: allStreamsFlag, ...confirmationFlags}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Resumed | Resumed[]> {

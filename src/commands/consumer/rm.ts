@@ -1,9 +1,9 @@
 import {UsageError} from '#core/base/errors.ts'
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import {ifOnline, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
 import {checkSame, inspectForRemoval, isRemovable} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
@@ -30,7 +30,7 @@ export default class ConsumerRm extends BulkCommand {
     "ORDERS 'TEST_*' OLD --dry-run",
   )
   static override args = consumersArgs
-  static override flags = {all: offerAll, ...confirmation}
+  static override flags = {all: pickFromAllFlag, ...confirmationFlags}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Removed | Removed[]> {

@@ -1,6 +1,6 @@
 import {PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {emptyIsNone, examples, Flags} from '#core/flags/flags.ts'
+import {emptyMeansNotGiven, examples, Flags} from '#core/flags/flags.ts'
 import {isPush, pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {warnIfDeliveryDeletes} from '#core/jetstream/consume/no-ack.ts'
@@ -28,7 +28,7 @@ export default class ConsumerSub extends NatsCommand<DeliveredRecord> {
     raw: Flags.boolean({char: 'r', summary: 'Print only the bodies, each followed by a newline'}),
     ...printFlags,
     'deliver-group': Flags.string({
-      ...emptyIsNone,
+      ...emptyMeansNotGiven,
       helpValue: 'GROUP',
       summary: "Queue group to join instead of the consumer's own",
     }),

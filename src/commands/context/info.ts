@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NotFoundError} from '#core/base/errors.ts'
 import {contextPath, readContext, selectedContext} from '#core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
@@ -17,7 +17,7 @@ export default class ContextInfo extends ContextCommand {
     name: Args.string({description: 'Context to show (default: the selected one)'}),
   }
   static override flags = {connect: Flags.boolean({summary: 'Connect with the context'})}
-  static override goClient: GoClient = {
+  static override goClient: GoCompatibility = {
     difference: {
       flags: ['json'],
       text: '--json shows passwords and tokens as ***; the file at "path" has them',

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {maskUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts, selectedContext} from '#core/connection/context-store/store.ts'
@@ -22,7 +22,7 @@ export default class ContextLs extends ContextBaseCommand {
       hidden: true,
     }),
   }
-  static override goClient: GoClient = {
+  static override goClient: GoCompatibility = {
     difference: {
       flags: ['json'],
       text: '--json shows passwords and tokens as ***; the file at "path" has them',

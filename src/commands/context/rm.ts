@@ -1,6 +1,6 @@
 import {contextExists, notFound, selectedContext} from '#core/connection/context-store/store.ts'
 import {removeContext} from '#core/connection/context-store/write.ts'
-import {Args, confirmation, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
 import {ContextCommand, pickContext} from '#topics/context/command.ts'
 
 export default class ContextRm extends ContextCommand {
@@ -13,7 +13,11 @@ export default class ContextRm extends ContextCommand {
   static override args = {
     name: Args.string({description: 'Context to remove (default: choose from a list)'}),
   }
-  static override flags = {...confirmation, force: forceOverrideFlag('Skip the confirmation'), yes}
+  static override flags = {
+    ...confirmationFlags,
+    force: forceOverrideFlag('Skip the confirmation'),
+    yes,
+  }
 
   async run() {
     const {args, flags} = await this.parse(ContextRm)

@@ -8,7 +8,11 @@ import {SILENT} from '#core/output/reporter.ts'
 import {HELD_STREAM} from '#topics/dead-letters/held.ts'
 import {countEach, stoppedAfter} from '#topics/dead-letters/problems.ts'
 import {checkAgain, GRACE_MS} from '#topics/dead-letters/remove.ts'
-import {type Missing, type Original, readOriginals} from '#topics/dead-letters/replay/originals.ts'
+import {
+  type Missing,
+  type OriginalMessage,
+  readOriginals,
+} from '#topics/dead-letters/replay/originals.ts'
 import {
   checkAsConfirmed,
   listDeleted,
@@ -171,7 +175,7 @@ Nothing is published if a stream would drop a copy, or delete unprocessed messag
   private async planAgain(
     api: JetStreamApi,
     confirmed: Plan,
-    originals: Original[],
+    originals: OriginalMessage[],
     selected: Selected,
     to?: string,
   ) {

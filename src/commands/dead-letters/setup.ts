@@ -1,11 +1,17 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, durationLimit, examples, sizeLimit, withFallbacks} from '#core/flags/flags.ts'
+import {
+  countFlag,
+  durationLimit,
+  examples,
+  sizeLimit,
+  withDefaultsInHelp,
+} from '#core/flags/flags.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
 import {listUnsetFields} from '#core/jetstream/change/wanted.ts'
-import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import {deadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
 import {
   CONSUMER_ADVISORIES,
@@ -29,13 +35,13 @@ export default class DeadLettersSetup extends NatsCommand {
 
 Any other stream with the same subjects works as well, for example one in a file for \`nats apply\`. If there is one, nothing is changed. It is an error if that stream would lose dead letters, for example with interest retention.`
   static override examples = examples('', '--max-age 90d --max-bytes 1GiB')
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       'max-age': durationLimit({summary: 'Maximum age of dead letters'}),
       'max-bytes': sizeLimit(-1)({
         summary: 'Maximum size; the oldest dead letters are deleted first',
       }),
-      replicas: count({summary: 'Number of replicas'}),
+      replicas: countFlag({summary: 'Number of replicas'}),
     },
     {
       'max-age': '30d',
@@ -74,7 +80,7 @@ Any other stream with the same subjects works as well, for example one in a file
 
     const hasClusterName = !api.isForeign && Boolean(api.connection.info?.cluster)
     const config = {
-      ...newStream(DEFAULT_STORE),
+      ...defaultStreamConfig(DEFAULT_STORE),
       description: 'Messages that consumers gave up on',
       subjects: DEAD_LETTER_SUBJECTS,
       max_age: flags['max-age'] ?? MONTH,

@@ -1,14 +1,14 @@
 import {existsSync} from 'node:fs'
 import {LineCounter, stringify} from 'yaml'
 import {CliError} from '#core/base/errors.ts'
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {parseYaml} from '#core/documents/yaml.ts'
 import {Args, countArg, examples} from '#core/flags/flags.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {editText} from '#core/output/programs.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {
   type ErrorCode,
   entryFaults,
@@ -40,7 +40,7 @@ export default class ErrorsEdit extends NatsCommand {
     const exists = existsSync(args.file)
     const errors = exists ? readErrorCodes(args.file) : []
     const numbers = errors.map(({error_code}) => error_code)
-    const number = args.code ?? largest(numbers, 9999) + 1
+    const number = args.code ?? maxOfList(numbers, 9999) + 1
     const present = errors.findIndex(({error_code}) => error_code === number)
     const index = present < 0 ? errors.length : present
     const known =
@@ -98,7 +98,7 @@ function errorFromYaml(text: string, others: ErrorCode[]): ErrorCode {
   const fields: unknown = document.toJS()
   if (!isObject(fields)) throw new CliError('fields must have the form NAME: VALUE')
 
-  const error = conform(fields as ErrorCode, NO_ERROR)
+  const error = fitToModel(fields as ErrorCode, NO_ERROR)
   const faults = entryFaults([...others, error]).at(-1)!
   if (faults.length > 0) throw new CliError(faults.join(', '))
   return error

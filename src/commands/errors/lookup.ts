@@ -1,5 +1,5 @@
 import {NotFoundError} from '#core/base/errors.ts'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
@@ -28,7 +28,7 @@ export default class ErrorsLookup extends NatsCommand {
     )
 
     if (!error) {
-      const near = nearest(
+      const near = findSimilarWord(
         args.code,
         errors.map(({constant}) => constant),
       )

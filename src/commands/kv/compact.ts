@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, durationFlag, examples, withFallbacks} from '#core/flags/flags.ts'
+import {confirmationFlags, durationFlag, examples, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {counted} from '#core/output/human.ts'
@@ -17,8 +17,8 @@ export default class KvCompact extends NatsCommand {
   static override examples = examples('CONFIG --force')
   static override args = {bucket: bucketArg}
   static override flags = {
-    ...confirmation,
-    ...withFallbacks(
+    ...confirmationFlags,
+    ...withDefaultsInHelp(
       {
         'older-than': durationFlag({
           summary: 'Also remove delete markers older than this; 0s removes all',

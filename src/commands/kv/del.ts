@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, sequence} from '#core/flags/flags.ts'
+import {Args, examples, sequenceFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
@@ -29,7 +29,9 @@ export default class KvDel extends NatsCommand {
   }
   static override flags = {
     ...removalFlags('KEY'),
-    revision: sequence({summary: 'Delete the key only at this revision; otherwise exit with 8'}),
+    revision: sequenceFlag({
+      summary: 'Delete the key only at this revision; otherwise exit with 8',
+    }),
   }
 
   /** `revision` is that of the delete marker. Also printed with exit code 8: it is then the existing one. */

@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {checkBucket} from '#core/jetstream/bucket/kind.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import {type DiffCounts, diffBuckets, type KeyDifference} from '#topics/kv/diff.ts'
 import {checkPattern, patternsArg} from '#topics/kv/entry.ts'
@@ -68,6 +68,6 @@ function summary(
   first: string,
   second: string,
 ): string {
-  const only = `${number(only_first)} only in ${first}, ${number(only_second)} only in ${second}`
-  return `${counted(equal, 'key')} the same, ${number(value)} with other values, ${only}`
+  const only = `${formatNumber(only_first)} only in ${first}, ${formatNumber(only_second)} only in ${second}`
+  return `${counted(equal, 'key')} the same, ${formatNumber(value)} with other values, ${only}`
 }

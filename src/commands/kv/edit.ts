@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {confirmation, examples, withGroups} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, withGroups} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
 import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
@@ -25,7 +25,7 @@ export default class KvEdit extends BucketEditCommand {
   static override commonFlags = ['history', 'ttl', 'max-bucket-size', 'replicas', 'dry-run']
   static override flags = withFieldNames(
     BUCKET_FIELDS,
-    withGroups(kvGroups, {...editFlags, ...confirmation}),
+    withGroups(kvGroups, {...editFlags, ...confirmationFlags}),
   )
   static override takesPrintedValues = true
 

@@ -2,7 +2,7 @@ import {UsageError} from '#core/base/errors.ts'
 import {PRINT_CONTRADICTIONS, printEntryFlags} from '#core/codecs/flags.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, sequence} from '#core/flags/flags.ts'
+import {examples, Flags, sequenceFlag} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {hasWildcard} from '#core/message/subject.ts'
@@ -25,7 +25,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
   static override args = {bucket: bucketArg, key: patternArg}
   static override commonFlags = ['raw', 'revision', 'decode', 'json']
   static override flags = {
-    revision: sequence({helpValue: 'REVISION', summary: 'Revision to get; 0 for the newest'}),
+    revision: sequenceFlag({helpValue: 'REVISION', summary: 'Revision to get; 0 for the newest'}),
     raw: Flags.boolean({summary: 'Print only the value'}),
     ...printEntryFlags,
   }

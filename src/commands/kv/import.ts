@@ -4,13 +4,13 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {minus, plus} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, Flags} from '#core/flags/flags.ts'
+import {Args, countFlag, Flags} from '#core/flags/flags.ts'
 import {isLoss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {openStdin} from '#core/message/stdin.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {ImportCheck} from '#topics/kv/check.ts'
 import {BucketImport} from '#topics/kv/import.ts'
 import {checkEntries, countedEntries} from '#topics/kv/record.ts'
@@ -35,7 +35,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
     'skip-existing': Flags.boolean({
       summary: 'Skip keys that have a value, unless this import has stored it',
     }),
-    'from-line': count({default: 1, helpValue: 'LINE', summary: 'Start at this line'}),
+    'from-line': countFlag({default: 1, helpValue: 'LINE', summary: 'Start at this line'}),
     'dry-run': Flags.boolean({summary: 'Check every line without storing anything'}),
   }
 
@@ -73,7 +73,7 @@ If the import stops early, it reports the line to continue from (--from-line).`
     }).importAll(openInput)
 
     const skipped =
-      result.skipped > 0 ? `, skipped ${number(result.skipped)} that have a value` : ''
+      result.skipped > 0 ? `, skipped ${formatNumber(result.skipped)} that have a value` : ''
     this.log(`Stored ${countedEntries(result.stored)} in ${name}${skipped}`)
     await this.reportReplaced(bucket, result.stored)
     return result

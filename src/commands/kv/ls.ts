@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {listedBucketArg} from '#core/jetstream/bucket/flags.ts'
@@ -30,7 +30,7 @@ export default class KvLs extends NatsCommand<EntryRecord> {
     verbose: Flags.boolean({char: 'v', summary: 'Show the time and revision of each key'}),
     'display-value': Flags.boolean({summary: 'Show values too; needs --verbose or --json'}),
   }
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   /**
    * Without a bucket it prints the buckets, with `--names` only their names. `--display-value` adds

@@ -1,7 +1,7 @@
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {LossFlags} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
@@ -21,7 +21,7 @@ export default class KvPurge extends NatsCommand {
     'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers. Mirrors and buckets with this source then keep the values, and a mirror can answer gets for this bucket. If there are such copies, purge single keys instead. That also removes a key from those buckets if it is no longer found in this one.\n\nA copy that is a plain stream keeps the values in both cases. Find their subjects with `nats stream subjects COPY`, and remove them with `nats stream purge COPY --subject SUBJECT`. That works for the streams of buckets too.'
   static override examples = examples('CONFIG app.theme --force', 'CONFIG "app.>" --force')
   static override args = {bucket: bucketArg, key: patternArg}
-  static override flags = {...confirmation, ttl: ttl('Let the marker expire')}
+  static override flags = {...confirmationFlags, ttl: ttl('Let the marker expire')}
 
   /** `revision` is that of the delete marker. */
   async run() {

@@ -1,6 +1,6 @@
 import {PRINT_CONTRADICTIONS, printEntryFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, sequence, withFallbacks} from '#core/flags/flags.ts'
+import {examples, Flags, sequenceFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {ChangeWriter} from '#core/jetstream/read/output.ts'
@@ -26,14 +26,14 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
   )
   static override args = {bucket: bucketArg, key: patternsArg}
   static override commonFlags = ['history', 'updates', 'deletes', 'revision', 'json']
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       history: Flags.boolean({
         summary: 'Show all stored revisions first, not only the newest values',
       }),
       deletes: Flags.boolean({allowNo: true, summary: 'Show deleted keys'}),
       updates: Flags.boolean({summary: 'Show only new changes'}),
-      revision: sequence({helpValue: 'REVISION', summary: 'Start at this revision'}),
+      revision: sequenceFlag({helpValue: 'REVISION', summary: 'Start at this revision'}),
       ...printEntryFlags,
     },
     {deletes: 'true'},

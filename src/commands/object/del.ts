@@ -3,12 +3,12 @@ import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {
   Args,
-  type confirmation,
+  type confirmationFlags,
   durationFlag,
   examples,
   Flags,
   type FlagValues,
-  withFallbacks,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {
@@ -60,7 +60,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     ...removalFlags('FILE'),
     markers: Flags.boolean({summary: 'Remove only the markers of deleted objects'}),
     orphans: Flags.boolean({summary: 'Remove only the chunks of interrupted uploads'}),
-    ...withFallbacks(
+    ...withDefaultsInHelp(
       {
         'older-than': durationFlag({
           summary: 'With --orphans: only uploads without a new chunk for this time',
@@ -113,7 +113,11 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return `Delete bucket ${bucket} and all its files${count}?`
   }
 
-  private async removeOne(bucket: string, name: string, flags: FlagValues<typeof confirmation>) {
+  private async removeOne(
+    bucket: string,
+    name: string,
+    flags: FlagValues<typeof confirmationFlags>,
+  ) {
     const api = await this.jetstream()
     const before = await findMeta(api, bucket, name)
     const effect = `remove ${bucket} > ${name}`
@@ -132,7 +136,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, name, revision, deleted: true}
   }
 
-  private async removeMarkers(bucket: string, flags: FlagValues<typeof confirmation>) {
+  private async removeMarkers(bucket: string, flags: FlagValues<typeof confirmationFlags>) {
     const api = await this.jetstream()
     const {deleted} = await readContents(api, bucket, this.reporter)
     const effect = `remove ${counted(deleted.length, 'marker')} of bucket ${bucket}`
@@ -148,7 +152,11 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return {bucket, markers: removed}
   }
 
-  private async removeOrphans(bucket: string, flags: FlagValues<typeof confirmation>, age: number) {
+  private async removeOrphans(
+    bucket: string,
+    flags: FlagValues<typeof confirmationFlags>,
+    age: number,
+  ) {
     const api = await this.jetstream()
     const {contents, orphans, now} = await findOrphanedChunks(api, bucket, this.reporter)
     refuseBroken(bucket, contents, undefined)

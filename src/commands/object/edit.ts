@@ -1,4 +1,4 @@
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'
 import {BUCKET_FIELDS} from '#core/jetstream/bucket/fields.ts'
@@ -16,7 +16,7 @@ export default class ObjectEdit extends BucketEditCommand {
     'Only the given settings change. If that deletes objects, it reports that, and asks on a terminal.'
   static override examples = examples('FILES --ttl 90d --description "Reports"')
   static override args = {bucket: bucketArg}
-  static override flags = withFieldNames(BUCKET_FIELDS, {...bucketFlags, ...confirmation})
+  static override flags = withFieldNames(BUCKET_FIELDS, {...bucketFlags, ...confirmationFlags})
   static override takesPrintedValues = true
 
   async run(): Promise<({bucket: string} & StreamInfo) | (EditPreview & {dry_run: true})> {

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {listedBucketArg} from '#core/jetstream/bucket/flags.ts'
@@ -15,7 +15,7 @@ export default class ObjectLs extends NatsCommand {
   static override examples = examples('', 'FILES --names')
   static override args = {bucket: listedBucketArg}
   static override flags = {names: Flags.boolean({char: 'n', summary: 'Print only names'})}
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   async run() {
     const {args, flags} = await this.parse(ObjectLs)

@@ -8,9 +8,9 @@ import {
   force,
   header,
   metadataMap,
-  optionalTextFlag,
   repeatable,
   textFlag,
+  textOrNoneFlag,
 } from '#core/flags/flags.ts'
 import type {LossPlan} from '#core/jetstream/api/destructive/announcement.ts'
 import {bucketArg, progress} from '#core/jetstream/bucket/flags.ts'
@@ -43,7 +43,7 @@ An existing object is replaced atomically. If two uploads use one name at the sa
   }
   static override flags = {
     name: textFlag('NAME', 'Name of the object; required for stdin'),
-    description: optionalTextFlag('TEXT', 'Description of the object'),
+    description: textOrNoneFlag('TEXT', 'Description of the object'),
     header,
     metadata: repeatable('KEY=VALUE', 'Metadata of the object'),
     'chunk-size': bytesFlag({summary: 'Chunk size (default 128k)'}),

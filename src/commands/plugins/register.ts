@@ -2,8 +2,8 @@ import {existsSync} from 'node:fs'
 import {CliError, ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
-import {writeOwnFile} from '#core/os/files.ts'
+import {Args, examples, Flags, textOrNoneFlag} from '#core/flags/flags.ts'
+import {writePrivateFile} from '#core/os/files.ts'
 import {findProgram, pluginNameFault, registrationFile} from '#topics/plugins/find.ts'
 
 export default class PluginsRegister extends NatsCommand {
@@ -25,7 +25,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
     }),
   }
   static override flags = {
-    summary: optionalTextFlag('TEXT', 'Summary for nats --help'),
+    summary: textOrNoneFlag('TEXT', 'Summary for nats --help'),
     force: Flags.boolean({summary: 'Replace a plugin of the same name'}),
   }
 
@@ -46,7 +46,7 @@ Arguments are passed through unchanged, and nats returns the program's exit code
       })
     }
 
-    writeOwnFile(
+    writePrivateFile(
       registrationFile(name),
       `${JSON.stringify({command, summary: flags.summary}, null, 2)}\n`,
     )

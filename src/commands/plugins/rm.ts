@@ -3,7 +3,7 @@ import {NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import {allPlugins, registrationFile} from '#topics/plugins/find.ts'
 
 export default class PluginsRm extends NatsCommand {
@@ -12,7 +12,7 @@ export default class PluginsRm extends NatsCommand {
   static override description = 'The program itself is kept.'
   static override examples = examples('old --force')
   static override args = {name: Args.string({required: true, description: 'Name of the plugin'})}
-  static override flags = confirmation
+  static override flags = confirmationFlags
 
   async run() {
     const {args, flags} = await this.parse(PluginsRm)

@@ -3,8 +3,8 @@ import {CliError} from '#core/base/errors.ts'
 import {isObject, toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
-import {Args, examples, Flags, mayBeEmpty, optionalTextFlag} from '#core/flags/flags.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
+import {Args, examples, Flags, mayBeEmpty, textOrNoneFlag} from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {Requester} from '#core/message/requester.ts'
 import {openStdin, readBody} from '#core/message/stdin.ts'
@@ -31,7 +31,7 @@ export default class SchemaRequest extends NatsCommand {
     }),
   }
   static override flags = {
-    schema: optionalTextFlag('TYPE', 'Response type, or its last part'),
+    schema: textOrNoneFlag('TYPE', 'Response type, or its last part'),
     show: Flags.boolean({summary: 'Print the response'}),
   }
 
@@ -52,7 +52,7 @@ export default class SchemaRequest extends NatsCommand {
       {subject, data: Buffer.from(body)},
       options,
     )) {
-      response = parseDocument('the response', decodeText(message.data, 'the response'))
+      response = parseJsonDocument('the response', decodeText(message.data, 'the response'))
     }
 
     const type = flags.schema ?? (isObject(response) ? response.type : undefined)

@@ -1,6 +1,6 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {Args} from '#core/flags/flags.ts'
 import {inputName, readInputText} from '#core/message/stdin.ts'
 import {findType} from '#topics/schema/types.ts'
@@ -20,7 +20,7 @@ export default class SchemaValidate extends NatsCommand {
     schema: Args.string({required: true, description: 'Message type, or its last part'}),
     file: Args.string({required: true, description: 'File with the document; - for stdin'}),
   }
-  static override goClient: GoClient = {successes: ['finding']}
+  static override goClient: GoCompatibility = {successes: ['finding']}
 
   /** Each fault is `/path/to/field: problem`. With exit code 1 the array is not empty. */
   async run() {
@@ -28,7 +28,7 @@ export default class SchemaValidate extends NatsCommand {
     const name = args.file === '-' ? 'stdin' : args.file
     const text = await readInputText(args.file, {signal: this.interrupt})
 
-    const faults = listFaults(parseDocument(inputName(args.file), text), args.schema)
+    const faults = listFaults(parseJsonDocument(inputName(args.file), text), args.schema)
 
     if (faults.length > 0) {
       this.log(renderFaults(name, faults))

@@ -1,4 +1,4 @@
-import {examples, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, textOrNoneFlag} from '#core/flags/flags.ts'
 import {
   checkFlags,
   formatNode,
@@ -45,8 +45,8 @@ export default class ServerConsumerCheck extends ReplicaCheck {
   static override examples = examples('--unsynced', '--stream ORDERS --consumer DISPATCH --csv')
   static override commonFlags = ['stream', 'consumer', 'unsynced', 'health']
   static override flags = {
-    stream: optionalTextFlag('STREAM', 'Only consumers of streams with this name'),
-    consumer: optionalTextFlag('CONSUMER', 'Only consumers with this name'),
+    stream: textOrNoneFlag('STREAM', 'Only consumers of streams with this name'),
+    consumer: textOrNoneFlag('CONSUMER', 'Only consumers with this name'),
     ...checkFlags,
   }
 

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {Exit, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {withSystemLogin} from '#core/connection/login/local-login.ts'
@@ -8,7 +8,7 @@ import {
   hasOwnLogin,
   withLoginOf,
 } from '#core/connection/settings/partner.ts'
-import {durationFlag, examples, Flags, valueFlag, withFallbacks} from '#core/flags/flags.ts'
+import {durationFlag, examples, Flags, numberFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {createApi} from '#core/jetstream/api/api.ts'
 import {sourceFlags} from '#core/system-api/flags.ts'
 import {LiveServers} from '#core/system-api/live.ts'
@@ -66,7 +66,7 @@ export default class ServerDoctor extends NatsCommand {
       summary: 'Run only this check, and always check that all servers answer (repeatable)',
     }),
     skip: checkNames({summary: 'Skip this check (repeatable)'}),
-    'usage-warn': valueFlag(
+    'usage-warn': numberFlag(
       'PERCENT',
       'a percentage; give a number from 0 to 100',
       readPercentage,
@@ -74,7 +74,7 @@ export default class ServerDoctor extends NatsCommand {
       default: 90,
       summary: 'Warn when this much of a limit is used: storage, connections, accounts or CPU',
     }),
-    ...withFallbacks(
+    ...withDefaultsInHelp(
       {
         'expire-warn': durationFlag({
           summary: 'Warn about certificates that expire within this time',
@@ -84,7 +84,7 @@ export default class ServerDoctor extends NatsCommand {
     ),
     ...sourceFlags,
   }
-  static override goClient: GoClient = {isCheck: true}
+  static override goClient: GoCompatibility = {isCheck: true}
 
   /** The worst findings come first. */
   async run() {

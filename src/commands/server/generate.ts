@@ -9,11 +9,11 @@ import {
   examples,
   Flags,
   force,
+  numberFlag,
   textFlag,
-  valueFlag,
-  withFallbacks,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
-import {writeOwnFile} from '#core/os/files.ts'
+import {writePrivateFile} from '#core/os/files.ts'
 import {askChoice, askText} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {
@@ -26,7 +26,7 @@ import {
 
 const NAMES = Object.keys(templates) as TemplateName[]
 /** Routes and leaf nodes use higher ports. */
-const port = valueFlag('PORT', 'a port for clients; give a number from 1 to 60000', (text) =>
+const port = numberFlag('PORT', 'a port for clients; give a number from 1 to 60000', (text) =>
   /^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= 60_000 ? Number(text) : undefined,
 )
 
@@ -46,7 +46,7 @@ export default class ServerGenerate extends NatsCommand {
   )
   static override args = {target: Args.string({description: 'Output folder, created if missing'})}
   static override commonFlags = ['template', 'list', 'name', 'hosts', 'port']
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       template: Flags.option({options: NAMES})({
         helpValue: 'NAME',
@@ -108,7 +108,7 @@ export default class ServerGenerate extends NatsCommand {
       await this.changes.confirm(`Overwrite ${existing.join(', ')} in ${folder}?`, flags)
     }
 
-    for (const [file, text] of Object.entries(files)) writeOwnFile(join(folder, file), text)
+    for (const [file, text] of Object.entries(files)) writePrivateFile(join(folder, file), text)
 
     this.log(`Wrote to ${folder}: ${Object.keys(files).join(', ')}`)
     this.notice(
@@ -131,7 +131,7 @@ export default class ServerGenerate extends NatsCommand {
   private async findOperator(flags: {operator?: string; force?: boolean}) {
     if (flags.operator !== undefined) return flags.operator
 
-    const {ignoreBroken, operators} = await import('#topics/auth/store/store.ts')
+    const {ignoreBroken, listOperators: operators} = await import('#topics/auth/store/store.ts')
     const {selectedOperator} = await import('#topics/auth/store/select.ts')
     const names = operators(ignoreBroken).map(({name}) => name)
     const usual = names.find((name) => name === selectedOperator()) ?? names[0]

@@ -2,7 +2,7 @@ import {growth, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {
   askOne,
   byNameOrId,
@@ -51,7 +51,7 @@ export default class ServerGraph extends NatsCommand {
       const {data} = await askOne(servers, {kind: 'STATSZ', select: byNameOrId(server)})
       hasAnswered = true
 
-      const {cpu, mem, connections, sent, received, jetstream} = conform(data, STATISTICS)
+      const {cpu, mem, connections, sent, received, jetstream} = fitToModel(data, STATISTICS)
       const {memory, storage, api} = jetstream.stats
 
       // -j sets --json, which a graph does not support.

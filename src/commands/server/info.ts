@@ -2,7 +2,7 @@ import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {Args, examples} from '#core/flags/flags.ts'
-import type {Answer} from '#core/system-api/answer.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
 import {sourceFlags} from '#core/system-api/flags.ts'
 import {
   byNameOrId,
@@ -52,7 +52,7 @@ export default class ServerInfo extends NatsCommand {
   }
 }
 
-function only(answers: Answer[], flag: string): Answer {
+function only(answers: ServerResponse[], flag: string): ServerResponse {
   const [answer, other] = answers
   if (answer && !other) return answer
   const names = answers.map(({server}) => server.name).toSorted()

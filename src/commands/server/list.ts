@@ -1,10 +1,10 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {countArg, examples, Flags} from '#core/flags/flags.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {styled} from '#core/output/sanitize.ts'
-import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
+import type {ServerInfo, ServerResponse} from '#core/system-api/answer.ts'
 import {selected, selection, sourceFlags} from '#core/system-api/flags.ts'
 import {describeUnchecked, requireAllServers} from '#core/system-api/servers.ts'
 import type {Statsz} from '#topics/server/answers.ts'
@@ -45,7 +45,7 @@ export default class ServerList extends NatsCommand {
     ...sourceFlags,
   }
   static override contradictions = [{csv: ['json']}]
-  static override goClient: GoClient = {successes: [ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Partial]}
 
   /** Each server's `STATSZ` response. With `--archive` or `--monitor` it is composed of other responses. */
   async run() {
@@ -54,7 +54,7 @@ export default class ServerList extends NatsCommand {
     const servers = await this.servers(flags)
 
     const found: (ServerRow & {whole?: {server: ServerInfo; statsz: Statsz}})[] = []
-    const read = (answer: Answer) => {
+    const read = (answer: ServerResponse) => {
       const {server, data: statsz} = answer
       found.push({
         ...toServerRow(answer),
@@ -76,7 +76,7 @@ export default class ServerList extends NatsCommand {
 
     const isEverywhere = !flags.host && !flags.cluster && !flags.tags
     if (isEverywhere && expect && active > expect) {
-      this.inform(`${number(active)} servers are active, more than the expected ${expect}`)
+      this.inform(`${formatNumber(active)} servers are active, more than the expected ${expect}`)
     }
 
     for (const warning of describeUnchecked(unchecked)) this.inform(warning)

@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
@@ -7,13 +7,13 @@ import {openStdin, readLines} from '#core/message/stdin.ts'
 import {checkSubject, MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
 import {subjectMapping} from '#core/message/subject-mapping.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {askText} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 
 export default class ServerMappings extends NatsCommand<{subject: string; mapped?: string}> {
   static override aliases = ['server:mapping']
-  static override goClient: GoClient = {successes: ['finding']}
+  static override goClient: GoCompatibility = {successes: ['finding']}
 
   readonly impact = 'reads'
   static override summary = 'Test a subject mapping'
@@ -72,9 +72,12 @@ export default class ServerMappings extends NatsCommand<{subject: string; mapped
 
     if (failed === 0 || shouldAsk('required')) return
     const exitCode = failed < count ? ExitCode.Partial : ExitCode.Failed
-    throw new CliError(`${number(failed)} of ${number(count)} subjects could not be mapped`, {
-      exitCode,
-    })
+    throw new CliError(
+      `${formatNumber(failed)} of ${formatNumber(count)} subjects could not be mapped`,
+      {
+        exitCode,
+      },
+    )
   }
 }
 

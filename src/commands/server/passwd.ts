@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Flags, valueFlag, withFallbacks, withVariable} from '#core/flags/flags.ts'
+import {Flags, numberFlag, withDefaultsInHelp, withVariable} from '#core/flags/flags.ts'
 import {askSecret} from '#core/output/prompt/ask.ts'
 import {
   findPasswordProblem,
@@ -10,7 +10,7 @@ import {
 } from '#topics/server/password.ts'
 
 const DEFAULT_COST = 11
-const cost = valueFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>
+const cost = numberFlag('COST', 'a bcrypt cost; give a number from 4 to 31', (text) =>
   /^\d+$/.test(text) && Number(text) >= 4 && Number(text) <= 31 ? Number(text) : undefined,
 )
 
@@ -26,7 +26,7 @@ export default class ServerPasswd extends NatsCommand {
     'nats server passwd --generate',
     'echo "correct horse battery" | nats server passwd --pass -',
   ]
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       pass: withVariable(
         'PASSWORD',

@@ -1,16 +1,16 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, countArg, examples, Flags} from '#core/flags/flags.ts'
+import {countArg, countFlag, examples, Flags} from '#core/flags/flags.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {duration, goDuration} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {plot} from '#core/output/live/plot.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {columns, rows} from '#core/output/terminal.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
 import {collectAnswers, NoSystemAccountError, requireAllServers} from '#core/system-api/servers.ts'
 
 const ROUND_MS = 1000
@@ -26,11 +26,11 @@ export default class ServerPing extends NatsCommand {
     expect: countArg({description: 'Expected number of servers; fewer are an error (exit code 9)'}),
   }
   static override flags = {
-    count: count({default: 1, summary: 'Number of pings'}),
+    count: countFlag({default: 1, summary: 'Number of pings'}),
     graph: Flags.boolean({summary: 'Plot the round trip times'}),
     id: Flags.boolean({summary: 'Show server ids'}),
   }
-  static override goClient: GoClient = {successes: [ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Partial]}
 
   /** Times are in nanoseconds. */
   async run() {
@@ -128,7 +128,7 @@ type Pinged = {
   rtts: number[]
 }
 
-function addRound(known: Map<string, Pinged>, answers: Answer[]): void {
+function addRound(known: Map<string, Pinged>, answers: ServerResponse[]): void {
   for (const {server, rtt} of answers) {
     const {name, id, cluster} = server
     const pinged = known.get(id) ?? {name, id, cluster, sent: 0, rtts: []}

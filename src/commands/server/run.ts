@@ -2,9 +2,9 @@ import {once} from 'node:events'
 import {mkdtemp, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
-import {examples, port, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {examples, port, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Operator} from '#topics/auth/store/store.ts'
 import {checkContexts, type SavedContexts, saveContexts} from '#topics/server-run/contexts.ts'
@@ -50,7 +50,7 @@ export default class ServerRun extends LaunchCommand<
     '--apply nats.yaml',
   )
   static override commonFlags = ['jetstream', 'port', 'cluster', 'store-dir', 'config', 'install']
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       port: port({
         summary: 'Port for clients, 0 for a free one; in a cluster, that of the first server',
@@ -67,7 +67,7 @@ export default class ServerRun extends LaunchCommand<
     {operator: ['config', 'context'] as const},
     {'no-restart': ['restart-delay'] as const},
   ]
-  static override goClient: GoClient = {drains: true}
+  static override goClient: GoCompatibility = {drains: true}
 
   /** Printed once clients can connect. */
   async run() {

@@ -1,4 +1,4 @@
-import {examples, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, textOrNoneFlag} from '#core/flags/flags.ts'
 import {checkFlags, formatNode, formatPeers, ReplicaCheck} from '#topics/server/replica-check.ts'
 import {streamReplicas} from '#topics/server/replicas.ts'
 
@@ -21,7 +21,7 @@ export default class ServerStreamCheck extends ReplicaCheck {
   static override examples = examples('--unsynced', '--stream ORDERS --csv')
   static override commonFlags = ['stream', 'unsynced', 'health']
   static override flags = {
-    stream: optionalTextFlag('STREAM', 'Only streams with this name'),
+    stream: textOrNoneFlag('STREAM', 'Only streams with this name'),
     ...checkFlags,
   }
 

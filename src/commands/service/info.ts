@@ -1,6 +1,6 @@
 import {allInOrder} from '#core/base/concurrent.ts'
 import {NatsCommand} from '#core/command.ts'
-import {emptyIsNone, examples, Flags} from '#core/flags/flags.ts'
+import {emptyMeansNotGiven, examples, Flags} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {findMinWait} from '#core/message/requester.ts'
 import {
@@ -22,7 +22,7 @@ export default class ServiceInfo extends NatsCommand {
   static override flags = {
     ...instanceFlags,
     endpoint: Flags.string({
-      ...emptyIsNone,
+      ...emptyMeansNotGiven,
       char: 'e',
       helpValue: 'PATTERN',
       summary: 'Only endpoints whose names match this regular expression',

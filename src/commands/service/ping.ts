@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
@@ -14,7 +14,7 @@ export default class ServicePing extends NatsCommand {
   static override summary = 'Ping service instances'
   static override examples = examples('', 'orders')
   static override args = {service: Args.string({description: 'Only the instances of this service'})}
-  static override goClient: GoClient = {successes: [ExitCode.NotFound]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.NotFound]}
 
   /** `rtt` is in nanoseconds. */
   async run() {

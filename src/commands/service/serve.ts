@@ -6,8 +6,8 @@ import {
   Flags,
   header,
   mayBeEmpty,
-  optionalTextFlag,
-  withFallback,
+  textOrNoneFlag,
+  withDefaultInHelp,
 } from '#core/flags/flags.ts'
 import {warnOfFileBody} from '#core/message/body-notes.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
@@ -43,13 +43,13 @@ Instances with the same name share the requests. Headers of the reply identify t
       default: ['echo'],
       summary: 'Name of an endpoint (repeatable)',
     }),
-    echo: withFallback(
+    echo: withDefaultInHelp(
       'without a body and --command',
       Flags.boolean({
         summary: 'Reply with the body and headers of the request',
       }),
     ),
-    command: optionalTextFlag('COMMAND', 'Reply with the output of this command'),
+    command: textOrNoneFlag('COMMAND', 'Reply with the output of this command'),
     sleep: durationFlag({helpValue: 'MAX', summary: 'Maximum random delay before each reply'}),
     header,
     ...encodeFlags,

@@ -1,6 +1,6 @@
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, examples, Flags, withGroups} from '#core/flags/flags.ts'
+import {Args, countFlag, examples, Flags, withGroups} from '#core/flags/flags.ts'
 import {writeMessages} from '#core/jetstream/read/output.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {openSource} from '#topics/backup/stream-or-backup.ts'
@@ -36,7 +36,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
   static override commonFlags = ['subject', 'from', 'last', 'follow', 'raw']
   static override flags = withGroups(messageGroups, {
     ...rangeFlags,
-    limit: count({summary: 'Stop after this many messages'}),
+    limit: countFlag({summary: 'Stop after this many messages'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     ...printFlags,
     expression,

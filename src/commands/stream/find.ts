@@ -1,6 +1,6 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, examples, Flags, ignoredAll, withGroups} from '#core/flags/flags.ts'
+import {countFlag, examples, Flags, ignoredAll, withGroups} from '#core/flags/flags.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {styled} from '#core/output/sanitize.ts'
 import {findFlags, findGroups, findStreams} from '#topics/stream/find.ts'
@@ -20,10 +20,12 @@ export default class StreamFind extends NatsCommand {
   static override flags = withGroups(findGroups, {
     all: ignoredAll,
     ...findFlags,
-    'api-level': count({summary: 'Only streams that require at least this JetStream API level'}),
+    'api-level': countFlag({
+      summary: 'Only streams that require at least this JetStream API level',
+    }),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   })
-  static override goClient: GoClient = {
+  static override goClient: GoCompatibility = {
     successes: ['incomplete list'],
     difference: {flags: ['invert', 'expression'], text: '--invert also inverts --expression'},
   }

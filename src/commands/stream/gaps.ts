@@ -4,10 +4,10 @@ import {examples, Flags, force} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {canListDeleted, mayCrossLeaf} from '#core/jetstream/api/response-size.ts'
-import {toSequenceRange, waitForLeader} from '#core/jetstream/api/stream-state.ts'
+import {toStreamSummary, waitForLeader} from '#core/jetstream/api/stream-state.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import {styled} from '#core/output/sanitize.ts'
@@ -41,20 +41,20 @@ export default class StreamGaps extends NatsCommand {
     const {num_deleted: deleted = 0, last_seq: last} = info.state
     if (deleted > MAX_LISTED) {
       this.reporter.warnUnlessJson(
-        `finding the gaps requires reading all ${number(info.state.messages)} messages of ${stream}`,
+        `finding the gaps requires reading all ${formatNumber(info.state.messages)} messages of ${stream}`,
       )
       await this.changes.confirm(`Really read all of Stream ${stream}?`, flags)
     }
 
     const isTooLarge =
-      mayCrossLeaf(api, toSequenceRange(info)) && !canListDeleted(api, deleted, last)
+      mayCrossLeaf(api, toStreamSummary(info)) && !canListDeleted(api, deleted, last)
     const gaps =
       deleted > MAX_LISTED || isTooLarge
         ? await this.readGaps(api, info, flags.progress)
         : await listGaps(api, info)
 
     const title = `${counted(gaps.length, 'gap')} found in Stream ${stream}`
-    const rows = () => gaps.map((gap) => gap.map((sequence) => number(sequence)))
+    const rows = () => gaps.map((gap) => gap.map((sequence) => formatNumber(sequence)))
     if (gaps.length === 0) this.log(`No deleted messages in ${stream}`)
     else this.log(() => styled`${renderTable(title, ['First Message', 'Last Message'], rows())}\n`)
     return gaps

@@ -1,7 +1,7 @@
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {decodeFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, optionalTextFlag, sequenceArg, textFlag} from '#core/flags/flags.ts'
+import {Args, examples, Flags, sequenceArg, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {allStreamsFlag, askSequence, pickStream} from '#core/jetstream/api/pick.ts'
 import {getAvailableMessage} from '#core/jetstream/read/get.ts'
@@ -29,7 +29,7 @@ export default class StreamGet extends NatsCommand {
       char: 'S',
     }),
     raw: Flags.boolean({summary: 'Print only the body, without a newline'}),
-    translate: optionalTextFlag('COMMAND', 'Command that converts the body, run without a shell'),
+    translate: textOrNoneFlag('COMMAND', 'Command that converts the body, run without a shell'),
     ...decodeFlags,
   }
   static override contradictions = [{translate: ['decode', 'schema'], raw: ['json']} as const]

@@ -1,7 +1,7 @@
 import {CliError, MissingArgument, UsageError} from '#core/base/errors.ts'
 import {expression, PRINT_CONTRADICTIONS, printFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
+import {Args, countFlag, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
 import {writeMessages} from '#core/jetstream/read/output.ts'
 import type {Message} from '#core/message/headers.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
@@ -63,11 +63,11 @@ The exit code is 1 if nothing matches.`
     'fixed-strings': Flags.boolean({char: 'F', summary: 'Treat the pattern as plain text'}),
     'ignore-case': Flags.boolean({char: 'i', summary: 'Ignore case'}),
     'invert-match': Flags.boolean({char: 'v', summary: 'Select messages that do not match'}),
-    'before-context': count({char: 'B', summary: 'Show this many messages before each match'}),
-    'after-context': count({char: 'A', summary: 'Show this many messages after each match'}),
-    around: count({char: 'C', summary: 'Show this many messages before and after each match'}),
+    'before-context': countFlag({char: 'B', summary: 'Show this many messages before each match'}),
+    'after-context': countFlag({char: 'A', summary: 'Show this many messages after each match'}),
+    around: countFlag({char: 'C', summary: 'Show this many messages before and after each match'}),
     count: Flags.boolean({char: 'c', summary: 'Print only the number of matches'}),
-    limit: count({char: 'm', summary: 'Stop after this many matches'}),
+    limit: countFlag({char: 'm', summary: 'Stop after this many matches'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
     ...printFlags,
     expression,

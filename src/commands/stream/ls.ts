@@ -1,6 +1,6 @@
-import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, Flags, textOrNoneFlag} from '#core/flags/flags.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {checkComplete, describeMissing} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag} from '#core/jetstream/api/pick.ts'
@@ -17,11 +17,11 @@ export default class StreamLs extends NatsCommand {
   static override examples = examples('', '--names --subject orders.new')
   static override flags = {
     all: allStreamsFlag,
-    subject: optionalTextFlag('SUBJECT', 'Only streams that store this subject'),
+    subject: textOrNoneFlag('SUBJECT', 'Only streams that store this subject'),
     names: Flags.boolean({char: 'n', summary: 'Print only stream names'}),
   }
   static override argumentAdvice = {invalid: '`nats stream info STREAM` shows one stream'}
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   async run() {
     const {flags} = await this.parse(StreamLs)

@@ -1,7 +1,13 @@
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {confirmation, examples, type FlagValues, sequence, textFlag} from '#core/flags/flags.ts'
+import {
+  confirmationFlags,
+  examples,
+  type FlagValues,
+  sequenceFlag,
+  textFlag,
+} from '#core/flags/flags.ts'
 import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
@@ -48,13 +54,13 @@ export default class StreamPurge extends BulkCommand {
   static override args = {stream: streamsArg}
   static override flags = {
     all: matchAll,
-    ...confirmation,
+    ...confirmationFlags,
     subject: textFlag('SUBJECT', 'Delete only messages on this subject (wildcards allowed)'),
-    seq: sequence({summary: 'Delete messages below this sequence'}),
+    seq: sequenceFlag({summary: 'Delete messages below this sequence'}),
     before: positionFlag({
       summary: 'Delete messages before this sequence or time: 2026-11-21T21:16:59Z, 2h (ago)',
     }),
-    keep: sequence({helpValue: 'MESSAGES', summary: 'Keep this many of the newest messages'}),
+    keep: sequenceFlag({helpValue: 'MESSAGES', summary: 'Keep this many of the newest messages'}),
   }
   static override contradictions = [{seq: ['keep', 'before'], before: ['keep']}]
   static override argumentAdvice = {invalid: 'give a subject with --subject'}

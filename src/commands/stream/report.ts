@@ -1,6 +1,6 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, type FlagValues, optionalTextFlag, textFlag} from '#core/flags/flags.ts'
+import {examples, Flags, type FlagValues, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
@@ -35,8 +35,8 @@ export default class StreamReport extends NatsCommand {
       default: true,
       summary: 'Include the streams of key-value buckets and object stores',
     }),
-    subject: optionalTextFlag('SUBJECT', 'Only streams that store this subject'),
-    cluster: optionalTextFlag('NAME', 'Only streams in this cluster'),
+    subject: textOrNoneFlag('SUBJECT', 'Only streams that store this subject'),
+    cluster: textOrNoneFlag('NAME', 'Only streams in this cluster'),
     consumers: Flags.boolean({char: 'o', summary: 'Sort by number of consumers'}),
     messages: Flags.boolean({char: 'm', summary: 'Sort by number of messages'}),
     name: Flags.boolean({char: 'n', summary: 'Sort by name'}),
@@ -47,7 +47,7 @@ export default class StreamReport extends NatsCommand {
     ...csvAndWatch,
   }
   static override contradictions = [{csv: ['json', 'watch', 'leaders'], watch: ['dot']} as const]
-  static override goClient: GoClient = {successes: ['incomplete list']}
+  static override goClient: GoCompatibility = {successes: ['incomplete list']}
 
   async run() {
     const {flags} = await this.parse(StreamReport)

@@ -2,7 +2,7 @@ import {mapConcurrently} from '#core/base/concurrent.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
@@ -37,7 +37,7 @@ export default class StreamRm extends BulkCommand {
   static override aliases = ['stream:delete', 'stream:del']
   static override examples = examples('ORDERS --force', "'TEST_*' OLD --dry-run")
   static override args = {stream: streamsArg}
-  static override flags = {all: matchAll, ...confirmation}
+  static override flags = {all: matchAll, ...confirmationFlags}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Removed | Removed[]> {

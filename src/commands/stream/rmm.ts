@@ -1,12 +1,12 @@
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, examples, sequenceArg} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, sequenceArg} from '#core/flags/flags.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import {deleteMessage} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {
   askSequence,
-  offerAll,
+  pickFromAllFlag,
   pickOptions,
   pickStream,
   streamArg,
@@ -23,7 +23,7 @@ export default class StreamRmm extends NatsCommand {
     stream: streamArg,
     id: sequenceArg({description: 'Sequence of the message'}),
   }
-  static override flags = {all: offerAll, ...confirmation}
+  static override flags = {all: pickFromAllFlag, ...confirmationFlags}
 
   async run() {
     const {args, flags} = await this.parse(StreamRmm)

@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, force} from '#core/flags/flags.ts'
-import {offerAll, pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions, pickStream} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {updateStream} from '#core/jetstream/change/send.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
@@ -10,7 +10,7 @@ export default class StreamSeal extends NatsCommand {
   static override summary = 'Make a stream read-only'
   static override examples = examples('ORDERS --force')
   static override args = {stream: Args.string({required: true, description: 'Name of the stream'})}
-  static override flags = {all: offerAll, force}
+  static override flags = {all: pickFromAllFlag, force}
 
   async run() {
     const {args, flags} = await this.parse(StreamSeal)

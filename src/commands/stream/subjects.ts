@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {styled} from '#core/output/sanitize.ts'
 import {columns} from '#core/output/terminal.ts'
 import {renderSubjects} from '#topics/stream/report.ts'
@@ -39,7 +39,7 @@ export default class StreamSubjects extends NatsCommand {
     )
     if (flags.reverse) subjects.reverse()
 
-    const title = `${number(subjects.length)} Subjects in stream ${stream}`
+    const title = `${formatNumber(subjects.length)} Subjects in stream ${stream}`
 
     const none = `No subjects found matching ${args.filter}`
 

@@ -7,8 +7,8 @@ import {
   durationFlag,
   examples,
   Flags,
-  optionalTextFlag,
-  sequence,
+  sequenceFlag,
+  textOrNoneFlag,
 } from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {allStreamsFlag, pickStream} from '#core/jetstream/api/pick.ts'
@@ -48,11 +48,11 @@ export default class StreamView extends NatsCommand<StoredRecord> {
   static override commonFlags = ['subject', 'since', 'id', 'raw']
   static override flags = {
     all: allStreamsFlag,
-    id: sequence({summary: 'Start at this sequence'}),
+    id: sequenceFlag({summary: 'Start at this sequence'}),
     since: durationFlag({summary: 'Start with messages stored this long ago'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
-    translate: optionalTextFlag('COMMAND', 'Command that converts each body, run without a shell'),
-    subject: optionalTextFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
+    translate: textOrNoneFlag('COMMAND', 'Command that converts each body, run without a shell'),
+    subject: textOrNoneFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
     consumer: consumerFlag,
     ...printFlags,
   }

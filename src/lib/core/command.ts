@@ -1,7 +1,12 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Config, Interfaces} from '@oclif/core'
 import {Command} from '@oclif/core/command'
-import {checkCompatVariable, chooseExitCode, type Ending, type GoClient} from '#core/base/compat.ts'
+import {
+  checkCompatVariable,
+  chooseExitCode,
+  type Ending,
+  type GoCompatibility,
+} from '#core/base/compat.ts'
 import {
   CliError,
   describeError,
@@ -69,7 +74,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   static redundantFlags: readonly RedundantFlags[] = []
 
   /** For NATS_COMPAT=go. */
-  static goClient: GoClient = {}
+  static goClient: GoCompatibility = {}
 
   static argumentAdvice?: ArgumentAdvice
 

@@ -7,7 +7,7 @@ import {temporaryFolder} from '#support/lifetime.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 import {toCsv} from '#topics/bench/report/files.ts'
-import {FIGURES, type FigureName, figure, summarizeFigure} from '#topics/bench/result/figures.ts'
+import {FIGURES, type FigureName, getFigure, summarizeFigure} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const JOBS = {
@@ -72,7 +72,7 @@ const MODES = {
 
 function toAssertions(name: FigureName): string[] {
   const [, least, most] = KNOWN[name]
-  const unit = figure(name).unit === 'latency' ? 'us' : ''
+  const unit = getFigure(name).unit === 'latency' ? 'us' : ''
   return [`${name} >= ${least}${unit}`, `${name} <= ${most}${unit}`]
 }
 
@@ -143,7 +143,7 @@ describe.each(Object.entries(MODES))('with %s', (_, mode) => {
 
     const passed = await compare([
       ...NAMES.filter((name) => name !== 'highest_rate').map(
-        (name) => `${name} >= 0${figure(name).unit === 'latency' ? 'us' : ''}`,
+        (name) => `${name} >= 0${getFigure(name).unit === 'latency' ? 'us' : ''}`,
       ),
       ...toAssertions('backlog'),
     ])

@@ -143,7 +143,7 @@ async function expectAnswered(trial: Trial, link: {url: string}, flags: string) 
 }
 
 test('each kind that sends is tested', () => {
-  const sending = KINDS.filter((kind) => kinds[kind].clients.share === 'split')
+  const sending = KINDS.filter((kind) => kinds[kind].clients.distribution === 'split')
   expect(Object.keys(SENDERS).sort()).toEqual(sending.sort())
 })
 

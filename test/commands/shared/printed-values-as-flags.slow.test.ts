@@ -6,7 +6,7 @@ import {formatNanoseconds} from '#core/base/units.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import type {Field, Fields} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
-import {bytes, number, span} from '#core/output/human.ts'
+import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {commandClasses, parseWith} from '#support/program/classes.ts'
 import {startServer} from '#support/servers/server.ts'
 import {PUSH_ONLY} from '#topics/consumer/config/flags.ts'
@@ -21,13 +21,15 @@ type Sample = {flag: string; printed: string; expected: Json}
 function listValues({kind, unset}: Field): [value: unknown, ...printed: string[]][] {
   const hours = 36 * 3600e9
   if (kind === 'flag') return [[true, 'true']]
-  if (kind === 'duration') return [[hours, String(hours), span(hours), formatNanoseconds(hours)]]
+  if (kind === 'duration') {
+    return [[hours, String(hours), nanoDuration(hours), formatNanoseconds(hours)]]
+  }
   if (typeof kind === 'string') return []
   if ('oneOf' in kind) return kind.oneOf.map((one) => [one, one, formatPolicy(one)])
   if (!('least' in kind)) return []
 
   const size = Math.min(2048, Number(kind.most ?? Infinity))
-  const printed = [String(size), number(size), ...(kind.unit ? [bytes(size)] : [])]
+  const printed = [String(size), formatNumber(size), ...(kind.unit ? [bytes(size)] : [])]
   return unset === -1
     ? [
         [size, ...printed],

@@ -1,6 +1,6 @@
 import {createRequire} from 'node:module'
 import {join} from 'node:path'
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {config} from '#core/flags/oclif-config.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {BUILD, commands, typed} from './build.ts'
@@ -14,13 +14,13 @@ type Declared = {
   summary?: string
   description?: string
   mayBeEmpty?: boolean
-  emptyIsNone?: boolean
+  emptyMeansNotGiven?: boolean
 }
 /** The parts of a command class that tests use. */
 export type CommandClass = {
   id: string
   prototype: object
-  goClient: GoClient
+  goClient: GoCompatibility
   args?: Record<string, Declared>
   flags?: Record<string, Declared>
 }

@@ -1,19 +1,19 @@
 import {examples} from '#core/flags/flags.ts'
-import {bytes, number} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, integers} from '#core/system-api/conform.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields} from '#core/system-api/conform.ts'
 import {type Columns, ReportCommand, rowReport, sum, viewFlags} from '#topics/server/report.ts'
 
-const TRAFFIC = integers('msgs', 'bytes')
+const TRAFFIC = integerFields('msgs', 'bytes')
 const STATISTICS = {
-  ...integers('conns', 'leafnodes', 'num_subscriptions', 'slow_consumers'),
+  ...integerFields('conns', 'leafnodes', 'num_subscriptions', 'slow_consumers'),
   sent: TRAFFIC,
   received: TRAFFIC,
 }
 
 /** The usage of one server. */
-function toRows({server, data}: Answer) {
-  const [{sent, received, ...own} = conform({}, STATISTICS)] = conform(data.account_statz, [
+function toRows({server, data}: ServerResponse) {
+  const [{sent, received, ...own} = fitToModel({}, STATISTICS)] = fitToModel(data.account_statz, [
     STATISTICS,
   ])
   const row = {
@@ -74,7 +74,7 @@ export default class AccountReportStatistics extends ReportCommand {
       rowsOf: toRows,
       order: {...flags, by: 'server', ties: ['cluster']},
       totals: (servers) => ({
-        server: number(servers.length),
+        server: formatNumber(servers.length),
         ...sum(servers, ['connections', 'subscriptions', 'leafnodes', 'sent_bytes', 'sent_msgs']),
         ...sum(servers, ['received_bytes', 'received_msgs', 'slow_consumers']),
       }),

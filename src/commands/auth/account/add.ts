@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {Args, examples, Flags, textFlag, withFallbacks, withGroups} from '#core/flags/flags.ts'
+import {Args, examples, Flags, textFlag, withDefaultsInHelp, withGroups} from '#core/flags/flags.ts'
 import {askText, askYes, describeDefaults} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {
@@ -31,7 +31,7 @@ export default class AuthAccountAdd extends NatsCommand {
       'KEY',
       'Public key of the operator to sign with (default: the first one with a stored seed)',
     ),
-    ...withFallbacks(accountFlags, {
+    ...withDefaultsInHelp(accountFlags, {
       connections: '-1',
       subscriptions: '-1',
       payload: '-1',

@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {setKey} from '#core/base/objects.ts'
-import {confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {describeDifferences} from '#topics/auth/differences.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
@@ -55,7 +55,7 @@ export default class AuthAccountPush extends ResolverCommand {
       summary: 'Show which accounts differ, and push them after confirmation',
     }),
     show: Flags.boolean({summary: 'Print the JWT as well'}),
-    ...confirmation,
+    ...confirmationFlags,
   }
 
   /** With `--all` or `--dry-run`, `differences` and a list of `accounts`; with `--all` also `only_on_servers`. */

@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {joinWithAnd} from '#core/base/text.ts'
-import {Args, confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {describeKeptSeeds, listImporters, removeFolder} from '#topics/auth/change/remove.ts'
 import {ResolverCommand} from '#topics/auth/resolver/command.ts'
@@ -23,7 +23,7 @@ export default class AuthAccountRm extends ResolverCommand {
   static override flags = {
     operator: operatorFlag,
     push: Flags.boolean({summary: 'Remove it from the servers too, and disconnect its clients'}),
-    ...confirmation,
+    ...confirmationFlags,
   }
 
   async run() {

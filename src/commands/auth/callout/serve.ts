@@ -1,6 +1,6 @@
 import type {Msg} from '@nats-io/nats-core'
 import {describeError, UsageError} from '#core/base/errors.ts'
-import {examples, Flags, positiveDuration, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {examples, Flags, positiveDuration, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {splitCommand} from '#core/message/program.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {Backlog} from '#topics/auth/callout/backlog.ts'
@@ -12,7 +12,7 @@ import {CALLOUT_SUBJECT} from '#topics/auth/callout/response.ts'
 import {answer, type Service} from '#topics/auth/callout/service.ts'
 import {readKey} from '#topics/auth/files.ts'
 import {chooseAccount, chooseOperator, findRole, operatorFlag} from '#topics/auth/store/select.ts'
-import {operators} from '#topics/auth/store/store.ts'
+import {listOperators} from '#topics/auth/store/store.ts'
 
 /** By default, a server waits two seconds. */
 const COMMAND_TIMEOUT_MS = 1500
@@ -31,7 +31,7 @@ export default class AuthCalloutServe extends CalloutCommand {
     '--account APP --issuer issuer.nk --command ./dispatch.sh --context ACME',
   )
   static override commonFlags = ['account', 'command', 'allow-all', 'issuer']
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       'allow-all': Flags.boolean({summary: 'Admit every client'}),
       command: textFlag('COMMAND', 'Program that admits or refuses each client'),
@@ -83,7 +83,7 @@ export default class AuthCalloutServe extends CalloutCommand {
 
 async function openIssuer({issuer, operator, account, key}: Keys, reporter: Reporter) {
   if (issuer !== undefined) return createConfigIssuer(await readKey(issuer))
-  if (operators().length === 0) {
+  if (listOperators().length === 0) {
     throw new UsageError('there is no key to sign with', 'give --issuer, or create an operator')
   }
   if (account === undefined) {

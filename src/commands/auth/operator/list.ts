@@ -2,7 +2,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {selectedOperator} from '#topics/auth/store/select.ts'
-import {listAccounts, operators} from '#topics/auth/store/store.ts'
+import {listAccounts, listOperators} from '#topics/auth/store/store.ts'
 import {warnAboutCopies} from '#topics/auth/store/two-stores.ts'
 
 export default class AuthOperatorList extends NatsCommand {
@@ -18,7 +18,7 @@ export default class AuthOperatorList extends NatsCommand {
     const report = ({message}: Error) => void this.inform(message)
 
     const selected = selectedOperator()
-    const result = operators(report).map((operator) => {
+    const result = listOperators(report).map((operator) => {
       const {sub, nats} = operator.claims
       return {
         name: operator.name,

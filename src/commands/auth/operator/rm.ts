@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {describeKeptSeeds, removeFolder} from '#topics/auth/change/remove.ts'
 import {listOperatorKeys} from '#topics/auth/store/keys.ts'
@@ -14,7 +14,7 @@ export default class AuthOperatorRm extends NatsCommand {
   static override aliases = ['auth:operator:remove', 'auth:operator:delete']
   static override examples = examples('OLD --force')
   static override args = {name: Args.string({required: true, description: 'Name of the operator'})}
-  static override flags = confirmation
+  static override flags = confirmationFlags
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorRm)

@@ -3,7 +3,7 @@ import {Args, examples} from '#core/flags/flags.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {chooseOperator, selectOperator} from '#topics/auth/store/select.ts'
-import {operators} from '#topics/auth/store/store.ts'
+import {listOperators} from '#topics/auth/store/store.ts'
 
 export default class AuthOperatorSelect extends NatsCommand {
   readonly impact = 'writes'
@@ -15,7 +15,7 @@ export default class AuthOperatorSelect extends NatsCommand {
 
   async run() {
     const {args} = await this.parse(AuthOperatorSelect)
-    const names = operators().map(({name}) => name)
+    const names = listOperators().map(({name}) => name)
     const choose = args.name === undefined && names.length > 1 && shouldAsk('optional')
 
     const {name} = await chooseOperator(

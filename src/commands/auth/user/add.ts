@@ -5,7 +5,7 @@ import {
   Flags,
   forceOverrideFlag,
   textFlag,
-  withFallbacks,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {checkSubject} from '#core/message/subject.ts'
@@ -48,7 +48,7 @@ export default class AuthUserAdd extends AccountCommand {
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
     key: textFlag('ROLE', 'Role of the user: its name, or its public key'),
-    ...withFallbacks(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
+    ...withDefaultsInHelp(userFlags, {payload: '1MB', data: '-1', subscriptions: '-1'}),
     tags: tagFlag('Tag of the user'),
     credential: textFlag('FILE', 'Write a credentials file'),
     force: forceOverrideFlag('Replace the --credential file'),

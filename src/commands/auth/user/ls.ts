@@ -1,5 +1,5 @@
 import {examples, Flags} from '#core/flags/flags.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {restricts} from '#topics/auth/account/user-limits.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
@@ -46,7 +46,7 @@ export default class AuthUserLs extends AccountCommand {
         String(user.role !== undefined),
         tick(user.publish_restricted),
         tick(user.subscribe_restricted),
-        user.subscriptions === -1 ? 'Unlimited' : number(user.subscriptions),
+        user.subscriptions === -1 ? 'Unlimited' : formatNumber(user.subscriptions),
       ])
 
       const head = ['Name', 'Subject', 'Scoped', 'Pub Perms', 'Sub Perms', 'Max Subscriptions']

@@ -2,7 +2,7 @@ import {UsageError} from '#core/base/errors.ts'
 import {copyDeeply} from '#core/base/objects.ts'
 import {shellLine} from '#core/base/text.ts'
 import {nameProblem} from '#core/connection/context-store/context.ts'
-import {confirmation, examples, Flags} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
 import {readIfExists} from '#core/os/files.ts'
 import {compareAccess} from '#topics/auth/access/compare.ts'
 import {announceEdit} from '#topics/auth/access/effect.ts'
@@ -33,7 +33,7 @@ export default class AuthUserRm extends AccountCommand {
   static override flags = {
     operator: operatorFlag,
     revoke: Flags.boolean({summary: "Revoke the user's credentials"}),
-    ...confirmation,
+    ...confirmationFlags,
   }
 
   async run() {

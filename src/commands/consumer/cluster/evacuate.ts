@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {evacuateConsumer} from '#core/jetstream/api/destructive/requests.ts'
-import {consumerArgs, offerAll, pickOptions} from '#core/jetstream/api/pick.ts'
+import {consumerArgs, pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {requireServer} from '#core/jetstream/api/requirements.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {
@@ -24,7 +24,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     'The consumer moves to another server of its stream, so it must have fewer replicas than the stream; otherwise use `nats stream cluster evacuate`. Waits until the move has ended. Needs nats-server 2.15.'
   static override examples = examples('ORDERS DISPATCH east-2 --force')
   static override args = {...consumerArgs, peer: peerArg}
-  static override flags = {all: offerAll, ...moveFlags}
+  static override flags = {all: pickFromAllFlag, ...moveFlags}
 
   async run(): Promise<{stream: string; consumer: string} & Evacuated> {
     const {args, flags} = await this.parse(ConsumerClusterEvacuate)

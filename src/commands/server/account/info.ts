@@ -2,9 +2,9 @@ import {NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
-import {age, localTime, number} from '#core/output/human.ts'
+import {age, formatNumber, localTime} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
-import {conform, conformEach, integers, texts} from '#core/system-api/conform.ts'
+import {fitEachToModel, fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   collectAnswers,
@@ -39,19 +39,19 @@ export default class ServerAccountInfo extends NatsCommand {
 
 const DESTINATION = {subject: '', weight: 100, cluster: ''}
 const IMPORT = {
-  ...texts('subject', 'account', 'local_subject', 'type'),
+  ...textFields('subject', 'account', 'local_subject', 'type'),
   invalid: false,
   share: false,
   tracking: false,
 }
 const EXPORT = {
-  ...texts('subject', 'type', 'response_type'),
+  ...textFields('subject', 'type', 'response_type'),
   token_req: false,
   approved_accounts: [''],
 }
 const ACCOUNT = {
-  ...texts('account_name', 'update_time', 'issuer_key', 'name_tag'),
-  ...integers('client_connections', 'leafnode_connections', 'subscriptions'),
+  ...textFields('account_name', 'update_time', 'issuer_key', 'name_tag'),
+  ...integerFields('client_connections', 'leafnode_connections', 'subscriptions'),
   expired: false,
   complete: false,
   jetstream_enabled: false,
@@ -64,7 +64,7 @@ async function suggestAccount(servers: Servers, name: string) {
   const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'})
   return didYouMean(
     name,
-    answers.flatMap(({data}) => conform(data, {accounts: ['']}).accounts),
+    answers.flatMap(({data}) => fitToModel(data, {accounts: ['']}).accounts),
   )
 }
 
@@ -83,7 +83,7 @@ async function readAccount(servers: Servers, name: string, select: ServerSelecti
   })
 
   const found = answers.map(({data, server}) => {
-    const account = conform(data.account_detail, ACCOUNT)
+    const account = fitToModel(data.account_detail, ACCOUNT)
     return {
       account,
       server: server.name,
@@ -129,14 +129,14 @@ function renderAccount({
       {
         title: `On server ${server}`,
         rows: [
-          ['Connections', number(account.client_connections)],
-          ['Leaf nodes', number(account.leafnode_connections)],
-          ['Subscriptions', number(account.subscriptions)],
+          ['Connections', formatNumber(account.client_connections)],
+          ['Leaf nodes', formatNumber(account.leafnode_connections)],
+          ['Subscriptions', formatNumber(account.subscriptions)],
         ] as Row[],
       },
       {
         title: 'Mappings',
-        rows: blocks(Object.entries(conformEach(mappings, [DESTINATION])).map(mapping)),
+        rows: blocks(Object.entries(fitEachToModel(mappings, [DESTINATION])).map(mapping)),
       },
       {title: 'Imports', rows: blocks(imports.map(imported))},
       {title: 'Exports', rows: blocks(exports.map(exported))},

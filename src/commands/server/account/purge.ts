@@ -3,13 +3,13 @@ import {type Integer, plus} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
 import {purgeAccount} from '#core/jetstream/api/destructive/requests.ts'
 import {isName} from '#core/jetstream/api/name.ts'
 import {describeDown} from '#core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted} from '#core/output/human.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
 import {findMetaGroup} from '#core/system-api/meta.ts'
 import {accountId, collectAnswers, type Servers} from '#core/system-api/servers.ts'
@@ -23,7 +23,7 @@ export default class ServerAccountPurge extends NatsCommand {
   static override args = {
     account: Args.string({required: true, description: 'Name or public key of the account'}),
   }
-  static override flags = confirmation
+  static override flags = confirmationFlags
 
   /** `streams` is the number of deleted streams. `--dry-run` also prints their `messages`. */
   async run() {
@@ -113,7 +113,7 @@ async function streamsOfAccount(servers: Servers, account: string, expect?: numb
 
   const streams = new Map<string, Content>()
   for (const {data} of answers) {
-    for (const {stream_detail} of conform(data.account_details, [STREAMS])) {
+    for (const {stream_detail} of fitToModel(data.account_details, [STREAMS])) {
       for (const {name, state} of stream_detail) {
         if (state.bytes >= (streams.get(name)?.bytes ?? 0)) streams.set(name, state)
       }

@@ -1,7 +1,7 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {type ErrorDescription, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, port, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {examples, Flags, port, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {outputFlags, writeOutfile} from '#topics/diagnosis/check/command.ts'
 import {readChecks} from '#topics/diagnosis/check/config-file.ts'
 import {startExporter} from '#topics/diagnosis/check/exporter.ts'
@@ -20,7 +20,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     '--config checks.yaml --host 127.0.0.1 --port 9100 --timeout 2s',
   )
   static override commonFlags = ['config', 'port', 'host']
-  static override flags = withFallbacks(
+  static override flags = withDefaultsInHelp(
     {
       config: Flags.string({
         required: true,
@@ -37,7 +37,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
     },
     {port: '8080', host: 'all addresses'},
   )
-  static override goClient: GoClient = {isCheck: true}
+  static override goClient: GoCompatibility = {isCheck: true}
 
   /**
    * Returns the exit code for `unknown` if the command line or file is invalid, like all checks: in

@@ -1,7 +1,7 @@
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import {ALL_STREAMS, type LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeServer} from '#core/jetstream/api/destructive/requests.ts'
 import {stepDown} from '#core/jetstream/cluster/step-down.ts'
@@ -27,7 +27,7 @@ export default class ServerClusterPeerRemove extends NatsCommand {
   static override args = {
     server: Args.string({required: true, description: 'Name or peer id of the server'}),
   }
-  static override flags = confirmation
+  static override flags = confirmationFlags
 
   /** `running` is whether the server was still running. */
   async run() {

@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {firstVersion} from '#core/base/server-versions.ts'
 import {NatsCommand} from '#core/command.ts'
-import {confirmation, examples, valueFlag} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, numberFlag} from '#core/flags/flags.ts'
 import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {askText} from '#core/output/prompt/ask.ts'
@@ -30,7 +30,7 @@ type Rescue = {
 }
 
 const parseQuorum = (text: string) => (/^[1-9]\d{0,5}$/.test(text) ? Number(text) : undefined)
-const quorumFlag = valueFlag('COUNT', 'a number of servers from 1 up', parseQuorum)
+const quorumFlag = numberFlag('COUNT', 'a number of servers from 1 up', parseQuorum)
 
 export default class ServerClusterRescue extends NatsCommand {
   readonly impact = 'writes'
@@ -42,7 +42,7 @@ export default class ServerClusterRescue extends NatsCommand {
     quorum: quorumFlag({
       summary: 'Servers needed to elect a leader, usually all running ones; prompts if omitted',
     }),
-    ...confirmation,
+    ...confirmationFlags,
   }
 
   async run(): Promise<Rescue> {

@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {examples, force, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, force, textOrNoneFlag} from '#core/flags/flags.ts'
 import {stepDown} from '#core/jetstream/cluster/step-down.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
 import {tagsFlag} from '#core/system-api/flags.ts'
@@ -15,8 +15,8 @@ export default class ServerClusterStepDown extends NatsCommand {
   )
   static override examples = examples('--force', '--host n2')
   static override flags = {
-    host: optionalTextFlag('SERVER', 'Preferred new leader'),
-    cluster: optionalTextFlag('NAME', 'Cluster of the new leader'),
+    host: textOrNoneFlag('SERVER', 'Preferred new leader'),
+    cluster: textOrNoneFlag('NAME', 'Cluster of the new leader'),
     tags: tagsFlag('Tag of the new leader (repeatable: all must match)'),
     force,
   }

@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force} from '#core/flags/flags.ts'
 import {localTime} from '#core/output/human.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
-import {conform, pick, texts} from '#core/system-api/conform.ts'
+import {fitToModel, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {commandServer} from '#core/system-api/requests.ts'
 import {askOne, byNameOrId, type ServerSelection, type Servers} from '#core/system-api/servers.ts'
 
@@ -41,11 +41,11 @@ type Configuration = Awaited<ReturnType<typeof readConfiguration>>
 
 async function readConfiguration(servers: Servers, select: ServerSelection) {
   const {server, data} = await askOne(servers, {kind: 'VARZ', select})
-  const {jetstream} = conform(data, {jetstream: {config: {store_dir: ''}}})
+  const {jetstream} = fitToModel(data, {jetstream: {config: {store_dir: ''}}})
   return {
     server: server.name,
     id: server.id,
-    ...pick(data, texts('version', 'start', 'config_load_time', 'config_digest')),
+    ...pickModelFields(data, textFields('version', 'start', 'config_load_time', 'config_digest')),
     jetstream: jetstream.config.store_dir !== '',
   }
 }

@@ -2,9 +2,9 @@ import {UsageError} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
-import {bytes, number} from '#core/output/human.ts'
-import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers} from '#core/system-api/conform.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
+import type {ServerInfo, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields} from '#core/system-api/conform.ts'
 import type {Connection} from '#topics/server/answers.ts'
 import {
   accountName,
@@ -94,7 +94,7 @@ type Options = {
 async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, json}: Options) {
   const accounts = new Map<string, Row & Partial<Details>>()
   const ensureRow = (account: string, name_tag = '') => {
-    const none = {account, name_tag, connections: 0, ...integers('subs', ...SUMS)}
+    const none = {account, name_tag, connections: 0, ...integerFields('subs', ...SUMS)}
     const row = accounts.get(account) ?? {
       ...none,
       ...(json ? {server: [], connection_info: []} : {}),
@@ -105,11 +105,11 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
 
   // This comes first because it needs the system account, which then also lists the connections.
   const names: string[][] = []
-  if (all) await ask('ACCOUNTZ', {}, ({data}) => names.push(conform(data.accounts, [''])))
+  if (all) await ask('ACCOUNTZ', {}, ({data}) => names.push(fitToModel(data.accounts, [''])))
 
-  await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: Answer) => {
-    for (const given of conform(data.connections, [{}]) as Json[]) {
-      const connection = conform(given, CONNECTION)
+  await ask('CONNZ', {auth: true, subscriptions: json}, ({server, data}: ServerResponse) => {
+    for (const given of fitToModel(data.connections, [{}]) as Json[]) {
+      const connection = fitToModel(given, CONNECTION)
       const row = ensureRow(connection.account, connection.name_tag)
       row.connections++
       row.subs = plus(row.subs, connection.subscriptions)
@@ -124,7 +124,7 @@ async function reportAccounts(ask: AskForReport, {all, sort, reverse, top, csv, 
   const max = top ?? (csv || json ? Infinity : MAX_ROWS)
   const rows = rank([...accounts.values()], {by: SORTS[sort], ties: ['account'], reverse, top: max})
   const result = rows.map((row) => ({...row, subscriptions: row.subs}))
-  const title = `${number(accounts.size)} Accounts Overview`
+  const title = `${formatNumber(accounts.size)} Accounts Overview`
   const drop = ['out_bytes', 'in_bytes', 'out_msgs', 'in_msgs'] as const
   return {
     ...reportTable<Row>(title, COLUMNS, rows, {shorten: ['account'], drop: [...drop]}),

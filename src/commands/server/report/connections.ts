@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {examples, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
+import {examples, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
 import {connectionFlags, connectionReport} from '#topics/server/connections.ts'
 import {ReportCommand, reportArgs, reportFlags, reportGroups} from '#topics/server/report.ts'
 
@@ -20,8 +20,8 @@ export default class ServerReportConnections extends ReportCommand {
   static override commonFlags = ['account', 'username', 'subject', 'sort', 'top']
   static override flags = withGroups(reportGroups, {
     ...connectionFlags,
-    account: optionalTextFlag('ACCOUNT', 'Only connections of this account'),
-    filter: optionalTextFlag('EXPRESSION', 'Only connections that match this expression'),
+    account: textOrNoneFlag('ACCOUNT', 'Only connections of this account'),
+    filter: textOrNoneFlag('EXPRESSION', 'Only connections that match this expression'),
     ...reportFlags,
   })
 

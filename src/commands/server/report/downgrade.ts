@@ -1,9 +1,9 @@
-import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {CliError, Exit, ExitCode} from '#core/base/errors.ts'
 import {countArg, examples, Flags} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {type Columns, ReportCommand, rank, reportFlags, reportTable} from '#topics/server/report.ts'
 
 const CONFIG = {metadata: {'_nats.req.level': '0'}}
@@ -22,9 +22,9 @@ const COLUMNS: Columns<Asset> = {
   level: 'API Level',
 }
 
-function readAssets({data}: Answer): Asset[] {
+function readAssets({data}: ServerResponse): Asset[] {
   const level = ({metadata}: typeof CONFIG) => Number(metadata['_nats.req.level']) || 0
-  return conform(data.account_details, [ACCOUNT]).flatMap(
+  return fitToModel(data.account_details, [ACCOUNT]).flatMap(
     ({name: account, stream_detail: streams}) =>
       streams.flatMap(({name: stream, config, consumer_detail: consumers}) => [
         {account, stream, consumer: '', level: level(config)},
@@ -71,7 +71,7 @@ export default class ServerReportDowngrade extends ReportCommand {
     archive: reportFlags.archive,
     monitor: reportFlags.monitor,
   }
-  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Different, ExitCode.Partial]}
 
   /** `assets` has both streams and consumers. */
   async run() {

@@ -1,8 +1,8 @@
 import {type Integer, plus} from '#core/base/integers.ts'
-import {examples, optionalTextFlag} from '#core/flags/flags.ts'
-import {bytes, number, span} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, conformEach, integers, texts} from '#core/system-api/conform.ts'
+import {examples, textOrNoneFlag} from '#core/flags/flags.ts'
+import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitEachToModel, fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {
   address,
   between,
@@ -18,8 +18,8 @@ import {
 
 const GATEWAY = {
   connection: {
-    ...integers('cid', 'in_bytes', 'out_bytes'),
-    ...texts('ip', 'start', 'rtt'),
+    ...integerFields('cid', 'in_bytes', 'out_bytes'),
+    ...textFields('ip', 'start', 'rtt'),
     port: 0,
   },
   accounts: [{}],
@@ -34,8 +34,8 @@ type Row = {server: string; name: string; port: number; kind: string; connection
 }
 
 /** The gateways of a server, or a row for the table. */
-function toRows({server, data}: Answer): Row[] {
-  const {name, port} = conform(data, {name: '', port: 0})
+function toRows({server, data}: ServerResponse): Row[] {
+  const {name, port} = fitToModel(data, {name: '', port: 0})
   const row = (kind: string, cluster: string, {connection, accounts}: typeof GATEWAY) => ({
     server: server.name,
     name,
@@ -49,8 +49,8 @@ function toRows({server, data}: Answer): Row[] {
     accounts: accounts.length,
   })
 
-  const inbound = Object.entries(conformEach(data.inbound_gateways, [GATEWAY]))
-  const outbound = Object.entries(conformEach(data.outbound_gateways, GATEWAY))
+  const inbound = Object.entries(fitEachToModel(data.inbound_gateways, [GATEWAY]))
+  const outbound = Object.entries(fitEachToModel(data.outbound_gateways, GATEWAY))
   const rows = [
     ...inbound.flatMap(([cluster, gateways]) =>
       gateways.map((gateway) => row('Inbound', cluster, gateway)),
@@ -67,8 +67,8 @@ const COLUMNS: Columns<Row> = {
   kind: 'Kind',
   connection: 'Connection',
   id: 'ID',
-  uptime: ['Uptime', span],
-  rtt: ['RTT', span],
+  uptime: ['Uptime', nanoDuration],
+  rtt: ['RTT', nanoDuration],
   bytes: ['Bytes', bytes],
   accounts: 'Accounts',
 }
@@ -83,7 +83,7 @@ export default class ServerReportGateways extends ReportCommand {
   static override args = reportArgs
   static override commonFlags = ['filter-name', 'sort', 'watch', 'json']
   static override flags = {
-    'filter-name': optionalTextFlag('NAME', 'Only gateways to this cluster'),
+    'filter-name': textOrNoneFlag('NAME', 'Only gateways to this cluster'),
     sort: sortFlag(SORTS, 'cluster'),
     ...reportFlags,
   }
@@ -100,7 +100,7 @@ export default class ServerReportGateways extends ReportCommand {
       totals: (gateways) => ({
         server: distinct(gateways.map(({server}) => server)),
         name: distinct(gateways.map(({name}) => name)),
-        connection: number(gateways.filter(({kind}) => kind).length),
+        connection: formatNumber(gateways.filter(({kind}) => kind).length),
         bytes: gateways.reduce((total, {bytes: own = 0}) => plus(total, own), 0 as Integer),
       }),
       grouped: ['server', 'name', 'port', 'kind'],

@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
-import {examples, Flags, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
-import {conform, texts} from '#core/system-api/conform.ts'
+import {examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
+import {fitToModel, textFields} from '#core/system-api/conform.ts'
 import {
   type AskForReport,
   type Columns,
@@ -13,7 +13,7 @@ import {
   reportTable,
 } from '#topics/server/report.ts'
 
-const PROBLEM = texts('type', 'account', 'stream', 'consumer', 'error')
+const PROBLEM = textFields('type', 'account', 'stream', 'consumer', 'error')
 const HEALTH = {status: '', status_code: 0, error: '', errors: [PROBLEM]}
 
 /** A server, or a problem on it. */
@@ -47,9 +47,9 @@ export default class ServerReportHealth extends ReportCommand {
       allowNo: true,
       summary: 'Do not check streams and consumers',
     }),
-    account: optionalTextFlag('ACCOUNT', 'Check only the streams of this account'),
-    stream: optionalTextFlag('STREAM', 'Check only this stream of the account'),
-    consumer: optionalTextFlag('CONSUMER', 'Check only this consumer of the stream'),
+    account: textOrNoneFlag('ACCOUNT', 'Check only the streams of this account'),
+    stream: textOrNoneFlag('STREAM', 'Check only this stream of the account'),
+    consumer: textOrNoneFlag('CONSUMER', 'Check only this consumer of the stream'),
     ...reportFlags,
   })
 
@@ -82,7 +82,7 @@ async function reportHealth(
 ) {
   const answers: ({server: string; cluster: string; domain: string} & typeof HEALTH)[] = []
   await ask('HEALTHZ', options, ({server: {name: server, cluster, domain}, data}) => {
-    answers.push({server, cluster, domain, ...conform(data, HEALTH)})
+    answers.push({server, cluster, domain, ...fitToModel(data, HEALTH)})
   })
 
   const servers = rank(answers, {by: 'server', ties: ['cluster'], ...order})

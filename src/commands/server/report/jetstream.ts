@@ -1,4 +1,4 @@
-import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, Flags, textOrNoneFlag} from '#core/flags/flags.ts'
 import {join, type Text} from '#core/output/sanitize.ts'
 import {
   askJetStream,
@@ -34,7 +34,7 @@ export default class ServerReportJetstream extends ReportCommand {
   static override args = reportArgs
   static override commonFlags = ['account', 'sort', 'leaders', 'watch']
   static override flags = {
-    account: optionalTextFlag('ACCOUNT', 'Report the usage of this account'),
+    account: textOrNoneFlag('ACCOUNT', 'Report the usage of this account'),
     sort: sortFlag(SORTS, 'cluster'),
     compact: Flags.boolean({
       allowNo: true,

@@ -1,7 +1,7 @@
-import {examples, optionalTextFlag} from '#core/flags/flags.ts'
-import {bytes, span} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import {examples, textOrNoneFlag} from '#core/flags/flags.ts'
+import {bytes, nanoDuration} from '#core/output/human.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {
   address,
   type Columns,
@@ -15,15 +15,15 @@ import {
 } from '#topics/server/report.ts'
 
 const LEAF = {
-  ...texts('name', 'account', 'ip', 'rtt', 'compression'),
-  ...integers('in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'),
+  ...textFields('name', 'account', 'ip', 'rtt', 'compression'),
+  ...integerFields('in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'),
   port: 0,
   is_spoke: false,
 }
 
-const toRows = ({server, data}: Answer) =>
-  conform(data.leafs, [{}]).map((leaf) => {
-    const {ip, port, rtt, is_spoke: spoke, ...others} = pick(leaf, LEAF)
+const toRows = ({server, data}: ServerResponse) =>
+  fitToModel(data.leafs, [{}]).map((leaf) => {
+    const {ip, port, rtt, is_spoke: spoke, ...others} = pickModelFields(leaf, LEAF)
     return {
       server: server.name,
       ...others,
@@ -39,7 +39,7 @@ const COLUMNS: Columns<Row> = {
   name: 'Name',
   account: 'Account',
   address: 'Address',
-  rtt: ['RTT', span],
+  rtt: ['RTT', nanoDuration],
   in_msgs: 'Msgs In',
   out_msgs: 'Msgs Out',
   in_bytes: ['Bytes In', bytes],
@@ -67,7 +67,7 @@ export default class ServerReportLeafnodes extends ReportCommand {
   static override args = reportArgs
   static override commonFlags = ['account', 'sort', 'watch', 'json']
   static override flags = {
-    account: optionalTextFlag('ACCOUNT', 'Only leaf nodes connected to this account'),
+    account: textOrNoneFlag('ACCOUNT', 'Only leaf nodes connected to this account'),
     sort: sortFlag(SORTS, 'server'),
     ...reportFlags,
   }

@@ -1,7 +1,7 @@
 import {examples} from '#core/flags/flags.ts'
-import {bytes, number, span} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {
   address,
   between,
@@ -17,8 +17,8 @@ import {
 } from '#topics/server/report.ts'
 
 const ROUTE = {
-  ...texts('remote_name', 'remote_id', 'account', 'ip', 'start', 'rtt'),
-  ...integers('rid', 'subscriptions', 'in_bytes', 'out_bytes'),
+  ...textFields('remote_name', 'remote_id', 'account', 'ip', 'start', 'rtt'),
+  ...integerFields('rid', 'subscriptions', 'in_bytes', 'out_bytes'),
   port: 0,
 }
 
@@ -26,9 +26,12 @@ const ROUTE = {
  * A server has several routes to each other server in its cluster. Accounts may have a separate
  * one.
  */
-const toRows = ({server, data}: Answer) =>
-  conform(data.routes, [{}]).map((route) => {
-    const {rid, remote_name, remote_id, ip, port, start, rtt, ...others} = pick(route, ROUTE)
+const toRows = ({server, data}: ServerResponse) =>
+  fitToModel(data.routes, [{}]).map((route) => {
+    const {rid, remote_name, remote_id, ip, port, start, rtt, ...others} = pickModelFields(
+      route,
+      ROUTE,
+    )
     return {
       server: server.name,
       cluster: server.cluster,
@@ -49,8 +52,8 @@ const COLUMNS: Columns<Row> = {
   account: 'Account',
   address: 'Address',
   id: 'ID',
-  uptime: ['Uptime', span],
-  rtt: ['RTT', span],
+  uptime: ['Uptime', nanoDuration],
+  rtt: ['RTT', nanoDuration],
   subscriptions: 'Subs',
   in_bytes: ['Bytes In', bytes],
   out_bytes: ['Bytes Out', bytes],
@@ -86,7 +89,7 @@ export default class ServerReportRoutes extends ReportCommand {
       totals: (routes) => ({
         server: distinct(routes.map(({server}) => server)),
         cluster: distinct(routes.map(({cluster}) => cluster)),
-        address: number(routes.length),
+        address: formatNumber(routes.length),
         ...sum(routes, ['subscriptions', 'in_bytes', 'out_bytes']),
       }),
       grouped: ['server', 'cluster', 'name', 'account'],

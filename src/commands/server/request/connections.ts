@@ -1,7 +1,12 @@
 import {UsageError} from '#core/base/errors.ts'
-import {examples, Flags, optionalTextFlag, sequence, withGroups} from '#core/flags/flags.ts'
+import {examples, Flags, sequenceFlag, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
 import type {Connz} from '#topics/server/answers.ts'
-import {pagedFlags, ServerRequest, serverRequestGroups, wait} from '#topics/server/request.ts'
+import {
+  pagedFlags,
+  responseCountArg,
+  ServerRequest,
+  serverRequestGroups,
+} from '#topics/server/request.ts'
 
 const SORTS = [
   'cid',
@@ -30,7 +35,7 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
     '--filter-account APP --subscriptions',
     '--filter-state closed --sort stop --name n1',
   )
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override commonFlags = ['filter-account', 'filter-user', 'subscriptions', 'limit', 'name']
   static override flags = withGroups(serverRequestGroups, {
     ...pagedFlags,
@@ -40,17 +45,17 @@ export default class ServerRequestConnections extends ServerRequest<Connz> {
       summary: 'Order on each server (default cid)',
     }),
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each connection'}),
-    'filter-cid': sequence({helpValue: 'CID', summary: 'Only the connection with this id'}),
+    'filter-cid': sequenceFlag({helpValue: 'CID', summary: 'Only the connection with this id'}),
     'filter-state': Flags.string({
       options: Object.keys(STATES),
       summary: 'Only connections in this state (default open)',
     }),
-    'filter-user': optionalTextFlag(
+    'filter-user': textOrNoneFlag(
       'USER',
       'Only connections of this user; in operator mode, its public key',
     ),
-    'filter-account': optionalTextFlag('ACCOUNT', 'Only connections of this account'),
-    'filter-subject': optionalTextFlag(
+    'filter-account': textOrNoneFlag('ACCOUNT', 'Only connections of this account'),
+    'filter-subject': textOrNoneFlag(
       'SUBJECT',
       'Only connections with a subscription that matches this subject; needs --filter-account',
     ),

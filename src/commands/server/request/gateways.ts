@@ -1,6 +1,6 @@
-import {Args, examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
+import {Args, examples, Flags, textOrNoneFlag, withDefaultInHelp} from '#core/flags/flags.ts'
 import type {Gatewayz} from '#topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
+import {responseCountArg, ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   readonly impact = 'reads'
@@ -12,15 +12,15 @@ export default class ServerRequestGateways extends ServerRequest<Gatewayz> {
   ]
   static override examples = examples('', '0 C1 --filter-account APP')
   static override args = {
-    wait,
+    wait: responseCountArg,
     'filter-name': Args.string({description: 'Only gateways to this cluster'}),
   }
   static override commonFlags = ['name', 'cluster', 'accounts', 'subscriptions']
   static override flags = {
     ...serverRequestFlags,
-    'filter-account': optionalTextFlag('ACCOUNT', 'Include the subject interest of this account'),
+    'filter-account': textOrNoneFlag('ACCOUNT', 'Include the subject interest of this account'),
     accounts: Flags.boolean({summary: 'Include the subject interest of all accounts'}),
-    subscriptions: withFallback(
+    subscriptions: withDefaultInHelp(
       'true',
       Flags.boolean({
         allowNo: true,

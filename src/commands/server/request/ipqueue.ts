@@ -1,4 +1,4 @@
-import {examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
+import {examples, Flags, textOrNoneFlag, withDefaultInHelp} from '#core/flags/flags.ts'
 import type {Ipqueuesz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
@@ -9,8 +9,8 @@ export default class ServerRequestIpqueue extends ServerRequest<Ipqueuesz> {
   static override examples = examples('--no-all', '--filter "JetStream API queue"')
   static override flags = {
     ...serverRequestFlags,
-    all: withFallback('true', Flags.boolean({allowNo: true, summary: 'Include empty queues'})),
-    filter: optionalTextFlag('TEXT', 'Only queues with this text in their name'),
+    all: withDefaultInHelp('true', Flags.boolean({allowNo: true, summary: 'Include empty queues'})),
+    filter: textOrNoneFlag('TEXT', 'Only queues with this text in their name'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'all', 'no-all', 'filter']}]
 

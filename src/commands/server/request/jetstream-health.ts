@@ -1,13 +1,13 @@
-import {examples, Flags, optionalTextFlag, withFallback} from '#core/flags/flags.ts'
+import {examples, Flags, textOrNoneFlag, withDefaultInHelp} from '#core/flags/flags.ts'
 import type {Healthz} from '#topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
+import {responseCountArg, ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz> {
   readonly impact = 'reads'
   static override summary = 'Request health details (healthz)'
   static override aliases = ['server:request:healthz']
   static override examples = examples('', '--account APP --stream ORDERS')
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override commonFlags = ['name', 'account', 'stream', 'details']
   static override flags = {
     ...serverRequestFlags,
@@ -21,10 +21,10 @@ export default class ServerRequestJetstreamHealth extends ServerRequest<Healthz>
       allowNo: true,
       summary: 'Check the server, not streams and consumers',
     }),
-    account: optionalTextFlag('ACCOUNT', 'Check only this account'),
-    stream: optionalTextFlag('STREAM', 'Check only this stream; needs --account'),
-    consumer: optionalTextFlag('CONSUMER', 'Check only this consumer; needs --stream'),
-    details: withFallback(
+    account: textOrNoneFlag('ACCOUNT', 'Check only this account'),
+    stream: textOrNoneFlag('STREAM', 'Check only this stream; needs --account'),
+    consumer: textOrNoneFlag('CONSUMER', 'Check only this consumer; needs --stream'),
+    details: withDefaultInHelp(
       'true',
       Flags.boolean({
         allowNo: true,

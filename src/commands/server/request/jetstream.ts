@@ -1,8 +1,13 @@
-import {examples, Flags, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import type {Jsz} from '#topics/server/answers.ts'
-import {pagedFlags, ServerRequest, serverRequestGroups, wait} from '#topics/server/request.ts'
+import {
+  pagedFlags,
+  responseCountArg,
+  ServerRequest,
+  serverRequestGroups,
+} from '#topics/server/request.ts'
 
 export default class ServerRequestJetstream extends ServerRequest<Jsz> {
   readonly impact = 'reads'
@@ -13,11 +18,11 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
     '--all > jetstream.ndjson',
     '--account APP --streams --stream-leader',
   )
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override commonFlags = ['streams', 'consumer', 'config', 'account', 'leader', 'name']
   static override flags = withGroups(serverRequestGroups, {
     ...pagedFlags,
-    account: optionalTextFlag('ACCOUNT', 'Only this account'),
+    account: textOrNoneFlag('ACCOUNT', 'Only this account'),
     accounts: Flags.boolean({summary: 'Include accounts'}),
     streams: Flags.boolean({summary: 'Include streams'}),
     consumer: Flags.boolean({summary: 'Include consumers'}),
@@ -59,8 +64,8 @@ export default class ServerRequestJetstream extends ServerRequest<Jsz> {
  * Whether a response is from the meta leader. The option of JSZ for this is not used, because all
  * other servers would not respond, and appear to be missing.
  */
-function isMetaLeader({server, data}: Answer): boolean {
-  const {disabled, meta_cluster} = conform(data, {
+function isMetaLeader({server, data}: ServerResponse): boolean {
+  const {disabled, meta_cluster} = fitToModel(data, {
     disabled: false,
     meta_cluster: {leader: server.name},
   })

@@ -3,7 +3,7 @@ import {NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, sequenceArg} from '#core/flags/flags.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {commandServer} from '#core/system-api/requests.ts'
 import {askOne, byNameOrId, isSelected, noSuchServer} from '#core/system-api/servers.ts'
 import type {Connection} from '#topics/server/answers.ts'
@@ -39,7 +39,7 @@ export default class ServerRequestKick extends NatsCommand {
 
     const question = {kind: 'CONNZ', options: {auth: true, cid}, select} as const
     const {data} = await askOne(servers, question)
-    const [client] = conform(data, {connections: [CLIENT]}).connections
+    const [client] = fitToModel(data, {connections: [CLIENT]}).connections
     if (!client) throw new NotFoundError(`server ${server.name} has no client ${cid}`)
 
     const {timeout} = await this.settings()

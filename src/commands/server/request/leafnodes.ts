@@ -1,13 +1,13 @@
 import {examples, Flags} from '#core/flags/flags.ts'
 import type {Leafz} from '#topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
+import {responseCountArg, ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestLeafnodes extends ServerRequest<Leafz> {
   readonly impact = 'reads'
   static override summary = 'Request leaf node details (leafz)'
   static override aliases = ['server:request:leaf', 'server:request:leafz']
   static override examples = examples('', '--subscriptions --cluster C1')
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override flags = {
     ...serverRequestFlags,
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each leaf node'}),

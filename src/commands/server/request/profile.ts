@@ -2,11 +2,11 @@ import {join} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
 import {NS_PER_SECOND} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, count, examples} from '#core/flags/flags.ts'
+import {Args, countFlag, examples} from '#core/flags/flags.ts'
 import {makeFolder, writeWhole} from '#core/os/files.ts'
 import {fileTime} from '#core/output/human.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {requireAllServers} from '#core/system-api/servers.ts'
 import {serverRequestFlags, toServerSelection, warnOfPages} from '#topics/server/request.ts'
 
@@ -26,7 +26,7 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
   }
   static override flags = {
     ...serverRequestFlags,
-    level: count({
+    level: countFlag({
       helpValue: 'LEVEL',
       summary: 'Write text: 1 for a summary, 2 for the stacks of all goroutines',
     }),
@@ -66,11 +66,11 @@ export default class ServerRequestProfile extends NatsCommand<Written> {
  * without a profile.
  */
 function writeProfile(
-  {server, data}: Answer,
+  {server, data}: ServerResponse,
   profile: string,
   folder: string,
 ): AnswerFault | Written {
-  const {profile: encoded, error} = conform(data, {profile: '', error: ''})
+  const {profile: encoded, error} = fitToModel(data, {profile: '', error: ''})
   if (error || !encoded) return {server: server.name, problem: error || 'its answer has no profile'}
 
   // Do not trust the name of a server: it may be `../../etc/x`.

@@ -1,4 +1,4 @@
-import {examples, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {Raftz} from '#topics/server/answers.ts'
 import {ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
@@ -9,8 +9,8 @@ export default class ServerRequestRaft extends ServerRequest<Raftz> {
   static override examples = examples('', '--group _meta_ | jq .server.name')
   static override flags = {
     ...serverRequestFlags,
-    account: optionalTextFlag('ACCOUNT', 'Groups of this account instead of the meta group'),
-    group: optionalTextFlag('GROUP', 'Only this group'),
+    account: textOrNoneFlag('ACCOUNT', 'Groups of this account instead of the meta group'),
+    group: textOrNoneFlag('GROUP', 'Only this group'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'group']}]
 

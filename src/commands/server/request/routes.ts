@@ -1,13 +1,13 @@
 import {examples, Flags} from '#core/flags/flags.ts'
 import type {Routez} from '#topics/server/answers.ts'
-import {ServerRequest, serverRequestFlags, wait} from '#topics/server/request.ts'
+import {responseCountArg, ServerRequest, serverRequestFlags} from '#topics/server/request.ts'
 
 export default class ServerRequestRoutes extends ServerRequest<Routez> {
   readonly impact = 'reads'
   static override summary = 'Request route details (routez)'
   static override aliases = ['server:request:route', 'server:request:routez']
   static override examples = examples('', '--subscriptions --name n1')
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override flags = {
     ...serverRequestFlags,
     subscriptions: Flags.boolean({summary: 'Include the subscriptions of each route'}),

@@ -1,6 +1,6 @@
-import {examples, Flags, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, Flags, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {Subsz} from '#topics/server/answers.ts'
-import {pagedFlags, ServerRequest, wait} from '#topics/server/request.ts'
+import {pagedFlags, responseCountArg, ServerRequest} from '#topics/server/request.ts'
 
 export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
   readonly impact = 'reads'
@@ -10,13 +10,13 @@ export default class ServerRequestSubscriptions extends ServerRequest<Subsz> {
     '',
     '--detail --filter-account APP --filter-subject orders.new',
   )
-  static override args = {wait}
+  static override args = {wait: responseCountArg}
   static override commonFlags = ['detail', 'filter-account', 'filter-subject', 'name']
   static override flags = {
     ...pagedFlags,
     detail: Flags.boolean({summary: 'Include each subscription'}),
-    'filter-account': optionalTextFlag('ACCOUNT', 'Only subscriptions of this account'),
-    'filter-subject': optionalTextFlag('SUBJECT', 'Only subscriptions that match this subject'),
+    'filter-account': textOrNoneFlag('ACCOUNT', 'Only subscriptions of this account'),
+    'filter-subject': textOrNoneFlag('SUBJECT', 'Only subscriptions that match this subject'),
   }
   static override contradictions = [{archive: ['limit', 'offset', 'detail', 'filter-subject']}]
 

@@ -1,7 +1,7 @@
-import {greatest, type Integer} from '#core/base/integers.ts'
+import {type Integer, maxInteger} from '#core/base/integers.ts'
 import {examples} from '#core/flags/flags.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import type {Columns} from '#topics/server/report.ts'
 import {
   activityFlags,
@@ -20,18 +20,18 @@ import {
 } from '#topics/server/watch.ts'
 
 const ACCOUNT = {
-  ...texts('acc', 'name'),
-  ...integers('conns', 'leafnodes', 'num_subscriptions', 'slow_consumers'),
+  ...textFields('acc', 'name'),
+  ...integerFields('conns', 'leafnodes', 'num_subscriptions', 'slow_consumers'),
   sent: NO_TRAFFIC,
   received: NO_TRAFFIC,
 }
 type Account = typeof ACCOUNT
 
 /** The accounts with connections to a server, by id. */
-const read = ({data}: Answer) => {
-  const {account_statz} = conform(data, {account_statz: [ACCOUNT]})
+const read = ({data}: ServerResponse) => {
+  const {account_statz} = fitToModel(data, {account_statz: [ACCOUNT]})
   const used = account_statz.filter(({conns, leafnodes}) => conns > 0 || leafnodes > 0)
-  return new Map(used.map((account) => [account.acc, pick(account, ACCOUNT)]))
+  return new Map(used.map((account) => [account.acc, pickModelFields(account, ACCOUNT)]))
 }
 
 /** The activity of an account on all servers. */
@@ -56,7 +56,7 @@ function toRow(id: string, samples: ServerSample<Map<string, Account>>[]) {
     conns: sum(({conns}) => conns),
     leafnodes: sum(({leafnodes}) => leafnodes),
     // Each server counts the subscriptions of its whole cluster.
-    subscriptions: own.map(({now}) => now.num_subscriptions).reduce(greatest, 0),
+    subscriptions: own.map(({now}) => now.num_subscriptions).reduce(maxInteger, 0),
     slow_consumers: sum(({slow_consumers}) => slow_consumers),
     sent: totalTraffic(own.map(({now}) => now.sent)),
     received: totalTraffic(own.map(({now}) => now.received)),

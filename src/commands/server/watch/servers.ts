@@ -1,7 +1,7 @@
 import {examples} from '#core/flags/flags.ts'
 import {bytes} from '#core/output/human.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {conform, integers, pick} from '#core/system-api/conform.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields} from '#core/system-api/conform.ts'
 import {type Columns, sum} from '#topics/server/report.ts'
 import {
   activityFlags,
@@ -19,14 +19,14 @@ import {
 } from '#topics/server/watch.ts'
 
 const FIGURES = {
-  ...integers('connections', 'subscriptions', 'slow_consumers', 'mem', 'cpu', 'cores'),
+  ...integerFields('connections', 'subscriptions', 'slow_consumers', 'mem', 'cpu', 'cores'),
   sent: NO_TRAFFIC,
   received: NO_TRAFFIC,
 }
 
-const read = ({data}: Answer) => {
-  const {routes, gateways} = conform(data, {routes: [{}], gateways: [{}]})
-  return {...pick(data, FIGURES), routes: routes.length, gateways: gateways.length}
+const read = ({data}: ServerResponse) => {
+  const {routes, gateways} = fitToModel(data, {routes: [{}], gateways: [{}]})
+  return {...pickModelFields(data, FIGURES), routes: routes.length, gateways: gateways.length}
 }
 
 const toRow = ({server, now, before, elapsed}: ServerSample<ReturnType<typeof read>>) => ({

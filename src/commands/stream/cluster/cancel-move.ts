@@ -4,7 +4,7 @@ import {examples} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {cancelMove} from '#core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {requireServer} from '#core/jetstream/api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
@@ -28,7 +28,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
     'Undoes a change of the cluster, tags, replicas or retention that has not ended yet, and waits until the stream is back on its servers. An evacuation cannot be cancelled. With --force, this also works for a stream that does not respond. Needs nats-server 2.15.'
   static override examples = examples('ORDERS --force')
   static override args = {stream: streamArg}
-  static override flags = {all: offerAll, ...moveFlags}
+  static override flags = {all: pickFromAllFlag, ...moveFlags}
 
   async run(): Promise<Cancelled> {
     const {args, flags} = await this.parse(StreamClusterCancelMove)

@@ -2,7 +2,7 @@ import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {evacuateStream} from '#core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions, streamArg} from '#core/jetstream/api/pick.ts'
 import {requireServer} from '#core/jetstream/api/requirements.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
@@ -13,7 +13,7 @@ import {
 import {moveFlags, peerArg} from '#core/jetstream/cluster/move/flags.ts'
 import {isLeaving, listServers, pickPeer} from '#core/jetstream/cluster/move/peers.ts'
 import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
-import {checkMove} from '#core/jetstream/loss/interest-move.ts'
+import {checkInterestMove} from '#core/jetstream/loss/interest-move.ts'
 import {forecastMove} from '#core/jetstream/loss/replicas.ts'
 
 export default class StreamClusterEvacuate extends NatsCommand {
@@ -23,7 +23,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
     'The replica is copied to another server before it is removed, so a stream with one replica keeps its messages. Work queues can lose those that consumers gave up on, and interest streams also unread ones; a warning or refusal says so. Waits until the move has ended. An evacuation cannot be cancelled. Needs nats-server 2.15.'
   static override examples = examples('ORDERS east-2 --force')
   static override args = {stream: streamArg, peer: peerArg}
-  static override flags = {all: offerAll, ...moveFlags}
+  static override flags = {all: pickFromAllFlag, ...moveFlags}
 
   async run(): Promise<{stream: string} & Evacuated> {
     const {args, flags} = await this.parse(StreamClusterEvacuate)
@@ -37,7 +37,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const begun = {stream, peer, evacuated: false}
     const hasBegun = isLeaving(info.cluster, peer)
     const move = {kind: 'evacuate', server: peer} as const
-    const warnings = hasBegun ? [] : checkMove(`Stream ${stream}`, info, move)
+    const warnings = hasBegun ? [] : checkInterestMove(`Stream ${stream}`, info, move)
     for (const warning of warnings) this.warn(warning)
 
     const replacement = describeReplacement(info)

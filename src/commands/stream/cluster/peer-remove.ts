@@ -1,12 +1,12 @@
 import {CliError, MissingArgument, NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples, forceOverrideFlag, yes} from '#core/flags/flags.ts'
 import type {LossPlan, LossRecord} from '#core/jetstream/api/destructive/announcement.ts'
 import {removeReplica} from '#core/jetstream/api/destructive/requests.ts'
-import {offerAll, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {explainNoReplacement} from '#core/jetstream/cluster/move/evacuate.ts'
 import {listServers} from '#core/jetstream/cluster/move/peers.ts'
 import {forecastRemovedReplica, type ReplicaForecast} from '#core/jetstream/loss/replicas.ts'
@@ -33,8 +33,8 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     peer: Args.string({description: 'Server that holds the replica'}),
   }
   static override flags = {
-    all: offerAll,
-    ...confirmation,
+    all: pickFromAllFlag,
+    ...confirmationFlags,
     force: forceOverrideFlag('Skip the confirmation, and remove even the only copy'),
     yes,
   }
@@ -92,7 +92,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
 
     const {messages} = info.state
     const loss = messages > 0 ? `, with ${counted(messages, 'message')}` : ''
-    const isAlone = listPeers(info.cluster).length === 0
+    const isAlone = listFollowers(info.cluster).length === 0
     const copy = `run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or add replicas with ${shellLine`nats stream edit ${stream} --replicas 3`} and ${wait}`
     const text = `${peer} has the only ${isAlone ? 'copy' : 'current copy'} of Stream ${stream}${loss}`
     return new CliError(this.changes.withTarget(text), {

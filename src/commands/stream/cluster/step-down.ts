@@ -1,5 +1,5 @@
 import {NatsCommand} from '#core/command.ts'
-import {examples, force, optionalTextFlag} from '#core/flags/flags.ts'
+import {examples, force, textOrNoneFlag} from '#core/flags/flags.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {stepDown, streamGroup} from '#core/jetstream/cluster/step-down.ts'
@@ -15,7 +15,7 @@ export default class StreamClusterStepDown extends NatsCommand {
   static override args = {stream: streamArg}
   static override flags = {
     all: allStreamsFlag,
-    preferred: optionalTextFlag('SERVER', 'Preferred new leader'),
+    preferred: textOrNoneFlag('SERVER', 'Preferred new leader'),
     force: {...force, summary: 'Do not prompt for a stream'},
   }
 

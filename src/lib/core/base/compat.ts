@@ -17,7 +17,7 @@ export function checkCompatVariable(): void {
 }
 
 /** What a command declares about its counterpart in the Go client. */
-export type GoClient = {
+export type GoCompatibility = {
   /**
    * Failures for which the Go client exits with 0. Only for commands that store and delete nothing.
    */
@@ -38,7 +38,7 @@ export type GoClient = {
 /** How a command line ended. */
 export type Ending = {
   exitCode: number
-  goClient?: GoClient
+  goClient?: GoCompatibility
   kind?: EndingKind
   /** 128 + the number of the signal after which the command drained. */
   signalCode?: number

@@ -66,7 +66,7 @@ export function shownFlag(written: string): string {
  * The closest known word with at most two typing errors (one for short words), or one that begins
  * with `word`.
  */
-export function nearest(word: string, known: string[]): string | undefined {
+export function findSimilarWord(word: string, known: string[]): string | undefined {
   const ranked = known
     .filter((name) => Math.abs(name.length - word.length) <= 2)
     .map((name) => ({name, distance: editDistance(word, name)}))
@@ -77,10 +77,10 @@ export function nearest(word: string, known: string[]): string | undefined {
   return word.length > 1 ? known.find((name) => name.startsWith(word)) : undefined
 }
 
-/** Like `nearest`, for the name of a stream or consumer, where the case may be wrong too. */
+/** Like `findSimilarWord`, for the name of a stream or consumer, where the case may be wrong too. */
 export function nearestName(name: string, names: string[]): string | undefined {
   const lower = names.map((other) => other.toLowerCase())
-  const near = nearest(name.toLowerCase(), lower)
+  const near = findSimilarWord(name.toLowerCase(), lower)
   return names.find((other) => other.toLowerCase() === near)
 }
 
@@ -107,10 +107,12 @@ export function editDistance(a: string, b: string): number {
 }
 
 /** `context:add` is typed as `context add`. */
-export const words = (id: string): string => id.replaceAll(':', ' ')
+export const toTypedCommand = (id: string): string => id.replaceAll(':', ' ')
 
 /** The examples of a command, whose declarations are oclif templates. */
 export const expandExamples = ({id, examples}: {id: string; examples: string[]}): string[] =>
   examples.map((text) =>
-    text.replaceAll('<%= config.bin %>', 'nats').replaceAll('<%= command.id %>', words(id)),
+    text
+      .replaceAll('<%= config.bin %>', 'nats')
+      .replaceAll('<%= command.id %>', toTypedCommand(id)),
   )

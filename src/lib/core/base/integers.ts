@@ -25,7 +25,7 @@ export const isInteger = (value: unknown): value is Integer =>
   typeof value === 'bigint' || Number.isInteger(value)
 
 /** The value of a numeric field in a response, or 0. */
-export const readInteger = (value: unknown): Integer => (isInteger(value) ? value : 0)
+export const integerOrZero = (value: unknown): Integer => (isInteger(value) ? value : 0)
 
 export function plus(a: Integer, b: Integer): Integer {
   // Numbers are much faster than bigints, and this runs for every message read.
@@ -41,9 +41,9 @@ export const times = (a: Integer, b: Integer): Integer => toInteger(BigInt(a) * 
 /** Rounded down. */
 export const half = (a: Integer): Integer => toInteger(BigInt(a) >> 1n)
 
-export const least = (a: Integer, b: Integer): Integer => (b < a ? b : a)
+export const minInteger = (a: Integer, b: Integer): Integer => (b < a ? b : a)
 
-export const greatest = (a: Integer, b: Integer): Integer => (b > a ? b : a)
+export const maxInteger = (a: Integer, b: Integer): Integer => (b > a ? b : a)
 
 /** Orders integers, or texts by their code units, for Array.sort. */
 export function compareValues<T>(a: T, b: T): number {
@@ -52,14 +52,14 @@ export function compareValues<T>(a: T, b: T): number {
 }
 
 /** The largest value, at least `least`. Math.max fails for very long lists. */
-export function largest(values: Iterable<number>, least = 0): number {
+export function maxOfList(values: Iterable<number>, least = 0): number {
   let most = least
   for (const value of values) if (value > most) most = value
   return most
 }
 
 /** The smallest value; Infinity without any. */
-export function smallest(values: Iterable<number>): number {
+export function minOfList(values: Iterable<number>): number {
   let least = Infinity
   for (const value of values) if (value < least) least = value
   return least

@@ -78,7 +78,7 @@ export function delay(ms: number, signal?: AbortSignal): Promise<void> {
 }
 
 /** Waits for work, but at most `ms` milliseconds. Returns undefined if the work is late. */
-export function within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
+export function waitAtMost<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const cancel = setDeadline(ms, () => resolve(undefined))
     work.then(resolve, reject).finally(cancel)

@@ -4,7 +4,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ANY, union, type ValueType} from '#core/expression/types.ts'
 import type {Message} from '#core/message/headers.ts'
 import type {MessageForm} from '#core/message/record.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {DecodeOptions} from './choose.ts'
 import type {Codec, Compression} from './codec.ts'
@@ -326,7 +326,8 @@ export class Decoder {
   finish(result?: object): void {
     const {failures, total, missed, kind} = this
     if (!kind || failures + missed === 0) return
-    const printed = failures > 0 ? [`${number(failures)} of ${counted(total, 'message')}`] : []
+    const printed =
+      failures > 0 ? [`${formatNumber(failures)} of ${counted(total, 'message')}`] : []
     const others = missed > 0 ? [`${counted(missed, 'message')} that did not match`] : []
     const message = `--decode: ${[...printed, ...others].join(' and ')} could not be decoded`
     throw new CliError(message, {exitCode: ExitCode.Partial, result})

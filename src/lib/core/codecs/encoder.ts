@@ -1,6 +1,6 @@
 import {decodeText} from '#core/base/decode-text.ts'
 import {ExitCode, UsageError} from '#core/base/errors.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import type {BodyEncoder} from '#core/message/encoding.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import type {Codec, Compression} from './codec.ts'
@@ -83,7 +83,7 @@ export class Encoder implements BodyEncoder {
   private convert(body: Uint8Array, codec: Codec, original: Uint8Array | undefined): Uint8Array {
     const {format} = this.kind
     const text = decodeText(body, 'the body')
-    parseDocument('the body', text, undefined, ExitCode.Usage)
+    parseJsonDocument('the body', text, undefined, ExitCode.Usage)
 
     // Keep the text, so that numbers keep all their digits.
     if (format === 'json') return Buffer.from(text)

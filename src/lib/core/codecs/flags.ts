@@ -1,4 +1,4 @@
-import {Flags, type FlagValues, optionalTextFlag, textFlag} from '#core/flags/flags.ts'
+import {Flags, type FlagValues, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {Contradictions} from '#core/flags/usage.ts'
 import {schemaFlags} from '#core/message/encoding.ts'
 
@@ -38,7 +38,7 @@ export const PRINT_CONTRADICTIONS: Contradictions<
 }
 
 /** Selects messages; filter.ts has the names that it can use. */
-export const expression = optionalTextFlag(
+export const expression = textOrNoneFlag(
   'EXPRESSION',
   `Only messages for which this is true: 'subject contains "eu"', and with --decode 'decoded.total > 100'; see \`nats help expressions\``,
 )

@@ -1,5 +1,5 @@
 import {MAX_DEPTH} from '#core/documents/json-file.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 
 // Limits for one body. A few bytes can declare or expand to any amount of data, so its size limits
 // neither memory nor time. docs/reference/output.md lists them, and `npm run bench -- decode` measures bodies
@@ -33,7 +33,7 @@ export const MAX_FRAMES = 10_000
 
 export const tooDeep = () => new Error(`it is nested more than ${MAX_DEPTH} levels deep`)
 
-export const tooManyValues = () => new Error(`it has more than ${number(MAX_VALUES)} values`)
+export const tooManyValues = () => new Error(`it has more than ${formatNumber(MAX_VALUES)} values`)
 
 export const tooManyDigits = () =>
-  new Error(`it has a number with more than ${number(MAX_DIGITS)} digits`)
+  new Error(`it has a number with more than ${formatNumber(MAX_DIGITS)} digits`)

@@ -4,7 +4,7 @@ import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
 // The parts of decoded values, in the form that JSON can represent. docs/reference/output.md describes them.
 
-export type PlainMap = {[key: string]: unknown}
+export type PlainObject = {[key: string]: unknown}
 
 /**
  * The note for a body with a key that replaces another. Without the key, so that a run reports it

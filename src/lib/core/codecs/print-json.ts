@@ -1,7 +1,7 @@
 import {toJsonWithBigInts} from '#core/base/json.ts'
 import {bytes} from '#core/output/human.ts'
 import {MAX_PRINTED} from './limits.ts'
-import type {PlainMap} from './plain.ts'
+import type {PlainObject} from './plain.ts'
 
 /** The longest escape sequence: `\u0000`. */
 const ESCAPE_LENGTH = 6
@@ -83,7 +83,7 @@ class Size {
         lines++
         this.keys++
         this.addText(key)
-        this.add((value as PlainMap)[key], level)
+        this.add((value as PlainObject)[key], level)
       }
     }
 

@@ -1,9 +1,9 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {isConnected} from '#core/wire/internals.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 
 export const RECONNECT_HINT = 'raise --timeout to wait longer for a reconnect'
 const RECONNECT_POLL_MS = 50
@@ -14,7 +14,7 @@ const RECONNECT_POLL_MS = 50
  */
 export async function flushWithin(connection: NatsConnection, timeout: number): Promise<void> {
   const flushed = connection.flush().then(() => true)
-  const wait = new Wait(connection)
+  const wait = new ResponseWait(connection)
   try {
     if (await wait.within(timeout, flushed)) return
   } catch (cause) {
@@ -25,7 +25,7 @@ export async function flushWithin(connection: NatsConnection, timeout: number): 
     })
   }
 
-  throw new CliError(`no answer from the server within ${waitedTime(timeout, wait.start)}`, {
+  throw new CliError(`no answer from the server within ${formatWaitedTime(timeout, wait.start)}`, {
     exitCode: ExitCode.Timeout,
     hint: 'raise --timeout to wait longer',
   })

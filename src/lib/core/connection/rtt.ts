@@ -1,6 +1,6 @@
 import {lookup} from 'node:dns/promises'
 import {deferredRejection} from '#core/base/errors.ts'
-import {largest, smallest} from '#core/base/integers.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {formatUrl, isIpAddress, type Server} from '#core/wire/server.ts'
 import {closeConnection, openConnection} from './connect.ts'
@@ -63,8 +63,8 @@ export function statistics(samples: number[]): RoundTrips {
   const variance = samples.reduce((sum, sample) => sum + (sample - mean) ** 2, 0) / samples.length
   return {
     rtt: Math.round(mean),
-    min: Math.round(smallest(samples)),
-    max: Math.round(largest(samples)),
+    min: Math.round(minOfList(samples)),
+    max: Math.round(maxOfList(samples)),
     stddev: Math.round(Math.sqrt(variance)),
     iterations: samples.length,
   }

@@ -7,7 +7,7 @@ import {parseJson} from '#core/base/json.ts'
  * @param name names it in errors
  * @throws CliError with the position and kind of the error
  */
-export function parseDocument(
+export function parseJsonDocument(
   name: string,
   text: string,
   hint?: string,

@@ -14,7 +14,7 @@ import {
   YAMLParseError,
 } from 'yaml'
 import {UsageError} from '#core/base/errors.ts'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {joinWithAnd, quote} from '#core/base/text.ts'
 import {MAX_DEPTH} from './json-file.ts'
@@ -322,7 +322,7 @@ export class YamlDocument {
     const found = known.find((one) => one === text)
     if (found || text === undefined) return found
 
-    const near = nearest(text, [...known])
+    const near = findSimilarWord(text, [...known])
     this.fault(
       value.at,
       `${name}: ${quote(text)} is not valid; ${near ? `did you mean ${near}?` : `the choices are ${joinWithAnd(known)}`}`,
@@ -346,7 +346,7 @@ export class YamlDocument {
   ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
-      const near = findMeant?.(key) ?? nearest(key, [...known])
+      const near = findMeant?.(key) ?? findSimilarWord(key, [...known])
       const advice = near ? `did you mean ${near}?` : others && `it has ${others}`
       this.fault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
     }

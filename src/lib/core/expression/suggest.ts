@@ -1,4 +1,4 @@
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 
 const MAX_LISTED = 12
 
@@ -10,7 +10,10 @@ export function findSimilar(name: string, known: string[]): string | undefined {
   const wanted = simplify(name)
   const simple = known.map(simplify)
   // Of equally near names the first is taken, and the first letter is rarely the wrong one.
-  const near = nearest(wanted, [...simple.filter((other) => other[0] === wanted[0]), ...simple])
+  const near = findSimilarWord(wanted, [
+    ...simple.filter((other) => other[0] === wanted[0]),
+    ...simple,
+  ])
   return near === undefined ? undefined : known[simple.indexOf(near)]
 }
 

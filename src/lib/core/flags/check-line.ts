@@ -1,4 +1,4 @@
-import {followsGoClient, type GoClient} from '#core/base/compat.ts'
+import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {useZoneCheck} from '#core/base/units.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {ParsedLine} from './parse-words.ts'
@@ -9,7 +9,7 @@ type FlagRules = {
   flags?: {decode?: unknown}
   contradictions: readonly Contradictions<ParsedLine['flags']>[]
   redundantFlags: readonly RedundantFlags[]
-  goClient: GoClient
+  goClient: GoCompatibility
 }
 
 /**

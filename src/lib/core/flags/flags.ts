@@ -19,7 +19,7 @@ export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.Infe
  * - Empty text is refused where it would widen or change what a command does: what to delete, purge, edit or name
  *   (usage.ts).
  * - `mayBeEmpty`: empty text is a value, such as an empty message body or a removed description.
- * - `emptyIsNone`: the flag counts as not given, as in the Go client, where scripts pass `--filter ''` for "no filter".
+ * - `emptyMeansNotGiven`: the flag counts as not given, as in the Go client, where scripts pass `--filter ''` for "no filter".
  * - Empty connection flags count as not given (connection/settings/settings.ts); `context add` then clears the setting.
  */
 
@@ -27,7 +27,7 @@ export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.Infe
 export const mayBeEmpty = {mayBeEmpty: true}
 
 /** Spread into a flag that counts as not given if its value is empty. */
-export const emptyIsNone = {emptyIsNone: true}
+export const emptyMeansNotGiven = {emptyMeansNotGiven: true}
 
 export const withFacts = <F extends object>(flag: F, facts: FlagFacts): F => ({...flag, ...facts})
 
@@ -60,7 +60,7 @@ const reading =
     throw dashes ? error : new InvalidArgument(error.detail)
   }
 
-export const valueFlag = (
+export const numberFlag = (
   helpValue: string,
   wanted: string,
   read: (text: string) => number | undefined,
@@ -99,7 +99,7 @@ const parseSequence = upTo(MAX_UINT64, parseCount)
 export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
 
 /** A duration in milliseconds. */
-export const durationFlag = valueFlag(
+export const durationFlag = numberFlag(
   'DURATION',
   A_DURATION,
   upTo(Infinity, parseDuration),
@@ -119,7 +119,7 @@ export const positiveDuration = custom<number>({
 })
 
 /** A size in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
-export const bytesFlag = valueFlag(
+export const bytesFlag = numberFlag(
   'BYTES',
   A_SIZE,
   upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
@@ -130,10 +130,10 @@ export const bytesFlag = valueFlag(
 export const durationNsFlag = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION)
 
 /** A whole number from 0; accepts `10k` and `1M`. */
-export const count = valueFlag('COUNT', A_COUNT, parseNumber, NUMBER)
+export const countFlag = numberFlag('COUNT', A_COUNT, parseNumber, NUMBER)
 
 /** A stream sequence, exact to 64 bits. */
-export const sequence = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER)
+export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER)
 
 export const countArg = customArg<number>({parse: reading('', A_COUNT, parseNumber)})
 
@@ -154,13 +154,13 @@ export const aboutFlag = (flag: {summary?: string} | undefined): string | undefi
 const fallback = (value: string) => ({defaultHelp: async () => value})
 
 /** The same for a switch. oclif shows defaults of options only. */
-export const withFallback = <F extends {summary?: string}>(value: string, flag: F): F => ({
+export const withDefaultInHelp = <F extends {summary?: string}>(value: string, flag: F): F => ({
   ...flag,
   fallback: value,
   summary: `${flag.summary} (default ${value})`,
 })
 
-export function withFallbacks<F extends Interfaces.FlagInput>(
+export function withDefaultsInHelp<F extends Interfaces.FlagInput>(
   flags: F,
   fallbacks: {[name in keyof F]?: string},
 ): F {
@@ -168,7 +168,7 @@ export function withFallbacks<F extends Interfaces.FlagInput>(
     const flag = flags[name]!
     return [
       name,
-      flag.type === 'boolean' ? withFallback(value, flag) : {...flag, ...fallback(value)},
+      flag.type === 'boolean' ? withDefaultInHelp(value, flag) : {...flag, ...fallback(value)},
     ]
   })
   return {...flags, ...Object.fromEntries(entries)}
@@ -228,7 +228,7 @@ export const ignoredAll = boolean({
  * Flags of a command that deletes something. With --dry-run it returns `this.preview(…)` instead of
  * asking.
  */
-export const confirmation = {
+export const confirmationFlags = {
   force,
   'dry-run': dryRunFlag('Show what would change; the exit code is 10 if anything would'),
 }
@@ -380,7 +380,7 @@ export const durationOrDefault = limitFlag(
 )
 
 /** A TCP port, or 0 for a free one. */
-export const port = valueFlag(
+export const port = numberFlag(
   'PORT',
   'a port; give a number from 1 to 65535, or 0 for a free one',
   (text) => (/^\d+$/.test(text) && Number(text) <= 65535 ? Number(text) : undefined),
@@ -419,7 +419,7 @@ export function metadataMap(values: string[]): Record<string, string> {
 type TextOptions = FlagFacts & {
   char?: 'S' | 'O'
   aliases?: string[]
-  emptyIsNone?: boolean
+  emptyMeansNotGiven?: boolean
   mayBeEmpty?: boolean
 }
 
@@ -437,8 +437,8 @@ export const repeatable = (helpValue: string, summary: string, options: TextOpti
   })
 
 /** A text that selects what a command works on; empty text counts as not given. */
-export const optionalTextFlag = (helpValue: string, summary: string) =>
-  string({...emptyIsNone, helpValue, summary})
+export const textOrNoneFlag = (helpValue: string, summary: string) =>
+  string({...emptyMeansNotGiven, helpValue, summary})
 
 /** The examples of a command, by what follows its name: `examples('ORDERS --keep 100')`. */
 export const examples = (...lines: string[]): string[] =>

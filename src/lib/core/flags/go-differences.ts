@@ -1,4 +1,4 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 type Values = {[name: string]: unknown}
@@ -7,7 +7,7 @@ const WITHOUT_ZONE = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d)?)?$/
 
 /** With NATS_COMPAT=go: warns of differences that a script would not notice. */
 export function warnOfDifferences(
-  {difference, times = []}: GoClient,
+  {difference, times = []}: GoCompatibility,
   {flags, args}: {flags: Values; args: Values},
   reporter: Reporter,
 ): void {

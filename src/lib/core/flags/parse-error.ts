@@ -1,5 +1,11 @@
 import {InvalidArgument, MissingArgument, UsageError} from '#core/base/errors.ts'
-import {type FlagTable, flagTable, isSecretFlag, shownFlag, words} from '#core/base/flag-words.ts'
+import {
+  type FlagTable,
+  flagTable,
+  isSecretFlag,
+  shownFlag,
+  toTypedCommand,
+} from '#core/base/flag-words.ts'
 import {hasSecret, MASK, maskSecrets} from '#core/base/secrets.ts'
 import {quote, truncate} from '#core/base/text.ts'
 import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
@@ -165,6 +171,6 @@ function explain(error: ParseError, command: Syntax, tokens: Token[]): UsageErro
 
   return new UsageError(
     truncate(maskSecrets(error.message.replace(/\nSee more help with --help$/, '')), 300),
-    `see: nats ${words(command.id)} --help`,
+    `see: nats ${toTypedCommand(command.id)} --help`,
   )
 }

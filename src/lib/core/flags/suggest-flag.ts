@@ -1,4 +1,10 @@
-import {editDistance, type FlagShape, flagTable, nearest, words} from '#core/base/flag-words.ts'
+import {
+  editDistance,
+  type FlagShape,
+  findSimilarWord,
+  flagTable,
+  toTypedCommand,
+} from '#core/base/flag-words.ts'
 import {
   FLAG_ADVICE,
   FLAG_SYNONYMS,
@@ -59,7 +65,7 @@ export function suggestFlag(
 
 /** The hint if no flag is similar: the flags that there are. */
 export function suggestCommonFlags({id, flags = {}, commonFlags}: Syntax): string {
-  const help = `see: nats ${words(id)} --help`
+  const help = `see: nats ${toTypedCommand(id)} --help`
   const names = commonFlags ?? Object.keys(flags).filter((name) => !flags[name]?.hidden)
   if (names.length === 0 || names.length > MAX_LISTED) return help
   return `${commonFlags ? 'common' : 'its'} flags are --${names.join(', --')}; ${help}`
@@ -114,7 +120,7 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
   // --no-force must not lead to --force.
   const isCandidate = (flag: string) => isNegated(flag) === isNegated(name)
   const names = all.filter(isCandidate).map((flag) => flag.slice(2))
-  const near = nearest(
+  const near = findSimilarWord(
     name,
     names.filter((flag) => isMistyped(name, flag)),
   )

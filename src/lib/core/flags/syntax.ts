@@ -1,4 +1,4 @@
-import {expandExamples, words} from '#core/base/flag-words.ts'
+import {expandExamples, toTypedCommand} from '#core/base/flag-words.ts'
 import type {DeclaredFlags} from './facts.ts'
 
 type Arg = {required?: boolean; multiple?: boolean; hidden?: boolean}
@@ -24,7 +24,7 @@ export type Syntax = {
 /** The usage line of a command. */
 export function usage({id, args = {}}: Syntax): string {
   const shown = Object.entries(args).filter(([, {hidden}]) => !hidden)
-  return ['nats', words(id), ...shown.map(argUsage), '[flags]'].join(' ')
+  return ['nats', toTypedCommand(id), ...shown.map(argUsage), '[flags]'].join(' ')
 }
 
 function argUsage([name, {required, multiple}]: [string, Arg]): string {

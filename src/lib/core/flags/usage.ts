@@ -17,7 +17,12 @@ export function refuseEmpty(raw: Token[], flags: Declared, args: Declared): void
   const last = Object.keys(args).at(-1)
   for (const {type, flag, arg = last, input} of raw) {
     const declared = type === 'flag' ? flags[flag!] : args[arg!]
-    if (input.trim() !== '' || !declared || 'mayBeEmpty' in declared || 'emptyIsNone' in declared) {
+    if (
+      input.trim() !== '' ||
+      !declared ||
+      'mayBeEmpty' in declared ||
+      'emptyMeansNotGiven' in declared
+    ) {
       continue
     }
     const name = type === 'flag' ? `--${flag}` : `the argument ${arg!.toUpperCase()}`
@@ -25,10 +30,10 @@ export function refuseEmpty(raw: Token[], flags: Declared, args: Declared): void
   }
 }
 
-/** Removes empty values of flags that declare `emptyIsNone`. */
+/** Removes empty values of flags that declare `emptyMeansNotGiven`. */
 export function dropEmpty(values: Record<string, unknown>, flags: Declared): void {
   for (const [name, value] of Object.entries(values)) {
-    if (!('emptyIsNone' in (flags[name] ?? {}))) continue
+    if (!('emptyMeansNotGiven' in (flags[name] ?? {}))) continue
     const given = [value].flat().filter((one) => typeof one !== 'string' || one.trim() !== '')
     if (given.length === 0) delete values[name]
     else if (Array.isArray(value)) values[name] = given

@@ -7,7 +7,7 @@ import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
 import {parseJson, toJson} from '#core/base/json.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {warnOfFileBody} from './body-notes.ts'
 import type {decodeRecord, Recorded} from './decode-record.ts'
@@ -196,7 +196,7 @@ export class Composer {
   /** Adds the line or record to an error. */
   withPosition(error: unknown, place: number): unknown {
     if (!this.unit || !(error instanceof CliError)) return error
-    return new CliError(`${this.unit} ${number(place)}: ${error.message}`, {
+    return new CliError(`${this.unit} ${formatNumber(place)}: ${error.message}`, {
       hint: error.hint,
       cause: error,
     })

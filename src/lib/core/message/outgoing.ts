@@ -1,5 +1,5 @@
 import {CliError, PAYLOAD_HINT} from '#core/base/errors.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {encodeHeaders, type HeaderList} from './headers.ts'
 
 export type Outgoing = {subject: string; headers?: HeaderList; data: Uint8Array}
@@ -18,7 +18,7 @@ export function createHeaderBlock({headers, data}: Outgoing, limit: number): Buf
 
   const what = block ? 'the message with its headers' : 'the message'
   throw new MessageTooLarge(
-    `${what} is ${number(size)} bytes, but the maximum payload is ${number(limit)} (${bytes(limit)})`,
+    `${what} is ${formatNumber(size)} bytes, but the maximum payload is ${formatNumber(limit)} (${bytes(limit)})`,
     {hint: PAYLOAD_HINT},
   )
 }

@@ -2,7 +2,7 @@ import {isUtf8} from 'node:buffer'
 import {toUtf8} from '#core/base/decode-text.ts'
 import {CliError} from '#core/base/errors.ts'
 import {describeJsonError, MAX_DEPTH} from '#core/documents/json-file.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {NO_RECORD} from './decode-record.ts'
 import {type Input, inputTooLarge} from './stdin.ts'
 
@@ -169,6 +169,6 @@ class ObjectScanner {
   }
 
   private errorPrefix(): string {
-    return `record ${number(this.count + 1)} of the input is`
+    return `record ${formatNumber(this.count + 1)} of the input is`
   }
 }

@@ -3,10 +3,10 @@ import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
 import {RECONNECT_HINT, waitForConnection} from '#core/connection/flush.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
-import {goDuration, number, waitedTime} from '#core/output/human.ts'
+import {formatNumber, formatWaitedTime, goDuration} from '#core/output/human.ts'
 import {encodedHeaders, inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
@@ -209,8 +209,8 @@ class PendingRequest {
   /** To be called after the request was sent. Queued replies come before a failure or a timeout. */
   async *readReplies(): AsyncGenerator<Reply> {
     const {timeout, followsReplies} = this.options
-    const cancelTimeout = new Wait(this.nc).after(timeout, () =>
-      this.expire('--timeout', waitedTime(timeout, this.started)),
+    const cancelTimeout = new ResponseWait(this.nc).after(timeout, () =>
+      this.expire('--timeout', formatWaitedTime(timeout, this.started)),
     )
 
     try {
@@ -275,7 +275,7 @@ class PendingRequest {
     const silence = followsReplies
       ? gap + totalRtt / received
       : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
-    return new Wait(this.nc).after(silence, () =>
+    return new ResponseWait(this.nc).after(silence, () =>
       this.expire('--reply-timeout', `${goDuration(gap)} of the last reply`),
     )
   }
@@ -313,8 +313,8 @@ function incomplete(
   }
 
   const missing = untilEmpty
-    ? `${received === 1 ? '1 reply' : `${number(received)} replies`} but no empty one`
-    : `only ${number(received)} of ${number(replies)} replies`
+    ? `${received === 1 ? '1 reply' : `${formatNumber(received)} replies`} but no empty one`
+    : `only ${formatNumber(received)} of ${formatNumber(replies)} replies`
   return new IncompleteAnswer(`${missing} arrived on "${subject}" within ${time}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',

@@ -4,7 +4,7 @@ import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, PAYLOAD_HINT} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {type FileOptions, MAX_FILE_SIZE, readNamedBytes, tooLarge} from '#core/os/files.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 
 /** Stdin, or chunks of a test. */
 export type Input = AsyncIterable<Uint8Array>
@@ -63,7 +63,7 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
 
       if (size > limit) {
         if (lines.length > 0) yield lines
-        throw inputTooLarge(`line ${number(count + 1)} of the input is`, limit)
+        throw inputTooLarge(`line ${formatNumber(count + 1)} of the input is`, limit)
       }
 
       if (newline >= 0) lines.push(take())
@@ -78,9 +78,12 @@ export async function* readLines(input: Input, limit: number): AsyncGenerator<Bu
 const NEWLINE = 0x0a
 
 export const inputTooLarge = (what: string, limit: number, limitName = 'maximum'): CliError =>
-  new CliError(`${what} larger than the ${limitName} of ${number(limit)} bytes (${bytes(limit)})`, {
-    hint: PAYLOAD_HINT,
-  })
+  new CliError(
+    `${what} larger than the ${limitName} of ${formatNumber(limit)} bytes (${bytes(limit)})`,
+    {
+      hint: PAYLOAD_HINT,
+    },
+  )
 
 type Options = FileOptions & {signal?: AbortSignal}
 

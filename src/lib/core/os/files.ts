@@ -105,7 +105,7 @@ export const LOST_AND_FOUND = 'lost+found'
 const STANDARD = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
-export function writeOwnFile(path: string, text: string | Uint8Array): void {
+export function writePrivateFile(path: string, text: string | Uint8Array): void {
   makeFolder(dirname(path), 0o700)
   replaceFile(path, text)
 }

@@ -25,21 +25,21 @@ export const fileTime = (date: Date): string =>
   dateTime(date).replace(/[-:]/g, '').replace(' ', '-')
 
 /** With thousands separators: `1,234,567`. */
-export function number(value: number | bigint): string {
+export function formatNumber(value: number | bigint): string {
   // toLocaleString would load language data, which takes 10 ms.
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
 /** `1 message`, `1,234 messages`. */
 export const counted = (value: number | bigint, noun: string): string =>
-  `${number(value)} ${noun}${Number(value) === 1 ? '' : 's'}`
+  `${formatNumber(value)} ${noun}${Number(value) === 1 ? '' : 's'}`
 
 const MAX_LISTED = 40
 
 /** The first items of a list, and the number of the others. */
 export function shortList(items: readonly string[], max = MAX_LISTED): string[] {
   const more = items.length - max
-  return more > 0 ? [...items.slice(0, max), `and ${number(more)} more`] : [...items]
+  return more > 0 ? [...items.slice(0, max), `and ${formatNumber(more)} more`] : [...items]
 }
 
 /** In powers of 1024, with a decimal below 10: `142 B`, `1.5 MiB`, `10 MiB`. */
@@ -118,7 +118,7 @@ const WAIT_TOLERANCE_MS = 500
  *
  * @param start the `performance.now()` at which the wait began
  */
-export function waitedTime(timeout: number, start: number): string {
+export function formatWaitedTime(timeout: number, start: number): string {
   const elapsed = performance.now() - start
   const isLonger = elapsed >= timeout + WAIT_TOLERANCE_MS
   return goDuration(isLonger ? 100 * Math.round(elapsed / 100) : timeout)
@@ -127,7 +127,8 @@ export function waitedTime(timeout: number, start: number): string {
 const decimals = (value: number, digits: number) => String(Number(value.toFixed(digits)))
 
 /** Formats nanoseconds, the unit of servers, like `duration`. */
-export const span = (nanoseconds: number | bigint): string => duration(Number(nanoseconds) / 1e6)
+export const nanoDuration = (nanoseconds: number | bigint): string =>
+  duration(Number(nanoseconds) / 1e6)
 
 /** Servers omit a missing time, or send Go's zero time, in the year 1. */
 export const isTime = (time: unknown): time is string =>

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json, tryJson} from '#core/base/json.ts'
-import {conform} from './conform.ts'
+import {fitToModel} from './conform.ts'
 
 /** The sender of a response, as it describes itself. Tags are in lower case. */
 export type ServerInfo = {
@@ -23,7 +23,7 @@ export type ServerInfo = {
   time: string
 }
 
-export type Answer = {
+export type ServerResponse = {
   server: ServerInfo
   data: Json
   /** The response as it was sent: `{"server": …, "data": …}`. */
@@ -53,16 +53,16 @@ const SERVER: ServerInfo = {
   time: '',
 }
 
-/** Parses a response of `$SYS.REQ.SERVER…`. Its data is not validated: see `conform`. */
-export function readAnswer(text: string, rtt = 0): Answer | AnswerFault {
+/** Parses a response of `$SYS.REQ.SERVER…`. Its data is not validated: see `fitToModel`. */
+export function readAnswer(text: string, rtt = 0): ServerResponse | AnswerFault {
   const answer = tryJson(text)
   if (answer === undefined) return {problem: 'its answer is not JSON'}
   if (!isObject(answer)) return {problem: 'its answer is not a JSON object'}
 
-  const server = conform(answer.server, SERVER)
+  const server = fitToModel(answer.server, SERVER)
   const name = server.name || server.id || undefined
   if (answer.error) {
-    const {code, description} = conform(answer.error, {code: 0, description: ''})
+    const {code, description} = fitToModel(answer.error, {code: 0, description: ''})
     return {
       server: name,
       problem: description || 'it answered with an error',
@@ -76,7 +76,8 @@ export function readAnswer(text: string, rtt = 0): Answer | AnswerFault {
   return {server, data, text, rtt}
 }
 
-export const isFault = (read: Answer | AnswerFault): read is AnswerFault => 'problem' in read
+export const isFault = (read: ServerResponse | AnswerFault): read is AnswerFault =>
+  'problem' in read
 
 /** The problems of a server that hangs, and of a server that has stopped. */
 export const NO_ANSWER = 'it did not answer'

@@ -1,6 +1,6 @@
 import {parseJson} from '#core/base/json.ts'
 import type {AnswerFault} from './answer.ts'
-import {conform} from './conform.ts'
+import {fitToModel} from './conform.ts'
 
 /** Name of the metadata file in `capture/misc/`. */
 export const METADATA_FILE = 'audit_gather_metadata.json'
@@ -34,9 +34,9 @@ export type Metadata = typeof METADATA
 
 /** Reads the metadata. It is written last, so an archive without it is incomplete. */
 export function parseMetadata(text: string | undefined): Metadata {
-  if (text !== undefined) return conform(parseJson(text), METADATA)
+  if (text !== undefined) return fitToModel(parseJson(text), METADATA)
   return {
-    ...conform({}, METADATA),
+    ...fitToModel({}, METADATA),
     complete: false,
     problems: [{problem: 'the collection was interrupted'}],
   }

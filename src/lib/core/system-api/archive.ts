@@ -3,7 +3,7 @@ import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {type Answer, type AnswerFault, isFault, readAnswer} from './answer.ts'
+import {type AnswerFault, isFault, readAnswer, type ServerResponse} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
 import {answersOfAccount, archivedConnections, askStatistics} from './archived-answers.ts'
 import {
@@ -11,9 +11,9 @@ import {
   type EndpointKind,
   isSelected,
   noSuchServer,
-  type Question,
   REQUEST_KINDS,
   type RequestOutcome,
+  type ServerQuestion,
   type ServerSelection,
   type Servers,
   withAccountId,
@@ -100,7 +100,10 @@ export class Archive implements Servers {
    * Ignores all options except the account, because the others were applied when the data was
    * collected.
    */
-  async ask(given: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+  async ask(
+    given: ServerQuestion,
+    read: (answer: ServerResponse) => void,
+  ): Promise<RequestOutcome> {
     const question = await withAccountId(this, given, this.accounts)
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)

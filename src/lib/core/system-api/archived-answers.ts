@@ -1,14 +1,14 @@
 import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
-import {type Answer, isFault, readAnswer, type ServerInfo} from './answer.ts'
+import {isFault, readAnswer, type ServerInfo, type ServerResponse} from './answer.ts'
 import {toFolderName} from './archive-format.ts'
-import {conform, conformEach, integers, pick} from './conform.ts'
+import {fitEachToModel, fitToModel, integerFields, pickModelFields} from './conform.ts'
 import {
   type EndpointKind,
-  type Question,
   REQUEST_KINDS,
   type RequestOutcome,
+  type ServerQuestion,
   type Servers,
 } from './servers.ts'
 
@@ -60,12 +60,12 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
 }
 
 function selectAccount(data: Json, account: string): Json | undefined {
-  const details = conform(data.account_details, [{name: '', id: ''}])
+  const details = fitToModel(data.account_details, [{name: '', id: ''}])
   const own = details.filter(({name, id}) => name === account || id === account)
   return own.length > 0 ? {...data, account_details: own} : undefined
 }
 
-const readConnections = (data: Json) => conform(data.connections, [{}]) as Json[]
+const readConnections = (data: Json) => fitToModel(data.connections, [{}]) as Json[]
 
 const withAccount = (data: Json, account: string): Json => ({
   ...data,
@@ -95,13 +95,13 @@ export async function* archivedConnections(
   ofAccounts: () => AsyncIterable<{account: string; text: string}>,
 ): AsyncIterable<string> {
   const servers = new Map<string, ServerConnections>()
-  const add = ({server, data}: Answer, account?: string) => {
+  const add = ({server, data}: ServerResponse, account?: string) => {
     const key = server.id || server.name
     const known = servers.get(key) ?? {server, data, connections: new Map()}
     servers.set(key, known)
 
     for (const connection of readConnections(data)) {
-      const cid = conform(connection.cid, 0 as Integer)
+      const cid = fitToModel(connection.cid, 0 as Integer)
       known.connections.set(cid, {
         ...known.connections.get(cid),
         ...connection,
@@ -133,11 +133,11 @@ export async function* archivedConnections(
   }
 }
 
-const TRAFFIC = integers('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
+const TRAFFIC = integerFields('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
 const VARIABLES = {
   start: '',
   ...TRAFFIC,
-  ...integers(
+  ...integerFields(
     'mem',
     'cores',
     'cpu',
@@ -147,8 +147,8 @@ const VARIABLES = {
     'slow_consumers',
   ),
 }
-const ROUTE = {remote_name: '', ...integers('rid', 'pending_size'), ...TRAFFIC}
-const GATEWAY = {connection: {...integers('cid'), ...TRAFFIC}}
+const ROUTE = {remote_name: '', ...integerFields('rid', 'pending_size'), ...TRAFFIC}
+const GATEWAY = {connection: {...integerFields('cid'), ...TRAFFIC}}
 
 const traffic = ({in_msgs, in_bytes, out_msgs, out_bytes}: typeof TRAFFIC) => ({
   sent: {msgs: out_msgs, bytes: out_bytes},
@@ -158,8 +158,8 @@ const traffic = ({in_msgs, in_bytes, out_msgs, out_bytes}: typeof TRAFFIC) => ({
 /** Archives have no STATSZ responses: this builds them from variables, routes and gateways. */
 export async function askStatistics(
   archive: Servers,
-  {select, expect}: Pick<Question, 'select' | 'expect'>,
-  read: (answer: Answer) => void,
+  {select, expect}: Pick<ServerQuestion, 'select' | 'expect'>,
+  read: (answer: ServerResponse) => void,
 ): Promise<RequestOutcome> {
   const routes = await collectData(archive, 'ROUTEZ')
   const gateways = await collectData(archive, 'GATEWAYZ')
@@ -171,7 +171,7 @@ export async function askStatistics(
 
 /** Builds the data of STATSZ from that of VARZ, ROUTEZ and GATEWAYZ. */
 export function toStatistics(varz: Json, routez: unknown, gatewayz: unknown): Json {
-  const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pick(varz, VARIABLES)
+  const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pickModelFields(varz, VARIABLES)
   return {
     ...variables,
     ...traffic({in_msgs, in_bytes, out_msgs, out_bytes}),
@@ -192,7 +192,7 @@ async function collectData(archive: Servers, kind: EndpointKind): Promise<Map<st
 }
 
 const readRoutes = (data: unknown) =>
-  conform(data, {routes: [ROUTE]}).routes.map((route) => ({
+  fitToModel(data, {routes: [ROUTE]}).routes.map((route) => ({
     rid: route.rid,
     name: route.remote_name,
     ...traffic(route),
@@ -200,13 +200,13 @@ const readRoutes = (data: unknown) =>
   }))
 
 function readGateways(data: unknown) {
-  const {outbound_gateways, inbound_gateways} = conform(data, {
+  const {outbound_gateways, inbound_gateways} = fitToModel(data, {
     outbound_gateways: {},
     inbound_gateways: {},
   })
   const inbound = inbound_gateways as {[cluster: string]: unknown}
 
-  return Object.entries(conformEach(outbound_gateways, GATEWAY)).map(([name, {connection}]) => {
+  return Object.entries(fitEachToModel(outbound_gateways, GATEWAY)).map(([name, {connection}]) => {
     const incoming = inbound[name]
     return {
       gwid: connection.cid,

@@ -1,5 +1,5 @@
-import type {Answer} from './answer.ts'
-import {conform} from './conform.ts'
+import type {ServerResponse} from './answer.ts'
+import {fitToModel} from './conform.ts'
 
 const STATISTICS = {
   start: '',
@@ -29,8 +29,8 @@ export class Census {
   /** The highest count of a server, which may include ids from before a restart. */
   reported = 0
 
-  add({server, data}: Answer): void {
-    const statistics = conform(data, STATISTICS)
+  add({server, data}: ServerResponse): void {
+    const statistics = fitToModel(data, STATISTICS)
     const uptime = Date.parse(server.time) - Date.parse(statistics.start) || 0
     this.reports.set(server.id, {...statistics, name: server.name, cluster: server.cluster, uptime})
     this.reported = Math.max(this.reported, Number(statistics.active_servers))

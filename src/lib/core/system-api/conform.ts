@@ -7,14 +7,14 @@ import {copyObject, toObject} from '#core/base/objects.ts'
  * type get the model's value, and unknown fields are kept. The model of an array is
  * `[model of each entry]`.
  */
-export function conform<T>(value: unknown, model: T): T {
+export function fitToModel<T>(value: unknown, model: T): T {
   if (Array.isArray(model)) {
-    return (Array.isArray(value) ? value.map((entry) => conform(entry, model[0])) : []) as T
+    return (Array.isArray(value) ? value.map((entry) => fitToModel(entry, model[0])) : []) as T
   }
 
   if (isObject(model)) {
     const whole = isObject(value) ? copyObject(value) : {}
-    for (const field in model) whole[field] = conform(whole[field], model[field] as unknown)
+    for (const field in model) whole[field] = fitToModel(whole[field], model[field] as unknown)
     return whole as T
   }
 
@@ -27,24 +27,24 @@ export function conform<T>(value: unknown, model: T): T {
   return model
 }
 
-/** Like `conform`, for each value of an object that has names as keys. */
-export function conformEach<T>(value: unknown, model: T): {[name: string]: T} {
+/** Like `fitToModel`, for each value of an object that has names as keys. */
+export function fitEachToModel<T>(value: unknown, model: T): {[name: string]: T} {
   if (!isObject(value)) return {}
-  return toObject(Object.entries(value).map(([name, entry]) => [name, conform(entry, model)]))
+  return toObject(Object.entries(value).map(([name, entry]) => [name, fitToModel(entry, model)]))
 }
 
-/** Like `conform`, without unknown fields. */
-export function pick<T extends object>(value: unknown, model: T): T {
-  const whole = conform(value, model)
+/** Like `fitToModel`, without unknown fields. */
+export function pickModelFields<T extends object>(value: unknown, model: T): T {
+  const whole = fitToModel(value, model)
   return Object.fromEntries(
     Object.keys(model).map((field) => [field, whole[field as keyof T]]),
   ) as T
 }
 
 /** The part of a model with integers. */
-export const integers = <Name extends string>(...names: Name[]) =>
+export const integerFields = <Name extends string>(...names: Name[]) =>
   Object.fromEntries(names.map((name) => [name, 0])) as Record<Name, Integer>
 
 /** The part of a model with texts. */
-export const texts = <Name extends string>(...names: Name[]) =>
+export const textFields = <Name extends string>(...names: Name[]) =>
   Object.fromEntries(names.map((name) => [name, ''])) as Record<Name, string>

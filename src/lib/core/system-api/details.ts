@@ -1,10 +1,16 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {type Json, parseJson, toJson} from '#core/base/json.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {type Answer, type AnswerFault, isFault, MAY_BE_TOO_LARGE, mayBeTooLarge} from './answer.ts'
-import {conform} from './conform.ts'
+import {
+  type AnswerFault,
+  isFault,
+  MAY_BE_TOO_LARGE,
+  mayBeTooLarge,
+  type ServerResponse,
+} from './answer.ts'
+import {fitToModel} from './conform.ts'
 import type {PageOptions} from './paging.ts'
-import {type EndpointKind, type Question, REQUEST_KINDS} from './servers.ts'
+import {type EndpointKind, REQUEST_KINDS, type ServerQuestion} from './servers.ts'
 
 /*
  * A page of accounts or connections has no limit on their consumers or subscriptions. So we first
@@ -35,7 +41,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
     key: 'id',
     selector: 'account',
     estimate: ({stream_detail}) =>
-      conform(stream_detail, [{state: {consumer_count: 0}}]).reduce(
+      fitToModel(stream_detail, [{state: {consumer_count: 0}}]).reduce(
         (sum, {state}) => sum + CONSUMER_BYTES * Number(state.consumer_count),
         0,
       ),
@@ -45,7 +51,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
     options: ['subscriptions', 'subscriptions_detail'],
     key: 'cid',
     selector: 'cid',
-    estimate: ({subscriptions}) => SUBSCRIPTION_BYTES * Number(conform(subscriptions, 0)),
+    estimate: ({subscriptions}) => SUBSCRIPTION_BYTES * Number(fitToModel(subscriptions, 0)),
   },
 }
 
@@ -53,13 +59,13 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
 type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 
 /** Sends one request with these options to the server of the outline. */
-type Ask = (options: object) => Promise<Answer | AnswerFault>
+type Ask = (options: object) => Promise<ServerResponse | AnswerFault>
 
 /** Reads the responses to one question in two steps. */
 export class Details {
   /** The question without details. */
-  readonly outline: Question
-  private readonly question: Question
+  readonly outline: ServerQuestion
+  private readonly question: ServerQuestion
   private readonly facts: DetailedList
   private readonly maxPayload: number
   private readonly lost: Set<string>
@@ -68,7 +74,7 @@ export class Details {
    * @param lost remembers the entries that were too large, for commands that ask repeatedly
    * @returns undefined if the question has no details, or is about one entry
    */
-  static of(nc: NatsConnection, question: Question, lost: Set<string>): Details | undefined {
+  static of(nc: NatsConnection, question: ServerQuestion, lost: Set<string>): Details | undefined {
     const facts = LISTS[question.kind]
     const options: Json = {...question.options}
     if (!facts?.options.some((name) => options[name]) || options[facts.selector]) return undefined
@@ -76,7 +82,7 @@ export class Details {
   }
 
   private constructor(
-    question: Question,
+    question: ServerQuestion,
     facts: DetailedList,
     maxPayload: number,
     lost: Set<string>,
@@ -91,7 +97,11 @@ export class Details {
   }
 
   /** Turns a page of the outline into the response that the server would have sent at once. */
-  async add(outline: Answer, page: PageOptions, ask: Ask): Promise<Answer | AnswerFault> {
+  async add(
+    outline: ServerResponse,
+    page: PageOptions,
+    ask: Ask,
+  ): Promise<ServerResponse | AnswerFault> {
     const {server, data} = outline
     const parts = this.split(this.listEntries(outline))
     if (parts.every(({size}) => size === 0)) return outline
@@ -117,8 +127,8 @@ export class Details {
     return read
   }
 
-  private listEntries({data}: Answer): Json[] {
-    return conform(data[this.facts.list], [{}])
+  private listEntries({data}: ServerResponse): Json[] {
+    return fitToModel(data[this.facts.list], [{}])
   }
 
   private split(entries: Json[]): Part[] {

@@ -1,13 +1,19 @@
 import {parseDuration} from '#core/base/units.ts'
-import {emptyIsNone, Flags, optionalTextFlag, textFlag, valueFlag} from '#core/flags/flags.ts'
+import {emptyMeansNotGiven, Flags, numberFlag, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
 export const tagsFlag = (summary: string) =>
-  Flags.string({...emptyIsNone, helpValue: 'TAG', multiple: true, multipleNonGreedy: true, summary})
+  Flags.string({
+    ...emptyMeansNotGiven,
+    helpValue: 'TAG',
+    multiple: true,
+    multipleNonGreedy: true,
+    summary,
+  })
 
 export const selection = {
-  host: optionalTextFlag('NAME', 'Only the server with this name'),
-  cluster: optionalTextFlag('NAME', 'Only servers in this cluster'),
+  host: textOrNoneFlag('NAME', 'Only the server with this name'),
+  cluster: textOrNoneFlag('NAME', 'Only servers in this cluster'),
   tags: tagsFlag('Only servers with this tag (repeatable: all must match)'),
 }
 
@@ -47,7 +53,7 @@ export function parseSeconds(text: string): number | undefined {
   return milliseconds !== undefined && milliseconds >= 0 ? milliseconds : undefined
 }
 
-const intervalFlag = valueFlag(
+const intervalFlag = numberFlag(
   'SECONDS',
   'a number of seconds above 0, for example 2',
   (text) => parseSeconds(text) || undefined,

@@ -5,17 +5,17 @@ import {toJson} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
 import {findMinWait, MIN_SILENCE_MS, SILENCE_FACTOR} from '#core/message/requester.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import {
-  type Answer,
   type AnswerFault,
   isFault,
   mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
+  type ServerResponse,
 } from './answer.ts'
 import {Census} from './census.ts'
 import {Details} from './details.ts'
@@ -28,9 +28,9 @@ import {
   noSuchServer,
   noSystemAccount,
   noUsableAnswer,
-  type Question,
   REQUEST_KINDS,
   type RequestOutcome,
+  type ServerQuestion,
   type ServerSelection,
   type Servers,
   withAccountId,
@@ -64,7 +64,10 @@ export class LiveServers implements Servers {
     return new LiveServers(nc, timeout.value, findMinWait(timeout))
   }
 
-  async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+  async ask(
+    question: ServerQuestion,
+    read: (answer: ServerResponse) => void,
+  ): Promise<RequestOutcome> {
     const withId = await withAccountId(this, question, this.accounts)
     const translated = {...withId, minWait: this.minWait}
     if (question.server) return this.askOne(question.server, translated, read)
@@ -74,13 +77,13 @@ export class LiveServers implements Servers {
     return new Broadcast(this.nc, this.timeout, translated, (answer) => read(answer)).run()
   }
 
-  private async askWithDetails(details: Details, read: (answer: Answer) => void) {
+  private async askWithDetails(details: Details, read: (answer: ServerResponse) => void) {
     const limit = createLimiter(CONCURRENCY.servers)
     /** The work on the last page of each server, which begins after that on its earlier pages. */
     const lastPages = new Map<string, Promise<AnswerFault | undefined>>()
     let isAnswered = false
 
-    const readPage = async (outline: Answer, page: PageOptions) => {
+    const readPage = async (outline: ServerResponse, page: PageOptions) => {
       const answer = await details.add(outline, page, (options) =>
         broadcast.askAgain(outline.server, options),
       )
@@ -110,8 +113,8 @@ export class LiveServers implements Servers {
 
   private async askOne(
     server: ServerInfo,
-    question: Question,
-    read: (answer: Answer) => void,
+    question: ServerQuestion,
+    read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const faults: AnswerFault[] = []
     for await (const answer of askServer(this.nc, server, question, this.timeout, this.lost)) {
@@ -130,8 +133,8 @@ export class LiveServers implements Servers {
 class Broadcast {
   private readonly nc: NatsConnection
   private readonly timeout: number
-  private readonly question: Question
-  private readonly read: (answer: Answer, page: PageOptions) => void
+  private readonly question: ServerQuestion
+  private readonly read: (answer: ServerResponse, page: PageOptions) => void
   private readonly inbox: string
   private readonly started = performance.now()
   /** Servers that answered the PING, by id. */
@@ -160,8 +163,8 @@ class Broadcast {
   constructor(
     nc: NatsConnection,
     timeout: number,
-    question: Question,
-    read: (answer: Answer, page: PageOptions) => void,
+    question: ServerQuestion,
+    read: (answer: ServerResponse, page: PageOptions) => void,
   ) {
     this.nc = nc
     this.timeout = timeout
@@ -185,7 +188,7 @@ class Broadcast {
     })
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
-    const cancelAsking = new Wait(this.nc).after(MIN_SILENCE_MS, () => {
+    const cancelAsking = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
       if (this.known.size === 0 && !this.requests.has('0')) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
@@ -221,7 +224,7 @@ class Broadcast {
   }
 
   /** Sends other options to a server that has answered, on a subject that is known to be permitted. */
-  askAgain(server: ServerInfo, options: object): Promise<Answer | AnswerFault> {
+  askAgain(server: ServerInfo, options: object): Promise<ServerResponse | AnswerFault> {
     const question = {kind: this.question.kind, options}
     const ask = this.requests.has(server.id) ? requestFrom : requestByName
     return ask(this.nc, server, question, this.timeout)
@@ -291,7 +294,7 @@ class Broadcast {
     else this.wait()
   }
 
-  private takePing(answer: Answer | AnswerFault): void {
+  private takePing(answer: ServerResponse | AnswerFault): void {
     if (isFault(answer)) return
     this.known.set(answer.server.id, answer.server)
     this.census.add(answer)
@@ -307,7 +310,7 @@ class Broadcast {
     if (token === PING_REPLY) this.askAll()
   }
 
-  private takeAnswer(answer: Answer | AnswerFault, page: PageOptions): void {
+  private takeAnswer(answer: ServerResponse | AnswerFault, page: PageOptions): void {
     if (isFault(answer)) {
       this.faults.push(answer)
       return
@@ -354,7 +357,7 @@ class Broadcast {
     const unknown = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * last, (question.minWait ?? 0) - last)
     const silence = question.maxSilence ?? (this.active > 0 ? timeout / 2 : unknown)
     const limit = last === 0 ? timeout : Math.min(timeout, silence)
-    this.cancel = new Wait(this.nc).after(limit, () => this.end())
+    this.cancel = new ResponseWait(this.nc).after(limit, () => this.end())
   }
 
   private outcome(): RequestOutcome {
@@ -411,7 +414,7 @@ class Broadcast {
     const silent = this.listSilent(select)
     if (silent.some(mayBeTooLarge)) return noUsableAnswer(silent)
     return new CliError(
-      `no server answered on ${getRequestSubject(this.question.kind)} within ${waitedTime(this.timeout, this.started)}`,
+      `no server answered on ${getRequestSubject(this.question.kind)} within ${formatWaitedTime(this.timeout, this.started)}`,
       {
         exitCode: ExitCode.Timeout,
         hint: 'raise --timeout to wait longer',

@@ -3,8 +3,8 @@ import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {RaftGroup} from '#core/jetstream/cluster/step-down.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
-import type {Answer} from './answer.ts'
-import {conform} from './conform.ts'
+import type {ServerResponse} from './answer.ts'
+import {fitToModel} from './conform.ts'
 import {collectAnswers, type Servers} from './servers.ts'
 
 /**
@@ -21,8 +21,8 @@ export type MetaGroup = {
 const META = {name: '', leader: '', peer: '', replicas: [{name: '', peer: ''}]}
 
 /** @param answer a JSZ response */
-export function isMetaLeader({server, data}: Answer): boolean {
-  const {leader} = conform(data.meta_cluster, META)
+export function isMetaLeader({server, data}: ServerResponse): boolean {
+  const {leader} = fitToModel(data.meta_cluster, META)
   return leader !== '' && leader === server.name
 }
 
@@ -33,8 +33,8 @@ export function isMetaLeader({server, data}: Answer): boolean {
  * @throws CliError if there are several groups, such as a hub and its leaf nodes: any of them could
  *   handle a request
  */
-export function findMetaGroup(answers: Answer[]): MetaGroup | undefined {
-  const led = answers.filter(isMetaLeader).map(({data}) => conform(data.meta_cluster, META))
+export function findMetaGroup(answers: ServerResponse[]): MetaGroup | undefined {
+  const led = answers.filter(isMetaLeader).map(({data}) => fitToModel(data.meta_cluster, META))
   if (led.length <= 1) return led[0]
 
   const names = led.map(({name, leader}) => `${leader} (cluster ${name})`).toSorted()
@@ -61,7 +61,7 @@ export async function readMetaGroup(
 }
 
 /** As readMetaGroup, from JSZ responses. */
-export function toMetaGroup(answers: Answer[]): MetaGroup & {running: string[]} {
+export function toMetaGroup(answers: ServerResponse[]): MetaGroup & {running: string[]} {
   const group = findMetaGroup(answers)
   if (group) return {...group, running: answers.map(({server}) => server.name)}
   if (answers.some(({data}) => data.meta_cluster)) {

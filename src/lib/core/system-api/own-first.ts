@@ -2,12 +2,12 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import type {Connections} from '#core/connection/connections.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
-import type {Answer} from './answer.ts'
+import type {ServerResponse} from './answer.ts'
 import {LiveServers} from './live.ts'
-import {namesAccount, type Question, type RequestOutcome, type Servers} from './servers.ts'
+import {namesAccount, type RequestOutcome, type ServerQuestion, type Servers} from './servers.ts'
 
 /** Servers answer these requests to any user, with the data of its own account. */
-const isForAnyUser = (question: Question): boolean =>
+const isForAnyUser = (question: ServerQuestion): boolean =>
   ['CONNZ', 'STATZ'].includes(question.kind) && !namesAccount(question)
 
 /** Asks as the user of the context NAME, and as that of NAME-sys once the first is refused. */
@@ -21,7 +21,10 @@ export class OwnFirstServers implements Servers {
     this.timeout = timeout
   }
 
-  async ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+  async ask(
+    question: ServerQuestion,
+    read: (answer: ServerResponse) => void,
+  ): Promise<RequestOutcome> {
     const {connections} = this
     const isOwn = isForAnyUser(question) && !connections.hasSystemConnection
     const connecting = isOwn ? connections.connect() : connections.connectSystem()

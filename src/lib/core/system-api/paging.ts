@@ -1,7 +1,7 @@
-import {readInteger} from '#core/base/integers.ts'
+import {integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
-import {number} from '#core/output/human.ts'
-import {type KindFacts, type Question, REQUEST_KINDS} from './servers.ts'
+import {formatNumber} from '#core/output/human.ts'
+import {type KindFacts, REQUEST_KINDS, type ServerQuestion} from './servers.ts'
 
 /** The options that select a part of a list. The first request has none. */
 export type PageOptions = {offset?: number; limit?: number}
@@ -28,7 +28,7 @@ export const isFirstPage = ({offset, limit}: PageOptions): boolean =>
  *
  * @param data the response to the request for `page`
  */
-export function planNextPage(question: Question, data: Json, page: PageOptions): PageStep {
+export function planNextPage(question: ServerQuestion, data: Json, page: PageOptions): PageStep {
   const {kind} = question
   const {list = '', total = ''}: KindFacts = REQUEST_KINDS[kind]
   const entries = data[list]
@@ -39,12 +39,13 @@ export function planNextPage(question: Question, data: Json, page: PageOptions):
 
   if (page.limit !== undefined) {
     if (entries.length < page.limit) return {isUsed: true}
-    return {isUsed: true, problem: `its list ends after ${number(page.limit)} entries`}
+    return {isUsed: true, problem: `its list ends after ${formatNumber(page.limit)} entries`}
   }
 
   const end = (page.offset ?? 0) + entries.length
   // For subscriptions, the total of 2.9 and 2.10 is the length of the page.
-  const hasMore = kind === 'SUBSZ' ? end >= readInteger(data.limit) : end < readInteger(data[total])
+  const hasMore =
+    kind === 'SUBSZ' ? end >= integerOrZero(data.limit) : end < integerOrZero(data[total])
   if (!hasMore) return {isUsed: true}
 
   // Only the order by ID stays the same between two requests.
@@ -57,7 +58,7 @@ export function planNextPage(question: Question, data: Json, page: PageOptions):
 }
 
 /** A request for one account or connection lists only that one, whatever the total is. */
-const isPaged = ({kind, onePage, options = {}}: Question): boolean =>
+const isPaged = ({kind, onePage, options = {}}: ServerQuestion): boolean =>
   !onePage && !(kind === 'JSZ' && 'account' in options) && !('cid' in options)
 
 /** Older servers sort the accounts of all pages except the first. */

@@ -9,19 +9,19 @@ import {
 import {isObject, type Json, parseJson, toJson} from '#core/base/json.ts'
 import type {Connection} from '#core/wire/connection.ts'
 import {
-  type Answer,
   type AnswerFault,
   isFault,
   mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
+  type ServerResponse,
   STOPPED,
 } from './answer.ts'
-import {conform} from './conform.ts'
+import {fitToModel} from './conform.ts'
 import {Details} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
 import {type PageOptions, planNextPage} from './paging.ts'
-import {getRequestSubject, type Question, withSelection} from './servers.ts'
+import {getRequestSubject, type ServerQuestion, withSelection} from './servers.ts'
 
 /**
  * Requests monitoring data from one server, page by page to limit memory. A server that is too old
@@ -34,7 +34,7 @@ import {getRequestSubject, type Question, withSelection} from './servers.ts'
 export async function* askServer(
   nc: NatsConnection,
   server: ServerInfo,
-  question: Question,
+  question: ServerQuestion,
   timeout: number,
   lost = new Set<string>(),
 ) {
@@ -72,9 +72,9 @@ export async function* askServer(
 export async function sendRequest(
   nc: NatsConnection,
   server: ServerInfo,
-  question: Question,
+  question: ServerQuestion,
   timeout: number,
-): Promise<Answer | AnswerFault> {
+): Promise<ServerResponse | AnswerFault> {
   const subject = `$SYS.REQ.SERVER.${server.id}.${question.kind}`
   const headers = chooseHeaders(nc, question)
   try {
@@ -92,9 +92,9 @@ export async function sendRequest(
 export async function requestFrom(
   nc: NatsConnection,
   server: ServerInfo,
-  question: Question,
+  question: ServerQuestion,
   timeout: number,
-): Promise<Answer | AnswerFault> {
+): Promise<ServerResponse | AnswerFault> {
   const answer = await sendRequest(nc, server, question, timeout).catch((error: Error) => ({
     problem: describeFailure(error),
   }))
@@ -108,14 +108,14 @@ export async function requestFrom(
 export async function requestByName(
   nc: NatsConnection,
   server: ServerInfo,
-  question: Question,
+  question: ServerQuestion,
   timeout: number,
-): Promise<Answer | AnswerFault> {
+): Promise<ServerResponse | AnswerFault> {
   const {name, id} = server
   const body = toJson(withSelection(question.options ?? {}, {name}))
   const options = {timeout, headers: chooseHeaders(nc, question)}
   try {
-    return await (nc as Connection).requestAmong<Answer | AnswerFault>(
+    return await (nc as Connection).requestAmong<ServerResponse | AnswerFault>(
       getRequestSubject(question.kind),
       body,
       options,
@@ -166,7 +166,7 @@ export async function commandServer(
   const answer = parseJson(reply.string())
   if (!isObject(answer)) throw new CliError(`cannot read the response of server ${name}`)
   if (answer.error) {
-    throw new CliError(`server ${name}: ${conform(answer.error, {description: ''}).description}`)
+    throw new CliError(`server ${name}: ${fitToModel(answer.error, {description: ''}).description}`)
   }
 
   return answer

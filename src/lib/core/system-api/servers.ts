@@ -3,14 +3,14 @@ import {CliError, ExitCode, LOGIN_FLAGS, NotFoundError, UsageError} from '#core/
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {counted} from '#core/output/human.ts'
 import {
-  type Answer,
   type AnswerFault,
   mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
+  type ServerResponse,
   UNNAMED,
 } from './answer.ts'
-import {conform} from './conform.ts'
+import {fitToModel} from './conform.ts'
 
 /**
  * Monitoring endpoints of servers. `list` and `total` are the fields of paged responses with the
@@ -56,7 +56,7 @@ export type ServerSelection = {
   tags?: string[]
 }
 
-export type Question = {
+export type ServerQuestion = {
   kind: EndpointKind
   /** Options of the endpoint, by their JSON names: `{subscriptions: true, acc: 'APP'}`. */
   options?: object
@@ -104,14 +104,14 @@ export type Servers = {
    * @throws CliError if no server responded: none matches (3), the user has no access to the system
    *   account (4), or a timeout (6)
    */
-  ask(question: Question, read: (answer: Answer) => void): Promise<RequestOutcome>
+  ask(question: ServerQuestion, read: (answer: ServerResponse) => void): Promise<RequestOutcome>
 }
 
 export async function collectAnswers(
   servers: Servers,
-  question: Question,
-): Promise<RequestOutcome & {answers: Answer[]}> {
-  const answers: Answer[] = []
+  question: ServerQuestion,
+): Promise<RequestOutcome & {answers: ServerResponse[]}> {
+  const answers: ServerResponse[] = []
   return {...(await servers.ask(question, (answer) => answers.push(answer))), answers}
 }
 
@@ -120,7 +120,7 @@ export async function collectAnswers(
  *
  * @throws as `Servers.ask`
  */
-export async function askOne(servers: Servers, question: Question): Promise<Answer> {
+export async function askOne(servers: Servers, question: ServerQuestion): Promise<ServerResponse> {
   const {answers} = await collectAnswers(servers, {...question, expect: 1})
   const [answer] = answers
   if (!answer) throw new Error(`${question.kind} ended without an answer or an error`)
@@ -285,7 +285,7 @@ const PUBLIC_KEY = /^A[A-Z2-7]{55}$/
 /** The request options that name an account. */
 const OPTIONS = ['account', 'acc', 'account_name'] as const
 
-export const namesAccount = ({options = {}}: Question): boolean =>
+export const namesAccount = ({options = {}}: ServerQuestion): boolean =>
   OPTIONS.some((name) => (options as {[name: string]: unknown})[name])
 
 const LIST = {system_account: '', accounts: ['']}
@@ -305,7 +305,7 @@ export async function accountId(servers: Servers, name: string): Promise<string>
   let isOperatorMode = false
 
   for (const {server, data} of answers) {
-    const {system_account, accounts} = conform(data, LIST)
+    const {system_account, accounts} = fitToModel(data, LIST)
     isOperatorMode ||= PUBLIC_KEY.test(system_account)
     for (const account of accounts) owners.set(account, server)
   }
@@ -315,9 +315,9 @@ export async function accountId(servers: Servers, name: string): Promise<string>
   const found = new Set<string>()
   const ids = [...owners].filter(([id]) => PUBLIC_KEY.test(id))
   await forEachConcurrently(ids, CONCURRENCY.servers, async ([account, server]) => {
-    const question: Question = {kind: 'ACCOUNTZ', options: {account}, server}
+    const question: ServerQuestion = {kind: 'ACCOUNTZ', options: {account}, server}
     for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers) {
-      if (conform(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {
+      if (fitToModel(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {
         found.add(account)
       }
     }
@@ -340,7 +340,7 @@ export async function accountId(servers: Servers, name: string): Promise<string>
   return id
 }
 
-function nothing(error: unknown): {answers: Answer[]} {
+function nothing(error: unknown): {answers: ServerResponse[]} {
   if (error instanceof NotFoundError) return {answers: []}
   throw error
 }
@@ -352,7 +352,7 @@ function nothing(error: unknown): {answers: Answer[]} {
  */
 export async function withAccountId(
   servers: Servers,
-  question: Question,
+  question: ServerQuestion,
   known: Map<string, string>,
 ) {
   const options: {[name: string]: unknown} = {...question.options}

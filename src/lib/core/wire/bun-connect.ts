@@ -1,4 +1,4 @@
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {isIpAddress} from './server.ts'
 
 /** The addresses of a host, with the errors of `node:dns`. IPv4 and IPv6 alternate (RFC 8305). */
@@ -33,7 +33,7 @@ export async function tryAddresses(addresses: string[], attempt: Attempt): Promi
     const connecting = attempt.connect(address).then(() => true)
     const isLast = address === addresses.at(-1)
     try {
-      if (await (isLast ? connecting : within(attempt.timeout, connecting))) return
+      if (await (isLast ? connecting : waitAtMost(attempt.timeout, connecting))) return
       attempt.cancel()
     } catch (error) {
       errors.push(error)

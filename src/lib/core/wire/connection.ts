@@ -25,7 +25,7 @@ import {PongWatcher} from './liveness.ts'
 import {Probe} from './probe.ts'
 import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
-import {Wait} from './wait.ts'
+import {ResponseWait} from './wait.ts'
 
 /*
  * Everything that we change in nats.js. Each method is changed once, and its lines are in the order in which things
@@ -87,7 +87,7 @@ export class Connection extends BaseConnection {
     this.protocol = new Handler(this, options.owner)
   }
 
-  /** Its timeout is that of a `Wait`, and not the timer of nats.js. */
+  /** Its timeout is that of a `ResponseWait`, and not the timer of nats.js. */
   override request(
     subject: string,
     payload?: Payload,
@@ -103,7 +103,7 @@ export class Connection extends BaseConnection {
     prepare?.(request)
     request.timer.cancel()
     const timeout = options?.timeout ?? REQUEST_MS
-    const cancel = new Wait(this).after(timeout, () => request.cancel(new TimeoutError()))
+    const cancel = new ResponseWait(this).after(timeout, () => request.cancel(new TimeoutError()))
     answer.then(cancel, cancel)
     return protocol.confirmedBy(answer)
   }

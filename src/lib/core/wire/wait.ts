@@ -24,7 +24,7 @@ export const NOTICE_MS = 250
  *
  * A wait that takes longer than `--timeout` prints the reason.
  */
-export class Wait {
+export class ResponseWait {
   private readonly link: Link
   /** The `performance.now()` at which it began. */
   start = 0
@@ -160,7 +160,7 @@ export function explainIfLate<T>(
 
 /**
  * Whether the response to a message is overdue, for benchmarks, which only keep the time of each
- * message. Unlike `Wait`, it always sends a PING first.
+ * message. Unlike `ResponseWait`, it always sends a PING first.
  *
  * @param age milliseconds since the message was sent
  * @param waited milliseconds since its first attempt, for the notice about `--timeout`

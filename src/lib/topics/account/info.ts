@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
-import {greatest, type Integer} from '#core/base/integers.ts'
+import {type Integer, maxInteger} from '#core/base/integers.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {type AccountInfo, listTiers, type Usage} from '#core/jetstream/api/requirements.ts'
 import {isNearLimit} from '#core/jetstream/health/stream.ts'
 import {covers} from '#core/message/subject.ts'
-import {bytes, duration, goDuration, number} from '#core/output/human.ts'
+import {bytes, duration, formatNumber, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {type Permissions, type SubjectPermissions, userInfo} from '#core/system-api/user-info.ts'
 import {getPeerAddress, getSecurity} from '#core/wire/internals.ts'
@@ -21,8 +21,8 @@ export function accountSections(info: AccountInfo, maxPayload: number): Section[
         ['Domain', domain || undefined],
         ['Storage', bytes(storage)],
         ['Memory', bytes(memory)],
-        ['Streams', number(streams)],
-        ['Consumers', number(consumers)],
+        ['Streams', formatNumber(streams)],
+        ['Consumers', formatNumber(consumers)],
       ],
     },
     {title: 'Account Limits', rows: [['Max Message Payload', bytes(maxPayload)]]},
@@ -43,7 +43,7 @@ function tierSections(name: string, usage: Usage): Section[] {
   const reserved = (value: Integer) => (value > 0 ? ` (${bytes(value)} reserved)` : '')
   const requirements: Row[] = [
     ['Stream Requires Max Bytes Set', limits.max_bytes_required === true],
-    ['Consumer Maximum Ack Pending', formatLimit(limits.max_ack_pending, number)],
+    ['Consumer Maximum Ack Pending', formatLimit(limits.max_ack_pending, formatNumber)],
   ]
 
   const resources: Row[] = [
@@ -51,10 +51,13 @@ function tierSections(name: string, usage: Usage): Section[] {
     ['Memory Per Stream', formatLimit(limits.memory_max_stream_bytes, bytes)],
     ['Storage', `${formatSpace(usage.storage, limits.max_storage)}${reserved(reserved_storage)}`],
     ['Storage Per Stream', formatLimit(limits.storage_max_stream_bytes, bytes)],
-    ['Streams', `${number(usage.streams ?? 0)} of ${formatLimit(limits.max_streams, number)}`],
+    [
+      'Streams',
+      `${formatNumber(usage.streams ?? 0)} of ${formatLimit(limits.max_streams, formatNumber)}`,
+    ],
     [
       'Consumers',
-      formatLimit(limits.max_consumers, (value) => `Maximum ${number(value)} per stream`),
+      formatLimit(limits.max_consumers, (value) => `Maximum ${formatNumber(value)} per stream`),
     ],
   ]
 
@@ -73,12 +76,17 @@ export function accountWarnings(info: AccountInfo): string[] {
     const pairs = [
       [
         'storage',
-        greatest(usage.storage ?? 0, usage.reserved_storage ?? 0),
+        maxInteger(usage.storage ?? 0, usage.reserved_storage ?? 0),
         limits.max_storage,
         bytes,
       ],
-      ['memory', greatest(usage.memory ?? 0, usage.reserved_memory ?? 0), limits.max_memory, bytes],
-      ['streams', usage.streams ?? 0, limits.max_streams, number],
+      [
+        'memory',
+        maxInteger(usage.memory ?? 0, usage.reserved_memory ?? 0),
+        limits.max_memory,
+        bytes,
+      ],
+      ['streams', usage.streams ?? 0, limits.max_streams, formatNumber],
     ] as const
 
     return pairs.flatMap(([what, used, limit, show]) => {

@@ -7,7 +7,7 @@ import {createApi} from '#core/jetstream/api/api.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {statIfExists} from '#core/os/files.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {formatAssetTitle} from './config/defaults.ts'
 import {applyChanges} from './perform/apply.ts'
@@ -104,7 +104,7 @@ export class FollowedFiles {
       for (const {change, error} of failed) reporter.inform(`${formatAssetTitle(change)}: ${error}`)
       if (failed.length > 0) {
         throw new CliError(
-          `${number(failed.length)} of ${counted(planned.length, 'change')} not applied`,
+          `${formatNumber(failed.length)} of ${counted(planned.length, 'change')} not applied`,
           {
             exitCode: ExitCode.Partial,
           },

@@ -24,11 +24,11 @@ import {
   isTrusted,
   keyFile,
   listAccounts,
+  listOperators,
   listRoles,
   listUserSigners,
   listUsers,
   type Operator,
-  operators,
   revokedUntil,
   type User,
 } from './store/store.ts'
@@ -65,7 +65,7 @@ export const CHECKS = {
 export function checkStore(only: string | undefined, expiry: number) {
   const damaged: Finding[] = []
   const onBroken = ({message}: Error) => damaged.push(critical('damaged', 'store', message))
-  const all = operators(onBroken).filter(({name}) => only === undefined || name === only)
+  const all = listOperators(onBroken).filter(({name}) => only === undefined || name === only)
   const accounts = all.flatMap((operator) => listAccounts(operator, onBroken))
   const users = accounts.flatMap((account) => listUsers(account, onBroken))
 

@@ -4,7 +4,7 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {readInputBytes, readInputText} from '#core/message/stdin.ts'
-import {findPipeOrDevice, writeOwnFile} from '#core/os/files.ts'
+import {findPipeOrDevice, writePrivateFile} from '#core/os/files.ts'
 import {extractKey, getSeed, kindOfKey} from './jwt/nkeys.ts'
 import {findKey, keyFile, type User} from './store/store.ts'
 
@@ -49,7 +49,7 @@ export function refuseExisting(file: string, force = false): void {
 /** Writes a private file (0600). */
 export function writeNew(file: string, data: string | Uint8Array, force?: boolean): void {
   refuseExisting(file, force)
-  writeOwnFile(file, data)
+  writePrivateFile(file, data)
 }
 
 /**

@@ -22,7 +22,7 @@ export const sealFlags = {
   force: forceOverrideFlag('Replace an existing --output file'),
 }
 
-export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyIsNone: true})
+export const tagFlag = (summary: string) => repeatable('TAG', summary, {emptyMeansNotGiven: true})
 
 /** Converts a tag to the form that servers compare. */
 export const cleanTag = (tag: string): string => tag.trim().toLowerCase()
@@ -39,7 +39,7 @@ export function withTags(
 }
 
 export const operatorFlags = {
-  service: repeatable('URL', 'URL of the servers, for clients', {emptyIsNone: true}),
+  service: repeatable('URL', 'URL of the servers, for clients', {emptyMeansNotGiven: true}),
   'account-server': Flags.string({
     ...mayBeEmpty,
     helpValue: 'URL',

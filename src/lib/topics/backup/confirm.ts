@@ -3,7 +3,7 @@
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {least} from '#core/base/integers.ts'
+import {minInteger} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -41,7 +41,10 @@ export class RestoredStream {
   constructor({backup, consumers}: Restored, info: StreamInfo) {
     this.name = backup.config.name
     // A damaged archive ends earlier than its description.
-    const state = {...backup.state, last_seq: least(backup.state.last_seq, info.state.last_seq)}
+    const state = {
+      ...backup.state,
+      last_seq: minInteger(backup.state.last_seq, info.state.last_seq),
+    }
     this.backup = {...backup, state}
     this.consumers = consumers
     this.verdict = judgeRestore(this, [])

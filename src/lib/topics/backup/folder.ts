@@ -12,7 +12,7 @@ import {
 import {join} from 'node:path'
 import {CliError, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject, toJson} from '#core/base/json.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {readStreamInfo, type StreamConfig, type StreamState} from '#core/jetstream/api/streams.ts'
 import {
   followLink,
@@ -133,7 +133,7 @@ export function readDescription(folder: string): BackupDescription {
     throw new NotFoundError(`no backup in ${folder}`, hint)
   }
 
-  const description = parseDocument(`${path} is damaged: it`, readNamedFile(path, {name: path}))
+  const description = parseJsonDocument(`${path} is damaged: it`, readNamedFile(path, {name: path}))
   if (!isObject(description)) throw new CliError(`${path} is damaged: it is not a JSON object`)
   if (!isObject(description.config) || typeof description.config.name !== 'string') {
     throw new CliError(`${path} is damaged: it has no stream configuration`)

@@ -2,7 +2,7 @@ import {minus} from '#core/base/integers.ts'
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
-import {isTime, number, shortList} from '#core/output/human.ts'
+import {formatNumber, isTime, shortList} from '#core/output/human.ts'
 import type {BackupDescription} from './folder.ts'
 import {isReplacedByPeers} from './plan/existing.ts'
 
@@ -113,7 +113,7 @@ function listLags(backup: BackupDescription, sample: Sample, lastLed?: Sample): 
   return (info.cluster.replicas ?? [])
     .filter((peer) => !offline.includes(peer.name) && isBehind(peer))
     .map(({name, lag = 0}) => ({
-      text: `the replica on ${name} ${lag > 0 ? `has a lag of ${number(lag)}` : 'is not current'}`,
+      text: `the replica on ${name} ${lag > 0 ? `has a lag of ${formatNumber(lag)}` : 'is not current'}`,
       amount: Number(lag) + 1,
     }))
 }

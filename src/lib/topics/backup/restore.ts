@@ -1,7 +1,7 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {
   ApiError,
   findFailedRequest,
@@ -12,7 +12,7 @@ import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts
 import {beginRestore} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {readStreamInfo, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
-import {counted, duration, number} from '#core/output/human.ts'
+import {counted, duration, formatNumber} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Text} from '#core/output/sanitize.ts'
@@ -80,7 +80,7 @@ export async function restoreWithProgress(
 
   const missing = minus(backup.state.messages, info.state.messages)
   if (missing > 0 && !plan.damage) {
-    const numbers = `${number(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
+    const numbers = `${formatNumber(missing)} of the ${counted(backup.state.messages, 'message')} in the backup`
     output.reporter.warn(
       `Stream ${config.name}: its limits or its retention policy removed ${numbers}`,
     )
@@ -216,7 +216,10 @@ async function finish(api: JetStreamApi, upload: Upload, plan: RestorePlan): Pro
     if (verdict && verdict !== 'gone') return readStreamInfo(verdict)
 
     // The result was lost with the connection.
-    const restored = await within(MAX_MISSED * api.timeout, Promise.race([found, upload.failed]))
+    const restored = await waitAtMost(
+      MAX_MISSED * api.timeout,
+      Promise.race([found, upload.failed]),
+    )
     if (!restored) throw new CliError('the server aborted the restore')
     return restored
   } finally {

@@ -9,17 +9,17 @@ import {watchConnection} from '#core/connection/watch.ts'
 import {ApiError, isNotFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {listReachableConsumers} from '#core/jetstream/api/consumers.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {readStreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readStatus} from '#core/jetstream/read/protocol/status.ts'
-import {bytes, duration, waitedTime} from '#core/output/human.ts'
+import {bytes, duration, formatWaitedTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import {isNewFormat} from './archive/reader.ts'
 import {readOldContents} from './archive/tar.ts'
 import {
@@ -200,7 +200,9 @@ function haveConsumersLeaders(api: JetStreamApi, stream: string): Promise<boolea
   const check = async () => {
     const listing = await api.optional((api) => listReachableConsumers(api, stream))
     if (!listing) return delay(CONSUMER_ELECTION_MS / ATTEMPTS).then(() => true)
-    return unreachable(listing).length === 0 && listing.items.every(({cluster}) => cluster?.leader)
+    return (
+      listUnreachable(listing).length === 0 && listing.items.every(({cluster}) => cluster?.leader)
+    )
   }
   const options = {timeout: CONSUMER_ELECTION_MS, interval: PAUSE_MS, until: Boolean}
   return poll(() => check().catch(() => false), options)
@@ -319,7 +321,7 @@ function startDownload({connection, timeout}: JetStreamApi, file: number, hooks:
   })
   let chunks = 0
   let isStopped = false
-  const wait = new Wait(connection)
+  const wait = new ResponseWait(connection)
   let cancelTimeout = () => {}
 
   const fail = (error: unknown) => {
@@ -377,7 +379,7 @@ function startDownload({connection, timeout}: JetStreamApi, file: number, hooks:
       wait.restart()
       cancelTimeout = wait.after(timeout, () => {
         checkLiveness(connection)
-        fail(new TransferError(`no data received for ${waitedTime(timeout, wait.start)}`))
+        fail(new TransferError(`no data received for ${formatWaitedTime(timeout, wait.start)}`))
       })
     },
     stop() {

@@ -8,7 +8,7 @@ import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import type {BackupDescription} from './folder.ts'
 import type {Upload} from './upload.ts'
 
@@ -107,7 +107,7 @@ async function removeStream(
       upload.end()
     }
 
-    await new Wait(api.connection).within(timeout, upload.concluded)
+    await new ResponseWait(api.connection).within(timeout, upload.concluded)
     // A server may be about to create the stream.
     if (!exists) await delay(PAUSE_MS)
   }

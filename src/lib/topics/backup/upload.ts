@@ -4,11 +4,11 @@ import {isObject, type Json, tryJson} from '#core/base/json.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {INTEREST} from '#core/jetstream/api/interest.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import type {ArchiveSource} from './archive/source.ts'
 
 const CHUNK_BYTES = 512 * 1024
@@ -70,7 +70,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
   let verdict: UploadVerdict | undefined
   let isEnded = false
   let isStopped = false
-  const wait = new Wait(connection)
+  const wait = new ResponseWait(connection)
   let cancelTimeout = () => {}
   let onAck = () => {}
   const unused: Buffer[] = []
@@ -158,7 +158,7 @@ export function startUpload({connection, timeout}: JetStreamApi, subject: string
     wait.restart()
     cancelTimeout = wait.after(timeout, () => {
       checkLiveness(connection)
-      const message = `the server accepted no data for ${waitedTime(timeout, wait.start)}`
+      const message = `the server accepted no data for ${formatWaitedTime(timeout, wait.start)}`
       fail(
         new CliError(message, {exitCode: ExitCode.Timeout, hint: 'raise --timeout to wait longer'}),
       )

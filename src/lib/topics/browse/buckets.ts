@@ -15,7 +15,7 @@ import {formatLimit} from '#core/jetstream/config/metadata.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {hasWildcard} from '#core/message/subject.ts'
-import {age, bytes, dateTime, number, serverClock, span} from '#core/output/human.ts'
+import {age, bytes, dateTime, formatNumber, nanoDuration, serverClock} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {join, type Text} from '#core/output/sanitize.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
@@ -35,14 +35,14 @@ import {type BrowsePage, createPage, formatCommandLine, type KeyAction} from './
 const MAX_KEYS = 10_000
 
 const kvCells = ({config, state}: StreamInfo) => [
-  number(state.messages),
+  formatNumber(state.messages),
   bytes(state.bytes),
-  number(config.max_msgs_per_subject ?? 1),
-  formatLimit(config.max_age, span),
+  formatNumber(config.max_msgs_per_subject ?? 1),
+  formatLimit(config.max_age, nanoDuration),
 ]
 const objectCells = ({config, state}: StreamInfo) => [
   bytes(state.bytes),
-  formatLimit(config.max_age, span),
+  formatLimit(config.max_age, nanoDuration),
 ]
 
 /** @param open shows the content of a bucket */

@@ -8,7 +8,7 @@ import {createObserver} from '#core/jetstream/health/progress/observe.ts'
 import {findProgressProblems} from '#core/jetstream/health/progress/problems.ts'
 import {createSample} from '#core/jetstream/health/progress/sample.ts'
 import {findFirstUnfinished} from '#core/jetstream/read/consumer-start.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
 import {sparkline} from '#core/output/live/progress.ts'
 import {SILENT} from '#core/output/reporter.ts'
@@ -78,12 +78,12 @@ Press a to create one, or tab for the messages.`,
       const {name, config, cluster} = info
       const problem = findConsumerProblem(info, progressProblems)
       const counts = [
-        number(getLag(info)),
+        formatNumber(getLag(info)),
         sparkline(lags.get(name) ?? []),
-        number(info.num_ack_pending ?? 0),
-        number(info.num_redelivered ?? 0),
+        formatNumber(info.num_ack_pending ?? 0),
+        formatNumber(info.num_redelivered ?? 0),
         formatRate(delivered(name, info.delivered?.consumer_seq ?? 0)),
-        isPush(config) ? '' : number(info.num_waiting ?? 0),
+        isPush(config) ? '' : formatNumber(info.num_waiting ?? 0),
       ]
       const state = info.created ? counts : counts.map((_, i) => (i === 0 ? 'offline' : ''))
       const cells = [name, ...state, getLeader(cluster), describeState(problem, cluster)]

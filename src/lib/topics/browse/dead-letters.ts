@@ -2,7 +2,7 @@ import {quoteForShell} from '#core/base/text.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {readStore} from '#core/jetstream/health/dead-letter-streams.ts'
-import {localTime, number} from '#core/output/human.ts'
+import {formatNumber, localTime} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {type Letter, readLetters} from '#topics/dead-letters/letters.ts'
 import {readMessages} from '#topics/dead-letters/messages.ts'
@@ -47,7 +47,7 @@ export const letterList = (api: JetStreamApi, decoder: Decoder, store: string): 
           stream,
           consumer,
           subject ?? problem,
-          number(deliveries),
+          formatNumber(deliveries),
           formatReason(letter),
         ],
         actions,

@@ -1,6 +1,6 @@
 import {compareValues, type Integer} from '#core/base/integers.ts'
 import {covers, hasWildcard} from '#core/message/subject.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
 import {type ListLayout, renderList} from '#core/output/layout/list.ts'
 import type {Cell} from '#core/output/layout/table.ts'
@@ -68,7 +68,7 @@ export class ListView implements View {
   get caption(): string {
     const {filter, found} = this
     const matching = filter ? ` with "${filter}"` : ''
-    return `${number(found.total)}${matching}${found.order && `, by ${found.order}`}`
+    return `${formatNumber(found.total)}${matching}${found.order && `, by ${found.order}`}`
   }
 
   get empty(): string {

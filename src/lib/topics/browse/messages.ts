@@ -3,7 +3,7 @@ import {type Integer, minus, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {hasNoGaps, type SequenceRange, streamState} from '#core/jetstream/api/stream-state.ts'
+import {hasNoGaps, type StreamSummary, stateFromLeader} from '#core/jetstream/api/stream-state.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
@@ -11,7 +11,7 @@ import {type Position, parsePosition} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {bytes, dateTime, number} from '#core/output/human.ts'
+import {bytes, dateTime, formatNumber} from '#core/output/human.ts'
 import {renderList} from '#core/output/layout/list.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Styles, Text} from '#core/output/sanitize.ts'
@@ -120,7 +120,7 @@ export class MessageView implements View {
       apply: async (text) => {
         const {api, stream} = this
         const from = parsePosition(text.trim(), 'position')
-        const {lastSequence: last} = await streamState(api, stream)
+        const {lastSequence: last} = await stateFromLeader(api, stream)
         // For other sequences beyond the end, the newest messages are shown.
         checkPosition(from, {stream, last}, SILENT)
         this.go({from})
@@ -168,7 +168,7 @@ export class MessageView implements View {
     const {api, stream, subjects, place: shown} = this
     const count = Math.max(1, size.height - 1)
     const place = shown === 'next' ? {from: {sequence: await this.options.next!()}} : shown
-    const state = await streamState(api, stream)
+    const state = await stateFromLeader(api, stream)
     const {firstSequence, lastSequence, messages} = state
     const wanted = toJson([place, subjects, count, firstSequence, lastSequence, messages])
     if (wanted === this.shown && !this.isOld) return
@@ -212,7 +212,7 @@ export class MessageView implements View {
   private async startOf(
     place: Exclude<Place, 'next'>,
     count: number,
-    state: SequenceRange,
+    state: StreamSummary,
   ): Promise<Position> {
     if (place !== 'newest' && 'from' in place) return place.from
 
@@ -296,7 +296,7 @@ export class MessageView implements View {
       places: ['subject', 'headers', 'body'],
     })
 
-    const {lastSequence} = await streamState(api, stream)
+    const {lastSequence} = await stateFromLeader(api, stream)
     const after = this.row?.sequence ?? 0
 
     let found: Integer | undefined
@@ -312,7 +312,7 @@ export class MessageView implements View {
     if (found !== undefined) {
       this.go({from: {sequence: found}})
     } else if (!interrupt.aborted) {
-      throw new NotFoundError(`no message after ${number(after)} contains "${text}"`)
+      throw new NotFoundError(`no message after ${formatNumber(after)} contains "${text}"`)
     }
   }
 }

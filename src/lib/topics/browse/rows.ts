@@ -2,7 +2,7 @@ import {growth, type Integer, plus} from '#core/base/integers.ts'
 import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Problem} from '#core/output/layout/findings.ts'
 import {formatCommandLine, type KeyAction, problemCell} from './view.ts'
 
@@ -16,7 +16,7 @@ export const getLag = ({num_pending = 0, num_ack_pending = 0}: ConsumerInfo): In
   plus(num_pending, num_ack_pending)
 
 export const formatRate = (rate: number | undefined): string =>
-  rate === undefined ? '-' : number(Math.round(rate))
+  rate === undefined ? '-' : formatNumber(Math.round(rate))
 
 /** Computes the rates at which several counters grow, each with its own name. */
 export function trackRates(): (name: string, count: Integer) => number | undefined {

@@ -9,11 +9,11 @@ import {
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {readOrigin, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {createObserver} from '#core/jetstream/health/progress/observe.ts'
-import {createSample, type Observation} from '#core/jetstream/health/progress/sample.ts'
+import {createSample, type StreamObservation} from '#core/jetstream/health/progress/sample.ts'
 import {type Problem, worstFirst} from '#core/output/layout/findings.ts'
 import {findProblems, URGENT} from '#topics/diagnosis/lint/catalog.ts'
 import {createLintSetup} from '#topics/diagnosis/lint/setup.ts'
@@ -40,7 +40,7 @@ export type StreamSnapshot = {
   name: string
   info?: StreamInfo
   consumers: ConsumerInfo[]
-  observation?: Observation
+  observation?: StreamObservation
   /** Of a mirror. */
   origin?: StreamInfo
   /** Messages per second. */
@@ -169,7 +169,7 @@ async function readStream(
 /** The consumers of a stream. Those that cannot be reached have only their names. */
 export async function readConsumers(api: JetStreamApi, stream: string): Promise<ConsumerInfo[]> {
   const listing = await listReachableConsumers(api, stream)
-  const silent = unreachable(listing).map(([name]) => ({
+  const silent = listUnreachable(listing).map(([name]) => ({
     stream_name: stream,
     name,
     config: {},

@@ -1,4 +1,4 @@
-import {greatest, type Integer} from '#core/base/integers.ts'
+import {type Integer, maxInteger} from '#core/base/integers.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
@@ -6,7 +6,7 @@ import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
 import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
 import {listSubjects} from '#core/jetstream/read/subjects.ts'
-import {number, bytes as size} from '#core/output/human.ts'
+import {formatNumber, bytes as size} from '#core/output/human.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 import {consumerList} from './consumers.ts'
 import {letterList} from './dead-letters.ts'
@@ -29,7 +29,7 @@ import {
 } from './view.ts'
 
 const largestLag = ({consumers}: StreamSnapshot): Integer =>
-  consumers.map(getLag).reduce(greatest, 0)
+  consumers.map(getLag).reduce(maxInteger, 0)
 
 export function streamList(
   api: JetStreamApi,
@@ -82,12 +82,12 @@ Press a to create one, 2 for key-value buckets, : for any other command, or ? fo
       const cells = [
         name,
         config.subjects?.join(', ') ?? '',
-        number(state.messages),
+        formatNumber(state.messages),
         size(state.bytes),
         formatRate(rates?.stored),
         consumers.length > 0 ? formatRate(rates?.delivered) : '',
-        number(state.consumer_count),
-        consumers.length > 0 ? number(largestLag(stream)) : '',
+        formatNumber(state.consumer_count),
+        consumers.length > 0 ? formatNumber(largestLag(stream)) : '',
         getLeader(cluster),
         describeState(problem, cluster),
       ]
@@ -149,7 +149,7 @@ const subjectList = (api: JetStreamApi, decoder: Decoder, stream: string): ListS
     name: ({name}) => name,
     read: throttleRead(() => listSubjects(api, stream)),
     item: ({name, messages}) => ({
-      cells: [name, number(messages)],
+      cells: [name, formatNumber(messages)],
       open: () => createPage(name, () => new MessageView(api, decoder, stream, {subjects: [name]})),
     }),
   })

@@ -1,9 +1,9 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {allInOrder} from '#core/base/concurrent.ts'
 import {NotFoundError} from '#core/base/errors.ts'
-import {type Integer, plus, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import {type Json, toJson} from '#core/base/json.ts'
-import {bytes, counted, duration, number, span} from '#core/output/human.ts'
+import {bytes, counted, duration, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 import {accountName, toConnectionRow as connectionRow} from '#topics/server/connections.ts'
 import {renderServerInfo} from '#topics/server/info.ts'
@@ -22,7 +22,7 @@ const sum = (
   field: 'num_requests' | 'num_errors' | 'processing_time',
 ): Integer =>
   instances
-    .flatMap(({endpoints}) => endpoints.map((endpoint) => readInteger(endpoint[field])))
+    .flatMap(({endpoints}) => endpoints.map((endpoint) => integerOrZero(endpoint[field])))
     .reduce(plus, 0)
 
 const averageTime = (service: Service): number =>
@@ -77,11 +77,11 @@ export function serviceList(nc: NatsConnection, timeout: number): BrowsePage {
       const cells = [
         name,
         [...new Set(instances.map(({version}) => version))].join(', '),
-        number(instances.length),
-        number(new Set(endpoints.map((endpoint) => endpoint.name)).size),
-        number(sum(service, 'num_requests')),
-        number(sum(service, 'num_errors')),
-        span(averageTime(service)),
+        formatNumber(instances.length),
+        formatNumber(new Set(endpoints.map((endpoint) => endpoint.name)).size),
+        formatNumber(sum(service, 'num_requests')),
+        formatNumber(sum(service, 'num_errors')),
+        nanoDuration(averageTime(service)),
         lastError ?? '',
       ]
       return {cells, open: () => createPage(name, () => new TextView(() => describe(name)))}
@@ -127,11 +127,11 @@ export function serverList(servers: Servers): BrowsePage {
           name,
           row.cluster,
           row.ver,
-          number(row.connections),
-          number(row.subscriptions),
+          formatNumber(row.connections),
+          formatNumber(row.subscriptions),
           bytes(row.mem),
           String(Math.round(row.cpu)),
-          number(slow),
+          formatNumber(slow),
           duration(row.uptime),
           duration(row.rtt),
         ],
@@ -179,10 +179,10 @@ export function connectionList(servers: Servers): BrowsePage {
         accountName(row.account, row),
         row.address,
         row.server,
-        span(row.uptime),
-        number(row.in_msgs),
-        number(row.out_msgs),
-        number(row.subscriptions),
+        nanoDuration(row.uptime),
+        formatNumber(row.in_msgs),
+        formatNumber(row.out_msgs),
+        formatNumber(row.subscriptions),
       ],
       open: () =>
         createPage(

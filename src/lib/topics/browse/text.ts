@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {toJson, tryJson} from '#core/base/json.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {textWidth} from '#core/output/layout/width.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
 import {pass, type Text} from '#core/output/sanitize.ts'
@@ -29,7 +29,7 @@ export class TextView implements View {
   get caption(): string {
     const {first, height, lines} = this
     if (lines.length <= height) return ''
-    return `lines ${number(first + 1)} to ${number(first + height)} of ${number(lines.length)}`
+    return `lines ${formatNumber(first + 1)} to ${formatNumber(first + height)} of ${formatNumber(lines.length)}`
   }
 
   async load({width: columns}: Size): Promise<void> {

@@ -2,7 +2,7 @@ import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
-import {count, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
+import {countFlag, durationFlag, Flags, type FlagValues, textFlag} from '#core/flags/flags.ts'
 import {
   type ConsumerInfo,
   isLastDeliveryUnknown,
@@ -12,7 +12,7 @@ import {
 import {isConsumerOfCopy} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {Criteria} from '#core/jetstream/api/pick.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
@@ -23,18 +23,18 @@ export const findFlags = {
   bound: Flags.boolean({
     summary: 'Only consumers with a client: a bound subscription, or a waiting pull request',
   }),
-  waiting: count({
+  waiting: countFlag({
     summary: 'Only consumers with waiting pull requests, but fewer than this; inverted: more',
   }),
-  'ack-pending': count({
+  'ack-pending': countFlag({
     summary: 'Only consumers with pending acknowledgements, but fewer than this; inverted: more',
   }),
-  pending: count({
+  pending: countFlag({
     summary: 'Only consumers with unprocessed messages, but fewer than this; inverted: more',
   }),
   idle: durationFlag({summary: 'Only consumers that delivered nothing for this long'}),
   created: durationFlag({summary: 'Only consumers that were created at least this long ago'}),
-  replicas: count({
+  replicas: countFlag({
     summary: 'Only consumers with at most this many replicas, 0 for any; inverted: at least',
   }),
   leader: textFlag('SERVER', 'Only consumers that this server leads'),
@@ -132,7 +132,7 @@ const toScope = (info: ConsumerInfo) => ({
 
 /** With 0, a consumer has as many replicas as its stream. Then the existing ones are counted. */
 const countReplicas = (info: ListedConsumer) =>
-  info.config.num_replicas || listPeers(info.cluster).length + (isOnline(info) ? 1 : 0)
+  info.config.num_replicas || listFollowers(info.cluster).length + (isOnline(info) ? 1 : 0)
 
 /** The headings of these flags in help. */
 export const findGroups = {

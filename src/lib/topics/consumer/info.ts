@@ -5,12 +5,12 @@ import {hostRows, ifPositive, metadataRows} from '#core/jetstream/config/metadat
 import {
   age,
   bytes,
+  formatNumber,
   goDuration,
   isTime,
   localTime,
-  number,
+  nanoDuration,
   serverClock,
-  span,
   utcTime,
 } from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
@@ -63,7 +63,10 @@ function configuration(info: ConsumerInfo): Row[] {
     ['Deliver Policy', deliverPolicy(config)],
     ['Deliver Queue Group', config.deliver_group || undefined],
     ['Ack Policy', formatPolicy(config.ack_policy)],
-    ['Ack Wait', config.ack_policy === 'none' ? undefined : ifPositive(config.ack_wait, span)],
+    [
+      'Ack Wait',
+      config.ack_policy === 'none' ? undefined : ifPositive(config.ack_wait, nanoDuration),
+    ],
     ['Replay Policy', formatPolicy(config.replay_policy)],
     ['Maximum Deliveries', ifPositive(config.max_deliver)],
     ['Sampling Rate', config.sample_freq || undefined],
@@ -76,11 +79,11 @@ function configuration(info: ConsumerInfo): Row[] {
       (config.max_ack_pending ?? 0) < 0 ? 'unlimited' : ifPositive(config.max_ack_pending),
     ],
     ['Max Waiting Pulls', push ? undefined : ifPositive(config.max_waiting)],
-    ['Idle Heartbeat', ifPositive(config.idle_heartbeat, span)],
+    ['Idle Heartbeat', ifPositive(config.idle_heartbeat, nanoDuration)],
     ['Flow Control', push ? Boolean(config.flow_control) : undefined],
     ['Headers Only', config.headers_only || undefined],
-    ['Inactive Threshold', push ? undefined : ifPositive(config.inactive_threshold, span)],
-    ['Max Pull Expire', ifPositive(config.max_expires, span)],
+    ['Inactive Threshold', push ? undefined : ifPositive(config.inactive_threshold, nanoDuration)],
+    ['Max Pull Expire', ifPositive(config.max_expires, nanoDuration)],
     ['Max Pull Batch', ifPositive(config.max_batch)],
     ['Max Pull MaxBytes', ifPositive(config.max_bytes)],
     [
@@ -97,7 +100,7 @@ function configuration(info: ConsumerInfo): Row[] {
     [
       'Pinned TTL',
       config.priority_policy === 'pinned_client'
-        ? ifPositive(config.priority_timeout, span)
+        ? ifPositive(config.priority_timeout, nanoDuration)
         : undefined,
     ],
   ]
@@ -135,16 +138,16 @@ function state(info: ConsumerInfo): Row[] {
     [
       'Outstanding Acks',
       acknowledged(
-        `${number(info.num_ack_pending ?? 0)}${limits.pending ? ` out of maximum ${limits.pending}` : ''}`,
+        `${formatNumber(info.num_ack_pending ?? 0)}${limits.pending ? ` out of maximum ${limits.pending}` : ''}`,
       ),
     ],
-    ['Redelivered Messages', acknowledged(number(info.num_redelivered ?? 0))],
-    ['Unprocessed Messages', number(info.num_pending ?? 0)],
+    ['Redelivered Messages', acknowledged(formatNumber(info.num_redelivered ?? 0))],
+    ['Unprocessed Messages', formatNumber(info.num_pending ?? 0)],
     isPush(config)
       ? ['Active Interest', info.push_bound ? interest : 'No interest']
       : [
           'Waiting Pulls',
-          `${number(info.num_waiting ?? 0)} of ${limits.pulls ? `maximum ${limits.pulls}` : 'unlimited'}`,
+          `${formatNumber(info.num_waiting ?? 0)} of ${limits.pulls ? `maximum ${limits.pulls}` : 'unlimited'}`,
         ],
     ['Paused Until', info.paused ? pauseDeadline(info) : undefined],
     ['Priority Groups', groups?.length ? groups.map(pinnedClient).join(', ') : undefined],
@@ -153,7 +156,7 @@ function state(info: ConsumerInfo): Row[] {
 
 function position(at: ConsumerInfo['delivered'], when: string, now: number): string {
   const last = isTime(at?.last_active) ? ` ${when}: ${age(at.last_active, now)} ago` : ''
-  return `Consumer sequence: ${number(at?.consumer_seq ?? 0)} Stream sequence: ${number(at?.stream_seq ?? 0)}${last}`
+  return `Consumer sequence: ${formatNumber(at?.consumer_seq ?? 0)} Stream sequence: ${formatNumber(at?.stream_seq ?? 0)}${last}`
 }
 
 function pinnedClient({

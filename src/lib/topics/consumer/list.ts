@@ -1,6 +1,6 @@
 import {describeError, UsageError} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
-import {count, Flags, type FlagValues} from '#core/flags/flags.ts'
+import {countFlag, Flags, type FlagValues} from '#core/flags/flags.ts'
 import {rank, sortFlag} from '#core/flags/rank.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
@@ -37,7 +37,7 @@ export const listFlags = {
       'Order of the rows; lag is the sum of pending and ack-pending, idle the time since the last delivery',
   },
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
-  top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
+  top: countFlag({summary: 'Show only this many rows: the largest numbers, or the first names'}),
 }
 
 type ListOptions = FlagValues<typeof listFlags>

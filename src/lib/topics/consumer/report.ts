@@ -4,7 +4,7 @@ import {isOnline} from '#core/jetstream/api/offline.ts'
 import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel} from '#core/jetstream/config/metadata.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
-import {duration, goDuration, number, serverClock} from '#core/output/human.ts'
+import {duration, formatNumber, goDuration, serverClock} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {formatPolicy} from './info.ts'
@@ -33,7 +33,7 @@ export type ConsumerReportOptions = Extra & {
  */
 export function renderConsumerReport(list: ConsumerRow[], options: ConsumerReportOptions): Span {
   const {title, messages, raw = false, streams, problems} = options
-  const [count, wait] = raw ? [String, goDuration] : [number, duration]
+  const [count, wait] = raw ? [String, goDuration] : [formatNumber, duration]
   const share = (pending: Integer, all: Integer = 0) =>
     raw || pending === 0 || all === 0
       ? ''

@@ -1,7 +1,7 @@
 import {type ConsumerInfo, isLastDeliveryUnknown} from '#core/jetstream/api/consumers.ts'
 import {showState} from '#core/jetstream/api/offline.ts'
 import {emptyColumns} from '#core/jetstream/config/metadata.ts'
-import {age, localTime, number, serverClock} from '#core/output/human.ts'
+import {age, formatNumber, localTime, serverClock} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {ConsumerRow} from './list.ts'
@@ -50,8 +50,8 @@ export function renderConsumers(list: ConsumerRow[], {streams, problems}: Extra 
     Name: ({name}) => name,
     Description: ({config}) => config.description ?? '',
     Created: ({created}) => localTime(created),
-    'Ack Pending': stateColumn(({num_ack_pending = 0}) => number(num_ack_pending)),
-    Unprocessed: stateColumn(({num_pending = 0}) => number(num_pending)),
+    'Ack Pending': stateColumn(({num_ack_pending = 0}) => formatNumber(num_ack_pending)),
+    Unprocessed: stateColumn(({num_pending = 0}) => formatNumber(num_pending)),
     'Last Delivery': stateColumn(describeLastDelivery),
     ...(problems && problemColumn),
   }

@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {MASK, maskUrls} from '#core/base/secrets.ts'
 import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
 import {
@@ -68,7 +68,7 @@ export function renderContext(
   ]
 
   const shown = lines.filter(([, value]) => value !== '')
-  const width = largest(shown.map(([label]) => label.length))
+  const width = maxOfList(shown.map(([label]) => label.length))
   const rows = shown.map(
     ([label, value]) => `  ${label.padStart(width)}: ${value.replaceAll('\n', ' ')}`,
   )

@@ -4,7 +4,7 @@ import {isObject, tryJson} from '#core/base/json.ts'
 import {toObject} from '#core/base/objects.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {quote, quoteForShell, shellLine} from '#core/base/text.ts'
-import {Args, optionalTextFlag} from '#core/flags/flags.ts'
+import {Args, textOrNoneFlag} from '#core/flags/flags.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
@@ -13,7 +13,7 @@ import {getAvailableMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
 
 /** A counter (ADR-49). Its numbers have no limit. */
@@ -145,14 +145,16 @@ export async function counterStream(
 
 export function renderCounter({subject, value, increment, sources}: Counter): string {
   const rows: [string, string | undefined][] = [
-    ['Value', number(value)],
-    ['Increment', increment === undefined ? undefined : number(increment)],
+    ['Value', formatNumber(value)],
+    ['Increment', increment === undefined ? undefined : formatNumber(increment)],
     ['Subject', subject],
   ]
 
   const record = renderRecord(`Counter ${subject}`, [{rows}])
   const lines = Object.entries(sources ?? {}).flatMap(([stream, subjects]) =>
-    Object.entries(subjects).map(([name, amount]) => `      ${stream}: ${name}: ${number(amount)}`),
+    Object.entries(subjects).map(
+      ([name, amount]) => `      ${stream}: ${name}: ${formatNumber(amount)}`,
+    ),
   )
   return lines.length > 0
     ? `${record}\n\nSources:\n\n${lines.join('\n')}`
@@ -168,7 +170,7 @@ export const subjectArg = Args.string({
     }),
 })
 export const valueArg = Args.string({required: true, description: 'Whole number of any size'})
-export const counterStreamFlag = optionalTextFlag(
+export const counterStreamFlag = textOrNoneFlag(
   'STREAM',
   'Stream of the counter; by default it is found by its subject',
 )

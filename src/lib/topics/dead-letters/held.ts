@@ -3,7 +3,7 @@ import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {createStream} from '#core/jetstream/change/send.ts'
-import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import {publishOne} from '#core/jetstream/publish/one.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
@@ -46,7 +46,7 @@ export class HeldMessages {
     if (await ifFound(streamInfo(this.api, HELD_STREAM))) return
 
     const config = {
-      ...newStream(HELD_STREAM),
+      ...defaultStreamConfig(HELD_STREAM),
       description:
         'Messages that nats dead-letters replay has taken out of a full stream and not published yet',
       subjects: [`${this.prefix}.>`],

@@ -13,7 +13,7 @@ import {
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {conform, integers, texts} from '#core/system-api/conform.ts'
+import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 
 /** The report of a server that a consumer gave up on a message. */
@@ -103,13 +103,13 @@ export async function readLetters(
 }
 
 const ADVISORY = {
-  ...integers('stream_seq', 'deliveries'),
-  ...texts('stream', 'consumer', 'reason', 'timestamp', 'domain'),
+  ...integerFields('stream_seq', 'deliveries'),
+  ...textFields('stream', 'consumer', 'reason', 'timestamp', 'domain'),
 }
 
 /** Returns undefined for other messages: every client can publish on these subjects. */
 function toLetter(store: string, id: Integer, subject: string, body: Buffer): Letter | undefined {
-  const advisory = conform(tryJson(body.toString()), ADVISORY)
+  const advisory = fitToModel(tryJson(body.toString()), ADVISORY)
   const {stream, consumer, stream_seq: sequence, deliveries, reason, timestamp, domain} = advisory
   if (
     !isName(stream) ||

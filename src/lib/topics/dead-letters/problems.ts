@@ -1,7 +1,7 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {compareValues, type Integer, plus} from '#core/base/integers.ts'
 import {Interrupted} from '#core/os/signals.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 
 /** How often each problem occurred. */
 export function countEach(problems: Iterable<string>): Map<string, number> {
@@ -48,7 +48,7 @@ export function stoppedAfter(steps: Progress[], cause: unknown, result: object):
 
   const parts = steps
     .filter(({planned}) => planned > 0)
-    .map(({done, planned, noun}) => `${number(done)} of ${counted(planned, noun)}`)
+    .map(({done, planned, noun}) => `${formatNumber(done)} of ${counted(planned, noun)}`)
   const isPartial = steps.some(({done}) => done > 0) && !(cause instanceof Interrupted)
 
   return new CliError(`stopped after ${parts.join(' and ')}: ${message}`, {

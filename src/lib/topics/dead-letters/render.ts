@@ -1,4 +1,4 @@
-import {dateTime, localTime, number} from '#core/output/human.ts'
+import {dateTime, formatNumber, localTime} from '#core/output/human.ts'
 import {renderTable, type TableOptions} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {Letter} from './letters.ts'
@@ -9,7 +9,7 @@ export const formatReason = ({cause, reason}: Letter): string =>
 
 export const renderLetter = (letter: Letter, problem = ''): string => {
   const {id, stream, consumer, deliveries, given_up} = letter
-  const facts = `${formatReason(letter)}, deliveries: ${number(deliveries)}`
+  const facts = `${formatReason(letter)}, deliveries: ${formatNumber(deliveries)}`
   return `Dead letter ${id} of ${stream} > ${consumer}, ${localTime(given_up)} (${facts})${problem && `: ${problem}`}`
 }
 
@@ -34,7 +34,7 @@ export function renderLetters(letters: LetterSummary[]): Span {
         Consumer: letter.consumer,
         Sequence: String(letter.sequence),
         Subject: letter.subject ?? letter.problem ?? '',
-        Deliveries: number(letter.deliveries),
+        Deliveries: formatNumber(letter.deliveries),
         Reason: formatReason(letter),
       }
       return head.map((title) => cells[title]!)

@@ -3,7 +3,7 @@ import type {Integer} from '#core/base/integers.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
 import {decodeFlags} from '#core/codecs/flags.ts'
 import {
-  confirmation,
+  confirmationFlags,
   durationFlag,
   Flags,
   type FlagValues,
@@ -51,7 +51,7 @@ export const selectionFlags = {
 /** Flags of commands that change something. */
 export const letterChangeFlags = {
   all: Flags.boolean({summary: 'Select all dead letters'}),
-  ...confirmation,
+  ...confirmationFlags,
 }
 
 export const idArg = sequenceArg({

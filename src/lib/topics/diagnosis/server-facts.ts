@@ -1,7 +1,7 @@
 import type {Json} from '#core/base/json.ts'
 import {duration} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 
 /** Usage and its limit; 0 means no limit. */
 export type Space = {used: number; limit: number}
@@ -43,7 +43,7 @@ function readCertificates(data: Json): Certificate[] {
     'MQTT clients': mqtt,
   }
   return Object.entries({...listeners, websockets: websocket}).flatMap(([use, listener]) => {
-    const {tls_cert_not_after: end} = conform(listener, {tls_cert_not_after: ''})
+    const {tls_cert_not_after: end} = fitToModel(listener, {tls_cert_not_after: ''})
     return end ? [{use, expires: Date.parse(end)}] : []
   })
 }
@@ -153,8 +153,8 @@ export const describeOpenMonitoring = ({openMonitoring: address}: ServerFacts) =
   address && `serves them on ${address}`
 
 /** @param answer must have just arrived, because its time is compared with our clock */
-export function readVariables({server, data, rtt}: Answer): ServerFacts {
-  const variables = conform(data, VARIABLES)
+export function readVariables({server, data, rtt}: ServerResponse): ServerFacts {
+  const variables = fitToModel(data, VARIABLES)
   const {cpu, http_host: host, jetstream, leaf} = variables
   const {config, stats, meta} = jetstream
   const cores = variables.gomaxprocs || variables.cores || 1

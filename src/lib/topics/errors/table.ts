@@ -1,9 +1,9 @@
 import {CliError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
-import {optionalTextFlag} from '#core/flags/flags.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
+import {textOrNoneFlag} from '#core/flags/flags.ts'
 import {readNamedFile} from '#core/os/files.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import codes from './codes.json'
 
 /** An error of JetStream, with the names of the server's own errors.json. */
@@ -30,7 +30,7 @@ export const NO_ERROR: ErrorCode = {
   help: '',
 }
 
-export const errorsFlag = optionalTextFlag(
+export const errorsFlag = textOrNoneFlag(
   'FILE',
   "Table to use instead of the built-in one, in the format of the server's errors.json",
 )
@@ -49,11 +49,11 @@ export const readErrorCodes = (file?: string): ErrorCode[] =>
  * @param name for error messages
  */
 export function parseErrorCodes(name: string, text: string): ErrorCode[] {
-  const document = parseDocument(name, text)
+  const document = parseJsonDocument(name, text)
   if (!Array.isArray(document)) {
     throw new CliError(`${name} is not a table of errors: it must be a JSON array`)
   }
-  return conform(document, [NO_ERROR])
+  return fitToModel(document, [NO_ERROR])
 }
 
 export function entryFaults(entries: ErrorCode[]): string[][] {

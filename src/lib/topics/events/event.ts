@@ -6,7 +6,7 @@ import type {OutputStream} from '#core/output/pipe/stream.ts'
 import {type Styles, styled, styles, type Text} from '#core/output/sanitize.ts'
 import {write} from '#core/output/stdout.ts'
 import {hasColor} from '#core/output/terminal.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import type {Numbered, Recipient} from '#topics/subscribe/reception.ts'
@@ -49,7 +49,7 @@ export type Event = {
  */
 export function readEvent(subject: string, text: string, received: number): Event {
   const value = tryJson(text)
-  const {type, id, timestamp, time} = conform(value, HEAD)
+  const {type, id, timestamp, time} = fitToModel(value, HEAD)
   const end =
     subject.startsWith('$SYS.SERVER.') &&
     Object.keys(BY_SUBJECT).find((end) => subject.endsWith(end))
@@ -102,14 +102,14 @@ function accountsIn({value}: Event): string[] {
     responder: CLIENT,
   }
 
-  const {account, client, requestor, responder, ...own} = conform(value, model)
+  const {account, client, requestor, responder, ...own} = fitToModel(value, model)
   const all = [own, client, requestor, responder].flatMap((one) => [one.acc, getAccountName(one)])
   return [account, ...all].filter(Boolean)
 }
 
 /** Whether an event concerns a stream, one of its consumers, or an API request for it. */
 function isAbout({value}: Event, name: string): boolean {
-  const {stream, subject} = conform(value, {stream: '', subject: ''})
+  const {stream, subject} = fitToModel(value, {stream: '', subject: ''})
   return stream === name || subject.split('.').includes(name)
 }
 

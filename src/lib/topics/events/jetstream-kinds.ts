@@ -1,8 +1,15 @@
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
 import {peerState} from '#core/jetstream/cluster/cluster-info.ts'
-import {bytes, counted, duration, localTime, number, span} from '#core/output/human.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {
+  bytes,
+  counted,
+  duration,
+  formatNumber,
+  localTime,
+  nanoDuration,
+} from '#core/output/human.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {
   CLIENT,
   clientFacts,
@@ -70,7 +77,7 @@ const about =
     detailsOf: (event: Event) => Details = () => ({}),
   ): Describe =>
   (value) => {
-    const event = conform(value as unknown as Event, EVENT)
+    const event = fitToModel(value as unknown as Event, EVENT)
     const {stream, consumer, cluster, account} = event
     const name = consumer ? `${stream} > ${consumer}` : stream || cluster
     const {more = '', facts, ...details} = detailsOf(event)
@@ -96,7 +103,7 @@ const aboutServer =
     detailsOf: (event: Event) => [more: string, facts?: EventFacts],
   ) =>
   (value: object): EventDescription => {
-    const event = conform(value as Event, EVENT)
+    const event = fitToModel(value as Event, EVENT)
     const [more, facts] = detailsOf(event)
     const {server, cluster} = event
     return {
@@ -132,7 +139,11 @@ function backup({start, end, bytes: sent, state, client}: Event): Details {
 
 const delivery = ({stream_seq, deliveries, reason}: Event): Details => ({
   more: `: message ${stream_seq}, delivered ${counted(deliveries, 'time')}${reason && `: ${reason}`}`,
-  facts: {'Stream Sequence': number(stream_seq), Deliveries: number(deliveries), Reason: reason},
+  facts: {
+    'Stream Sequence': formatNumber(stream_seq),
+    Deliveries: formatNumber(deliveries),
+    Reason: reason,
+  },
 })
 
 const pinning = ({group, pinned_id, reason}: Event): Details => ({
@@ -170,12 +181,12 @@ function errorIn(response: string) {
   if (!response.slice(0, 200).includes('"error"')) return undefined
   const answer = tryJson(response)
   return isObject(answer) && answer.error
-    ? conform(answer.error, {code: 0, err_code: 0, description: ''})
+    ? fitToModel(answer.error, {code: 0, err_code: 0, description: ''})
     : undefined
 }
 
 function apiAudit(value: object): EventDescription {
-  const {server, subject, request, response, client} = conform(value as Event, EVENT)
+  const {server, subject, request, response, client} = fitToModel(value as Event, EVENT)
   const error = errorIn(response)
   const problem = error ? `${error.description} (${error.err_code || error.code})` : ''
   const user = getAccountName(client) && `${client.user} @ ${getAccountName(client)}`
@@ -200,12 +211,12 @@ const acknowledgement = about('info', 'JS Ack', 'Acknowledgement Sample', (event
   const {stream, consumer, stream_seq, consumer_seq, deliveries, ack_time} = event
   const message = `${stream} (${stream_seq}) > ${consumer} (${consumer_seq})`
   return {
-    line: `${message}: acknowledged after ${span(ack_time)}, delivered ${counted(deliveries, 'time')}`,
+    line: `${message}: acknowledged after ${nanoDuration(ack_time)}, delivered ${counted(deliveries, 'time')}`,
     facts: {
-      'Stream Sequence': number(stream_seq),
-      'Consumer Sequence': number(consumer_seq),
-      Deliveries: number(deliveries),
-      'Acknowledged After': span(ack_time),
+      'Stream Sequence': formatNumber(stream_seq),
+      'Consumer Sequence': formatNumber(consumer_seq),
+      Deliveries: formatNumber(deliveries),
+      'Acknowledged After': nanoDuration(ack_time),
     },
   }
 })

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
-import {bytes, counted, number, span} from '#core/output/human.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {bytes, counted, formatNumber, nanoDuration} from '#core/output/human.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {
   CLIENT,
   clientFacts,
@@ -34,7 +34,7 @@ const EVENT = {
 const described =
   <Event extends object>(model: Event, describe: (event: Event) => EventDescription): Describe =>
   (event) =>
-    describe(conform(event as unknown as Event, model))
+    describe(fitToModel(event as unknown as Event, model))
 
 /** The reasons of disconnections without a problem. */
 const NORMAL_REASONS = new Set(['Client Closed', 'Server Shutdown', 'Internal Client'])
@@ -59,7 +59,7 @@ const disconnection = (label: string, title: string) =>
     parts: {
       Client: clientFacts(client),
       Stats: {
-        RTT: client.rtt ? span(client.rtt) : '',
+        RTT: client.rtt ? nanoDuration(client.rtt) : '',
         // `received` and `sent` are named from the client's point of view.
         'Client Received': traffic(received),
         'Client Published': traffic(sent),
@@ -170,15 +170,17 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
     const problem = status >= 400 ? `${status} ${description}`.trim() : ''
     const name = responder.name || responder.user
     const times = {
-      'Total Time': span(total),
-      'Service Time': span(service),
-      'NATS Time': span(system),
+      'Total Time': nanoDuration(total),
+      'Service Time': nanoDuration(service),
+      'NATS Time': nanoDuration(system),
     }
 
     return {
       severity: problem ? 'warning' : 'info',
       label: 'Service Latency',
-      line: problem || `${span(total)}, ${span(service)} in the service${name && ` ${name}`}`,
+      line:
+        problem ||
+        `${nanoDuration(total)}, ${nanoDuration(service)} in the service${name && ` ${name}`}`,
       title: 'Service Latency',
       facts: problem ? {Problem: problem} : times,
       parts: {Requestor: clientFacts(requestor), Responder: clientFacts(responder)},
@@ -189,7 +191,7 @@ export const SERVER_KINDS: {[type: string]: Describe} = {
   'io.nats.micro.v1.stats_response': serviceEvent(
     'Service Stats',
     ({name, num_requests, num_errors}) =>
-      `${name} ${counted(num_requests, 'request')}, ${number(num_errors)} failed`,
+      `${name} ${counted(num_requests, 'request')}, ${formatNumber(num_errors)} failed`,
     '; ',
   ),
 }

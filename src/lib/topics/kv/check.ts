@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {type Integer, least, plus} from '#core/base/integers.ts'
-import {atMost, type Loss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {type Integer, minInteger, plus} from '#core/base/integers.ts'
+import {type Loss, lossOfAtMost, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'
@@ -77,7 +77,7 @@ export class ImportCheck {
     const {api, info} = this.bucket
     if (!info || info.config.mirror) return NO_LOSS
 
-    const loss = atMost(await this.countReplaced(info.state.messages), 'earlier revisions')
+    const loss = lossOfAtMost(await this.countReplaced(info.state.messages), 'earlier revisions')
     const released = loss.messages > 0 ? Number(info.state.bytes) : 0
     const free = Math.max(0, Math.floor(await findFreeBytes(api, info))) + released
     if (this.size <= free) return loss
@@ -103,7 +103,7 @@ export class ImportCheck {
     return [...this.revisions].reduce<Integer>((sum, [key, added]) => {
       const old = counts.get(this.bucket.subject(key)) ?? 0
       const excess = old + added - (history > 0 ? history : Number.MAX_SAFE_INTEGER)
-      return plus(sum, least(old, Math.max(excess, 0)))
+      return plus(sum, minInteger(old, Math.max(excess, 0)))
     }, 0)
   }
 }

@@ -1,5 +1,5 @@
 import {CliError} from '#core/base/errors.ts'
-import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {currentEnd} from '#core/jetstream/api/stream-state.ts'
 import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
@@ -71,6 +71,6 @@ async function countRevisions(
 
   const counts = new Map(subjects.map(({name, messages}) => [name, messages]))
   return deleted.map(({filter}) =>
-    greatest(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),
+    maxInteger(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),
   )
 }

@@ -4,12 +4,12 @@ import {
   durationLimit,
   Flags,
   type FlagValues,
-  optionalTextFlag,
+  numberFlag,
   repeatable,
   sizeLimit,
   textFlag,
-  valueFlag,
-  withFallbacks,
+  textOrNoneFlag,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import type {
@@ -29,8 +29,8 @@ import {
   metadataRows,
   placementRows,
 } from '#core/jetstream/config/metadata.ts'
-import {defaultWindow, newStream} from '#core/jetstream/config/stream-fields.ts'
-import {bytes, number, span} from '#core/output/human.ts'
+import {defaultDuplicateWindow, defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
+import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 
 /** As in other clients: a bucket is not meant for long histories. */
@@ -38,7 +38,7 @@ export const MAX_HISTORY = 64
 /** The server stores the limit in 32 bits. */
 const MAX_VALUE_SIZE = 2 ** 31 - 1
 
-const history = valueFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`, (text) => {
+const history = numberFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`, (text) => {
   const value = Number(parseCount(text) ?? 0)
   return value >= 1 && value <= MAX_HISTORY ? value : undefined
 })
@@ -50,11 +50,11 @@ const kvFlags = {
     meaning: 'no markers',
   }),
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
-  'republish-source': optionalTextFlag(
+  'republish-source': textOrNoneFlag(
     'SUBJECT',
     'Subjects to republish, such as $KV.BUCKET.app.> (default: all)',
   ),
-  'republish-destination': optionalTextFlag('SUBJECT', 'Subject to republish values to'),
+  'republish-destination': textOrNoneFlag('SUBJECT', 'Subject to republish values to'),
   'republish-headers': Flags.boolean({summary: 'Republish only headers'}),
   source: repeatable('BUCKET', 'Also copy the keys of this bucket'),
 }
@@ -70,9 +70,9 @@ export const editFlags = {
 
 export const addFlags = {
   ...newBucketFlags,
-  ...withFallbacks(kvFlags, {history: '1'}),
+  ...withDefaultsInHelp(kvFlags, {history: '1'}),
   mirror: textFlag('BUCKET', 'Mirror this bucket'),
-  'mirror-domain': optionalTextFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
+  'mirror-domain': textOrNoneFlag('DOMAIN', 'JetStream domain of the mirrored bucket'),
 }
 
 type Options = FlagValues<typeof addFlags & typeof editFlags>
@@ -90,7 +90,7 @@ const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
 export function newKvConfig(bucket: string, options: Options): StreamConfig {
   const {mirror} = options
   const base: StreamConfig = {
-    ...newStream(toStreamName(KV, bucket)),
+    ...defaultStreamConfig(toStreamName(KV, bucket)),
     max_msgs_per_subject: 1,
     discard: 'new',
     deny_delete: true,
@@ -130,7 +130,7 @@ export function changeKvConfig(
 
   // A mirror has no duplicate window, and the server sets no default for a stream with sources.
   return isDetached && config.sources?.length
-    ? {...config, duplicate_window: defaultWindow(config)}
+    ? {...config, duplicate_window: defaultDuplicateWindow(config)}
     : config
 }
 
@@ -194,17 +194,17 @@ function configuration({config, state}: StreamInfo): Row[] {
   const {republish} = config
   return [
     ['Bucket Name', toBucketName(KV, config.name)],
-    ['History Kept', number(config.max_msgs_per_subject ?? 1)],
-    ['Values Stored', number(state.messages)],
+    ['History Kept', formatNumber(config.max_msgs_per_subject ?? 1)],
+    ['Values Stored', formatNumber(state.messages)],
     ['Compressed', String((config.compression ?? 'none') !== 'none')],
     ['Per-Key TTL Supported', String(config.allow_msg_ttl === true)],
-    ['Limit Marker TTL', ifPositive(config.subject_delete_marker_ttl, span)],
+    ['Limit Marker TTL', ifPositive(config.subject_delete_marker_ttl, nanoDuration)],
     ['Backing Store Kind', 'JetStream'],
     ['Description', config.description || undefined],
     ['Bucket Size', bytes(state.bytes)],
     ['Maximum Bucket Size', formatLimit(config.max_bytes, bytes)],
     ['Maximum Value Size', formatLimit(config.max_msg_size, bytes)],
-    ['Maximum Age', formatLimit(config.max_age, span)],
+    ['Maximum Age', formatLimit(config.max_age, nanoDuration)],
     ['JetStream Stream', config.name],
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
     [
@@ -224,8 +224,8 @@ function originRows(
   return [
     [label, toBucketName(KV, name) ?? name],
     ['External API', external?.api || undefined],
-    ['Last Seen', ifPositive(active, span) ?? 'never'],
-    ['Lag', number(lag)],
+    ['Last Seen', ifPositive(active, nanoDuration) ?? 'never'],
+    ['Lag', formatNumber(lag)],
     ['Error', error ? new ApiError(error).message : undefined],
   ]
 }

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {type Integer, smallest} from '#core/base/integers.ts'
+import {type Integer, minOfList} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
@@ -9,7 +9,7 @@ import {getMessageId, PublishCondition} from '#core/jetstream/publish/in-flight.
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import {MessageTooLarge, type Outgoing} from '#core/message/outgoing.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Entry} from './entry.ts'
 import {existingKeys, OwnRevisions} from './existing-keys.ts'
@@ -209,7 +209,7 @@ export class BucketImport {
 
     if (this.refused <= MAX_LISTED) {
       this.options.reporter.inform(
-        `Not stored: line ${number(line)}, key ${quote(key)}: ${error.message}`,
+        `Not stored: line ${formatNumber(line)}, key ${quote(key)}: ${error.message}`,
       )
     }
 
@@ -270,7 +270,7 @@ export class BucketImport {
   private get nextLine(): number | undefined {
     const [pending] = this.pending.keys()
     const unfinished = [pending, this.failure?.line].filter((line) => line !== undefined)
-    if (unfinished.length > 0) return smallest(unfinished)
+    if (unfinished.length > 0) return minOfList(unfinished)
     return this.options.signal.aborted ? this.lastDone + 1 : undefined
   }
 
@@ -293,7 +293,7 @@ export class BucketImport {
     if (!failure && refused === 0) return result
     if (!failure) {
       throw new CliError(
-        `${number(refused)} of ${countedEntries(refused + stored + skipped)} not stored`,
+        `${formatNumber(refused)} of ${countedEntries(refused + stored + skipped)} not stored`,
         {
           exitCode: isPartial ? ExitCode.Partial : ExitCode.Failed,
           result,
@@ -306,7 +306,7 @@ export class BucketImport {
 
     const isInvalidInput = error.exitCode === ExitCode.Failed && refused === 0
     const exitCode = isInvalidInput ? ExitCode.Usage : error.exitCode
-    throw new CliError(`line ${number(line)}: ${error.message}`, {
+    throw new CliError(`line ${formatNumber(line)}: ${error.message}`, {
       exitCode: isPartial ? ExitCode.Partial : exitCode,
       hint: error.hint,
       cause: error,

@@ -4,7 +4,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {LargeResponseError} from '#core/jetstream/api/response-size.ts'
-import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {getFromReplica, warnOfReplica} from '#core/jetstream/read/get.ts'
@@ -111,7 +111,7 @@ const getters = new WeakMap<Bucket, Getter>()
 function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
   const {api, stream, info} = bucket
   const getter =
-    getters.get(bucket) ?? new Getter({api, stream, state: info && toSequenceRange(info)})
+    getters.get(bucket) ?? new Getter({api, stream, state: info && toStreamSummary(info)})
   getters.set(bucket, getter)
   return readEntry(bucket, getter.get(query))
 }

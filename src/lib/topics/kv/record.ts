@@ -10,7 +10,7 @@ import type {HeaderList} from '#core/message/headers.ts'
 import {readObjects} from '#core/message/read-objects.ts'
 import {readLines} from '#core/message/stdin.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isKept} from './entry.ts'
 
@@ -175,7 +175,7 @@ export async function checkEntries(
         entry = readEntryLine(bytes)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
-        throw new CliError(`line ${number(line)}: ${error.message}`, {
+        throw new CliError(`line ${formatNumber(line)}: ${error.message}`, {
           exitCode: ExitCode.Usage,
           hint: error.hint,
         })
@@ -193,4 +193,4 @@ export const isBlank = (line: Buffer) =>
   line.length === 0 || (line[0]! <= SPACE && line.toString().trim() === '')
 
 export const countedEntries = (count: number): string =>
-  count === 1 ? '1 entry' : `${number(count)} entries`
+  count === 1 ? '1 entry' : `${formatNumber(count)} entries`

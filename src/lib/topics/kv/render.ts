@@ -4,13 +4,13 @@ import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {truncate} from '#core/base/text.ts'
 import type {Printing} from '#core/codecs/printing.ts'
-import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {localSecond, writeMessages} from '#core/jetstream/read/output.ts'
 import type {Start} from '#core/jetstream/read/position.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
-import {dateTime, number} from '#core/output/human.ts'
+import {dateTime, formatNumber} from '#core/output/human.ts'
 import {type Cell, renderTable} from '#core/output/layout/table.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -54,7 +54,7 @@ export function historyRow(
     String(revision),
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
-    number(value.length),
+    formatNumber(value.length),
     decoded ? truncate(toTextOrBase64(decoded.value), MAX_DECODED) : shorten(toTextOrBase64(value)),
   ]
 }
@@ -179,7 +179,7 @@ export async function watchKeys(
     if (entry && wanted?.(entry.key) !== false) show(entry)
   }
 
-  const state = info && toSequenceRange(info)
+  const state = info && toStreamSummary(info)
   const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
   if (state && typeof from !== 'string' && from < state.firstSequence) {
     reporter.inform(

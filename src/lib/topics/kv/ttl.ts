@@ -6,7 +6,7 @@ import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
 import {findTtl} from '#core/message/ttl.ts'
-import {serverClock, span} from '#core/output/human.ts'
+import {nanoDuration, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {type Entry, frameEntry, isValue} from './entry.ts'
@@ -154,7 +154,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Rep
 
   if (lifetime !== Number(ttl)) {
     reporter.warn(
-      `${name} > ${key} expires after ${span(lifetime)}, not ${span(ttl)}: ${explainLifetime(bucket, expiry)}`,
+      `${name} > ${key} expires after ${nanoDuration(lifetime)}, not ${nanoDuration(ttl)}: ${explainLifetime(bucket, expiry)}`,
     )
   }
 

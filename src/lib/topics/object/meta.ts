@@ -8,14 +8,14 @@ import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
-import type {SequenceRange} from '#core/jetstream/api/stream-state.ts'
+import type {StreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {isDeniedOrAbsent} from '#core/jetstream/read/get-source.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import {withoutDrive, withSlashes} from '#core/os/platform.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 
 /** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
 export type ObjectMeta = Json & {
@@ -48,7 +48,7 @@ export type StoredMeta = {
   revision: Integer
   time: string
   /** The state of the stream, which saves a request when the chunks are read. */
-  state?: SequenceRange
+  state?: StreamSummary
 }
 
 /** The same, without `meta` if it cannot be read. */
@@ -305,7 +305,7 @@ export async function checkChunks(
   const stored = found?.subjects?.[0]?.messages ?? 0
   if (found && stored !== chunks) {
     throw new ChunksRemovedError(
-      `only ${number(stored)} of ${counted(chunks, 'chunk')} are stored: the others were removed during the upload`,
+      `only ${formatNumber(stored)} of ${counted(chunks, 'chunk')} are stored: the others were removed during the upload`,
     )
   }
 }

@@ -1,11 +1,11 @@
 import {nuid as nuids} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, UsageError} from '#core/base/errors.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {ELECTION_MS, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {SupersededError, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {explainIfLate} from '#core/wire/wait.ts'
 import {commit, UncommittedError} from './commit.ts'
@@ -63,8 +63,8 @@ export function resolveChunkSize(api: JetStreamApi, chunkSize: number | undefine
   if (!chunkSize) return Math.min(CHUNK_BYTES, limit)
   if (chunkSize <= limit) return chunkSize
   throw new UsageError(
-    `--chunk-size: ${number(chunkSize)} bytes exceeds the maximum payload of the server`,
-    `use at most ${number(limit)} bytes (${bytes(limit)})`,
+    `--chunk-size: ${formatNumber(chunkSize)} bytes exceeds the maximum payload of the server`,
+    `use at most ${formatNumber(limit)} bytes (${bytes(limit)})`,
   )
 }
 
@@ -167,7 +167,7 @@ async function removeFailedUpload(
   try {
     const removed = removeChunks(api, bucket, subject, announcement, limit).then(() => true)
     // On a slow link, the request waits behind the chunks for longer than a signal allows.
-    const isRemoved = await (signal.aborted ? within(limit + LATE_MS, removed) : removed)
+    const isRemoved = await (signal.aborted ? waitAtMost(limit + LATE_MS, removed) : removed)
     if (!isSettled || !isRemoved) {
       const hint = suggestRemoval(bucket, subject)
       reporter.inform(`Chunks may be left on ${subject}: some were not acknowledged; ${hint}`)

@@ -3,7 +3,7 @@ import {OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '#core/jetstream/bucket/render.ts'
 import {moveSection} from '#core/jetstream/cluster/move-section.ts'
 import {formatLimit, metadataRows, placementRows} from '#core/jetstream/config/metadata.ts'
-import {bytes, dateTime, number, span} from '#core/output/human.ts'
+import {bytes, dateTime, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
@@ -17,7 +17,7 @@ export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): s
     ['Description', description || undefined],
     ['Size', bytes(meta.size)],
     ['Modification Time', dateTime(new Date(time))],
-    ['Chunks', number(meta.chunks)],
+    ['Chunks', formatNumber(meta.chunks)],
     ['Digest', digest ? `SHA-256 ${digest.toString('hex')}` : meta.digest || undefined],
     ['Link', options?.link && linkTarget(options.link)],
     [
@@ -41,7 +41,7 @@ const linkTarget = ({
 export const describeContent = ({size, chunks, options}: ObjectMeta): string =>
   options?.link
     ? `link to ${linkTarget(options.link)}`
-    : `${bytes(size)} bytes in ${number(chunks)} chunks`
+    : `${bytes(size)} bytes in ${formatNumber(chunks)} chunks`
 
 const formatPairs = (pairs: string[][]): string[] | undefined =>
   pairs.length > 0 ? pairs.map(([name, value]) => `${name}: ${value}`) : undefined
@@ -64,12 +64,12 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
   return [
     ['Bucket Name', toBucketName(OBJECT, config.name)],
     ['Description', config.description || undefined],
-    ['Replicas', number(config.num_replicas ?? 1)],
-    ['TTL', formatLimit(config.max_age, span)],
+    ['Replicas', formatNumber(config.num_replicas ?? 1)],
+    ['TTL', formatLimit(config.max_age, nanoDuration)],
     ['Sealed', String(config.sealed === true)],
     ['Size', bytes(state.bytes)],
-    ['Objects', counts && number(counts.objects)],
-    ['Deleted Objects', counts?.deleted ? number(counts.deleted) : undefined],
+    ['Objects', counts && formatNumber(counts.objects)],
+    ['Deleted Objects', counts?.deleted ? formatNumber(counts.deleted) : undefined],
     ['Orphaned Chunks', counts?.orphans.length ? orphanedChunks(counts.orphans) : undefined],
     ['Maximum Bucket Size', formatLimit(config.max_bytes, bytes)],
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
@@ -85,7 +85,7 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
 export function orphanedChunks(orphans: Orphan[]): string {
   const total = (field: 'chunks' | 'size') =>
     orphans.reduce((sum, orphan) => sum + orphan[field], 0)
-  return `${number(total('chunks'))} (${bytes(total('size'))})`
+  return `${formatNumber(total('chunks'))} (${bytes(total('size'))})`
 }
 
 export function renderContents(objects: StoredMeta[]): Span {

@@ -2,14 +2,14 @@ import {MissingArgument, UsageError} from '#core/base/errors.ts'
 import {toRfc3339} from '#core/base/units.ts'
 import {
   durationFlag,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   header,
+  numberFlag,
   positiveDuration,
   readLimit,
   textFlag,
-  valueFlag,
   withGroups,
 } from '#core/flags/flags.ts'
 import type {RedundantFlags} from '#core/flags/redundant.ts'
@@ -129,13 +129,13 @@ function pattern(flags: ScheduleFlags, now: number): string | undefined {
   return `@at ${time}`
 }
 
-const factor = valueFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {
+const factor = numberFlag('FACTOR', 'a factor; give for example 1x, 2x or 0.5x', (text) => {
   const value = /^\d+(\.\d+)?x?$/.test(text) ? Number.parseFloat(text) : 0
   return value > 0 ? value : undefined
 })
 
 /** -1 becomes Infinity. */
-const copies = valueFlag(
+const copies = numberFlag(
   'COUNT',
   'a count; give a whole number from 0 up, for example 1000 or 10k, or -1 for no limit',
   (text) => {
@@ -166,7 +166,7 @@ const GROUPS = {
 
 export const publishFlags = withGroups(GROUPS, {
   reply: Flags.string({
-    ...emptyIsNone,
+    ...emptyMeansNotGiven,
     helpValue: 'SUBJECT',
     summary: 'Reply subject of the messages',
   }),

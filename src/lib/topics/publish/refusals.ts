@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 
 /** The unit in which messages are counted; undefined for a single one. */
 export type Unit = 'line' | 'record' | 'message' | undefined
@@ -27,7 +27,7 @@ export class Refusals {
 
   /** `line 17: wrong last sequence: 9 (10071)` */
   text(at: number, {message}: CliError): string {
-    return this.unit ? `${this.unit} ${number(at)}: ${message}` : message
+    return this.unit ? `${this.unit} ${formatNumber(at)}: ${message}` : message
   }
 
   /** One line per reason: `Not stored: lines 3-5, 7: maximum messages exceeded (10077)`. */
@@ -60,8 +60,8 @@ export class Refusals {
     const unknown = [...this.reasons.values()]
       .filter(({error}) => error instanceof UnknownOutcomeError)
       .reduce((sum, {numbers}) => sum + numbers.length, 0)
-    const uncertain = unknown > 0 ? ` or not confirmed (${number(unknown)} unconfirmed)` : ''
-    return new CliError(`${number(this.count)} of ${all} not stored${uncertain}`, {
+    const uncertain = unknown > 0 ? ` or not confirmed (${formatNumber(unknown)} unconfirmed)` : ''
+    return new CliError(`${formatNumber(this.count)} of ${all} not stored${uncertain}`, {
       exitCode,
       hint: first.hint,
       cause: first,
@@ -79,6 +79,8 @@ function ranges(numbers: number[]): string {
   }
 
   return parts
-    .map(([from, to]) => (from === to ? number(from) : `${number(from)}-${number(to)}`))
+    .map(([from, to]) =>
+      from === to ? formatNumber(from) : `${formatNumber(from)}-${formatNumber(to)}`,
+    )
     .join(', ')
 }

@@ -4,7 +4,7 @@ import {NS_PER_MS} from '#core/base/units.ts'
 import {announceStdin} from '#core/message/body-notes.ts'
 import type {Composer} from '#core/message/composer.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
-import {counted, duration, number} from '#core/output/human.ts'
+import {counted, duration, formatNumber} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {MAX_LOGGED_MESSAGES, type PublishFlags} from './flags.ts'
@@ -62,7 +62,7 @@ export async function publishCore(
   const elapsed = performance.now() - started
   const {messages, bytes} = publisher
   if ((isBulk || messages > MAX_LOGGED_MESSAGES) && !flags.quiet) {
-    const rate = number(Math.round((messages / elapsed) * 1000))
+    const rate = formatNumber(Math.round((messages / elapsed) * 1000))
     reporter.notice(`Published ${counted(messages, 'message')} in ${duration(elapsed)}; ${rate}/s`)
   }
 

@@ -13,7 +13,7 @@ import {parseHeaders} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {openStdin} from '#core/message/stdin.ts'
 import {outputBusy, waitForOutput} from '#core/os/pipe-queue.ts'
-import {counted, duration, formatTimeOfDay, number} from '#core/output/human.ts'
+import {counted, duration, formatNumber, formatTimeOfDay} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {LAST_WAIT_MS, publishBatch} from './batch.ts'
@@ -339,17 +339,17 @@ class StoreRun {
   private describeStoredAfter(): string {
     const {first} = this.refusals
     if (this.flags['keep-going'] || !first || this.storedAfter === 0) return ''
-    return `, ${number(this.storedAfter)} of them after ${this.unit} ${number(first.number)}`
+    return `, ${formatNumber(this.storedAfter)} of them after ${this.unit} ${formatNumber(first.number)}`
   }
 
   /** `Stored 30 messages in 2ms; 15,000/s. Stream: ORDERS Sequence: 30` */
   private summary(elapsed: number): string {
     const {stored, duplicates, streams} = this
-    const rate = number(Math.round((stored / elapsed) * 1000))
+    const rate = formatNumber(Math.round((stored / elapsed) * 1000))
     const where = [...streams]
       .map(([stream, seq]) => ` Stream: ${stream} Sequence: ${seq}`)
       .join('')
-    const known = duplicates > 0 ? ` Duplicates: ${number(duplicates)}` : ''
+    const known = duplicates > 0 ? ` Duplicates: ${formatNumber(duplicates)}` : ''
     return `Stored ${counted(stored, 'message')} in ${duration(elapsed)}; ${rate}/s.${where}${known}`
   }
 }

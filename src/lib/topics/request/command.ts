@@ -5,8 +5,8 @@ import {decodeFlags, PRINT_CONTRADICTIONS} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {
-  count,
-  emptyIsNone,
+  countFlag,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   header,
@@ -30,20 +30,20 @@ import {
 import {readServiceError} from '#core/message/service-error.ts'
 import {openStdin} from '#core/message/stdin.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
-import {counted, goDuration, number} from '#core/output/human.ts'
+import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import {write} from '#core/output/stdout.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 
 export const requestFlags = {
   header,
-  count: count({summary: 'Send each request this many times', default: 1}),
+  count: countFlag({summary: 'Send each request this many times', default: 1}),
   raw: Flags.boolean({char: 'r', summary: 'Print the bodies of the replies and nothing else'}),
   format: textFlag(
     'TEMPLATE',
     `Print each reply as a line like '{{Header "Type"}} {{Body}}'; '{{Body}}' alone prints the exact bytes of a single reply`,
   ),
   translate: Flags.string({
-    ...emptyIsNone,
+    ...emptyMeansNotGiven,
     helpValue: 'COMMAND',
     summary:
       'Pass each body through a program (no shell); {{Subject}} in its arguments is the subject',
@@ -282,7 +282,7 @@ function refuseIncomplete(
   if (!first) return
 
   const how = fault ? 'answered with an error' : 'answered incompletely'
-  const message = `${number(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
+  const message = `${formatNumber(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
   throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint, kind: first.kind})
 }
 

@@ -1,4 +1,4 @@
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import schemas from './schemas.json'
 
 type Schema = {[keyword: string]: unknown}
@@ -20,7 +20,7 @@ export const findType = (name: string): string | undefined =>
 const lastPart = (type: string) => type.slice(type.lastIndexOf('.') + 1)
 
 export function suggestType(name: string): string {
-  const near = nearest(lastPart(name), messageTypes.map(lastPart))
+  const near = findSimilarWord(lastPart(name), messageTypes.map(lastPart))
   return near ? `did you mean ${findType(near)}?` : '`nats schema search` lists them'
 }
 

@@ -1,7 +1,7 @@
 import Ajv, {type ErrorObject, type ValidateFunction} from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import {CliError} from '#core/base/errors.ts'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {parsePlainJson, toJson} from '#core/base/json.ts'
 import {truncate} from '#core/base/text.ts'
 import {counted} from '#core/output/human.ts'
@@ -59,7 +59,7 @@ function describe({
       return `${path}/${params.missingProperty}: is missing`
     case 'additionalProperties': {
       const name: string = params.additionalProperty
-      const near = nearest(name, Object.keys(parentSchema!.properties))
+      const near = findSimilarWord(name, Object.keys(parentSchema!.properties))
       return `${path}/${name}: is not a field of this message${near ? `; did you mean ${near}?` : ''}`
     }
     case 'type':

@@ -6,10 +6,10 @@ import {resolveSettings, resolveTimeout} from '#core/connection/settings/setting
 import {
   durationFlag,
   Flags,
+  numberFlag,
   port as portFlag,
   repeatable,
   textFlag,
-  valueFlag,
   withFacts,
   withVariable,
 } from '#core/flags/flags.ts'
@@ -196,7 +196,7 @@ export abstract class LaunchCommand<Line extends object = never> extends NatsCom
 
 /** Larger clusters could use up the memory of the machine. */
 const MAX_SERVERS = 16
-const clusterSize = valueFlag(
+const clusterSize = numberFlag(
   'N',
   `the size of a cluster; give a number from 2 to ${MAX_SERVERS}`,
   (text) =>

@@ -2,9 +2,9 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers, texts} from '#core/system-api/conform.ts'
+import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {commandServer} from '#core/system-api/requests.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 
@@ -29,7 +29,7 @@ export type ServerLoad = {server: ServerInfo; count: number; closable: Connectio
  */
 const TOLERANCE = 0.1
 const POLL_MS = 250
-const CONNECTION = {...texts('kind', 'last_activity', 'start'), ...integers('cid')}
+const CONNECTION = {...textFields('kind', 'last_activity', 'start'), ...integerFields('cid')}
 
 type Balancing = {servers: Servers; nc: NatsConnection; choice: Criteria; timeout: number}
 
@@ -48,7 +48,7 @@ export async function planBalancing({servers, nc, choice}: Balancing, elapsed = 
   const {faults} = await servers.ask(question, ({server, data}) => {
     const load = loads.get(server.id) ?? {server, count: 0, closable: []}
     loads.set(server.id, load)
-    for (const {cid, kind, ...times} of conform(data.connections, [CONNECTION])) {
+    for (const {cid, kind, ...times} of fitToModel(data.connections, [CONNECTION])) {
       if (!kinds.includes(kind) || (server.id === server_id && cid === client_id)) continue
       load.count++
       const since = (time: string) => Date.parse(server.time) - Date.parse(time) || 0
@@ -157,9 +157,9 @@ function planCluster(cluster: string, loads: ServerLoad[], elapsed: number): Bal
 
 export const describePlans = (plans: BalancePlan[]): string[] =>
   plans.flatMap(({cluster, connections, target, servers}) => [
-    `Cluster ${cluster} has ${counted(connections, 'connection')}, at most ${number(target)} for each of ${counted(servers.length, 'server')}`,
+    `Cluster ${cluster} has ${counted(connections, 'connection')}, at most ${formatNumber(target)} for each of ${counted(servers.length, 'server')}`,
     ...servers.map(
       ({server, connections: own, close}) =>
-        `Server ${server.name} has ${counted(own, 'connection')}, ${number(close.length)} to close`,
+        `Server ${server.name} has ${counted(own, 'connection')}, ${formatNumber(close.length)} to close`,
     ),
   ])

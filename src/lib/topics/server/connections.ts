@@ -4,13 +4,13 @@ import type {Json} from '#core/base/json.ts'
 import {Condition} from '#core/expression/condition.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {objectType} from '#core/expression/types.ts'
-import {Flags, optionalTextFlag} from '#core/flags/flags.ts'
+import {Flags, textOrNoneFlag} from '#core/flags/flags.ts'
 import {overlap} from '#core/message/subject.ts'
-import {bytes, number, span} from '#core/output/human.ts'
+import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {join} from '#core/output/sanitize.ts'
-import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import type {ServerInfo, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {isServerId} from '#core/system-api/servers.ts'
 import type {Connection} from './answers.ts'
 import {
@@ -41,15 +41,15 @@ type State = keyof typeof STATES
 
 export const connectionFlags = {
   sort: sortFlag(SORTS, 'subs'),
-  subject: optionalTextFlag('SUBJECT', 'Only connections with a subscription to this subject'),
-  username: optionalTextFlag(
+  subject: textOrNoneFlag('SUBJECT', 'Only connections with a subscription to this subject'),
+  username: textOrNoneFlag(
     'USER',
     'Only connections of this user; in operator mode, its public key',
   ),
   state: Flags.option({options: Object.keys(STATES) as State[]})({
     summary: 'Open connections, closed ones, or both (default open)',
   }),
-  'closed-reason': optionalTextFlag(
+  'closed-reason': textOrNoneFlag(
     'REASON',
     'Only closed connections whose reason contains this text, ignoring case',
   ),
@@ -75,9 +75,9 @@ type Options = Criteria & {
 
 /** The fields of a connection that reports use. */
 export const CONNECTION = {
-  ...integers('cid', 'in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'),
+  ...integerFields('cid', 'in_msgs', 'out_msgs', 'in_bytes', 'out_bytes', 'subscriptions'),
   // In operator mode, `account` is a public key, and `name_tag` the name.
-  ...texts('kind', 'ip', 'start', 'stop', 'reason', 'name', 'account', 'name_tag'),
+  ...textFields('kind', 'ip', 'start', 'stop', 'reason', 'name', 'account', 'name_tag'),
   port: 0,
 }
 
@@ -111,7 +111,7 @@ function selectConnections(options: Criteria) {
 
   const matches = (connection: Json, server: ServerInfo): boolean => {
     if (options.archive && !matchesArchived(connection, options)) return false
-    const hasReason = !reason || conform(connection.reason, '').toLowerCase().includes(reason)
+    const hasReason = !reason || fitToModel(connection.reason, '').toLowerCase().includes(reason)
     if (!condition) return hasReason
 
     const scope = {...connection, server, conns: connection}
@@ -141,7 +141,7 @@ const SUBSCRIPTIONS = {subscriptions_list: [''], subscriptions_list_detail: [{su
 function matchesArchived(connection: Json, {username, subject}: Criteria): boolean {
   if (username && connection.authorized_user !== username) return false
   if (!subject) return true
-  const {subscriptions_list: list, subscriptions_list_detail: details} = conform(
+  const {subscriptions_list: list, subscriptions_list_detail: details} = fitToModel(
     connection,
     SUBSCRIPTIONS,
   )
@@ -156,7 +156,7 @@ type Row = ReturnType<typeof toConnectionRow>
 
 /** @param now time of the response by the server's clock */
 export function toConnectionRow(connection: Json, server: ServerInfo, now: unknown) {
-  const {cid, kind, ip, port, start, stop, ...others} = pick(connection, CONNECTION)
+  const {cid, kind, ip, port, start, stop, ...others} = pickModelFields(connection, CONNECTION)
   return {
     ...others,
     number: cid,
@@ -180,7 +180,7 @@ const COLUMNS: Columns<Row> = {
   cluster: 'Cluster',
   address: 'IP',
   account: ['Account', accountName],
-  uptime: ['Uptime', span],
+  uptime: ['Uptime', nanoDuration],
   in_msgs: 'In Msgs',
   out_msgs: 'Out Msgs',
   in_bytes: ['In Bytes', bytes],
@@ -215,21 +215,21 @@ export function connectionReport(
   return async (ask) => {
     const order: Order<Row> = {by: SORTS[sort], ties: ['server', 'number'], reverse}
     const found = topRows<Row & {whole?: ConnectionRecord}>({...order, top})
-    const totals = {count: 0, ...integers(...SUMS)}
+    const totals = {count: 0, ...integerFields(...SUMS)}
     const servers = new Map<string, {server: string; cluster: string; connections: number}>()
     let hasUsers: boolean | undefined
 
     await ask(
       'CONNZ',
       {...criteria, ...(json ? {subscriptions: true} : {})},
-      ({server, data}: Answer) => {
+      ({server, data}: ServerResponse) => {
         const own = servers.get(server.id) ?? {
           server: server.name,
           cluster: server.cluster,
           connections: 0,
         }
 
-        for (const given of conform(data.connections, [{}]) as Json[]) {
+        for (const given of fitToModel(data.connections, [{}]) as Json[]) {
           hasUsers ||= Boolean(given.authorized_user)
           if (!matches(given, server)) continue
           const row = toConnectionRow(given, server, data.now)
@@ -257,12 +257,13 @@ export function connectionReport(
     const rows = found.ranked()
     const {count, ...sums} = totals
     const table = reportTable(
-      `Top ${number(rows.length)} Connections out of ${number(count)} by ${sort}`,
+      `Top ${formatNumber(rows.length)} Connections out of ${formatNumber(count)} by ${sort}`,
       COLUMNS,
       rows,
       {
         hidden: state === 'open' ? ['reason'] : [],
-        totals: count > 1 ? {...sums, name: `Totals for ${number(count)} connections`} : undefined,
+        totals:
+          count > 1 ? {...sums, name: `Totals for ${formatNumber(count)} connections`} : undefined,
         // The beginning of an id is enough to tell servers apart.
         shorten: rows.every(({server}) => isServerId(server)) ? ['server', 'name'] : ['name'],
         drop: [

@@ -1,11 +1,18 @@
 import type {Integer} from '#core/base/integers.ts'
-import {bytes, duration, goDuration, localTime, number, span} from '#core/output/human.ts'
+import {
+  bytes,
+  duration,
+  formatNumber,
+  goDuration,
+  localTime,
+  nanoDuration,
+} from '#core/output/human.ts'
 import {type Row, renderRecord, type Section} from '#core/output/layout/record.ts'
 import type {ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers, texts} from '#core/system-api/conform.ts'
+import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 
 const VARIABLES = {
-  ...texts(
+  ...textFields(
     'version',
     'git_commit',
     'go',
@@ -15,7 +22,7 @@ const VARIABLES = {
     'uptime',
     'host',
   ),
-  ...integers(
+  ...integerFields(
     'max_connections',
     'max_subscriptions',
     'max_payload',
@@ -23,7 +30,7 @@ const VARIABLES = {
     'gomemlimit',
     'mem',
   ),
-  ...integers(
+  ...integerFields(
     'connections',
     'subscriptions',
     'slow_consumers',
@@ -45,25 +52,29 @@ const VARIABLES = {
   gateway: {name: '', host: '', port: 0, gateways: [{name: ''}]},
   jetstream: {
     config: {
-      ...texts('store_dir', 'domain'),
-      ...integers('max_memory', 'max_storage', 'sync_interval'),
+      ...textFields('store_dir', 'domain'),
+      ...integerFields('max_memory', 'max_storage', 'sync_interval'),
       compress_ok: false,
       strict: false,
       sync_always: false,
     },
     stats: {
-      ...integers('accounts', 'memory', 'storage'),
-      api: integers('level', 'total', 'errors'),
+      ...integerFields('accounts', 'memory', 'storage'),
+      api: integerFields('level', 'total', 'errors'),
     },
     limits: {
-      ...integers(
+      ...integerFields(
         'max_ha_assets',
         'max_ack_pending',
         'max_request_batch',
         'max_duplicate_window',
         'max_batch_size',
       ),
-      ...integers('max_batch_timeout', 'max_batch_inflight_per_stream', 'max_batch_inflight_total'),
+      ...integerFields(
+        'max_batch_timeout',
+        'max_batch_inflight_per_stream',
+        'max_batch_inflight_total',
+      ),
     },
   },
 }
@@ -71,7 +82,7 @@ type Variables = typeof VARIABLES
 
 /** @param data of VARZ */
 export function renderServerInfo(server: ServerInfo, data: object): string {
-  const variables = conform(data, VARIABLES)
+  const variables = fitToModel(data, VARIABLES)
   const {tls_timeout, write_deadline, cluster, gateway} = variables
   const sections: Section[] = [
     {title: 'Process Details', rows: processRows(variables)},
@@ -88,11 +99,11 @@ export function renderServerInfo(server: ServerInfo, data: object): string {
     {
       title: 'Limits',
       rows: [
-        ['Maximum Connections', number(variables.max_connections)],
-        ['Maximum Subscriptions', number(variables.max_subscriptions)],
+        ['Maximum Connections', formatNumber(variables.max_connections)],
+        ['Maximum Subscriptions', formatNumber(variables.max_subscriptions)],
         ['Maximum Payload', bytes(variables.max_payload)],
         ['TLS Timeout', duration(tls_timeout * 1000)],
-        ['Write Deadline', span(write_deadline)],
+        ['Write Deadline', nanoDuration(write_deadline)],
       ],
     },
     {title: 'Statistics', rows: statisticsRows(variables)},
@@ -140,27 +151,27 @@ const processRows = (variables: Variables): Row[] => [
 const statisticsRows = (variables: Variables): Row[] => [
   ['CPU Cores', `${variables.cores} ${variables.cpu.toFixed(2)}%`],
   ['GOMAXPROCS', variables.gomaxprocs],
-  ['GOMEMLIMIT', variables.gomemlimit > 0 ? number(variables.gomemlimit) : undefined],
+  ['GOMEMLIMIT', variables.gomemlimit > 0 ? formatNumber(variables.gomemlimit) : undefined],
   ['Memory', bytes(variables.mem)],
-  ['Connections', number(variables.connections)],
-  ['Subscriptions', number(variables.subscriptions)],
-  ['Messages', `${number(variables.in_msgs)} in ${number(variables.out_msgs)} out`],
+  ['Connections', formatNumber(variables.connections)],
+  ['Subscriptions', formatNumber(variables.subscriptions)],
+  ['Messages', `${formatNumber(variables.in_msgs)} in ${formatNumber(variables.out_msgs)} out`],
   ['Bytes', `${bytes(variables.in_bytes)} in ${bytes(variables.out_bytes)} out`],
-  ['Slow Consumers', number(variables.slow_consumers)],
+  ['Slow Consumers', formatNumber(variables.slow_consumers)],
 ]
 
 function jetstreamRows({config, stats, limits}: Variables['jetstream']): Row[] {
-  const orUnlimited = (value: Integer, show: (value: Integer) => string = number) =>
+  const orUnlimited = (value: Integer, show: (value: Integer) => string = formatNumber) =>
     Number(value) > 0 ? show(value) : 'unlimited'
   return [
     ['Domain', config.domain],
-    ['API Support Level', number(stats.api.level)],
+    ['API Support Level', formatNumber(stats.api.level)],
     ['Storage Directory', config.store_dir],
-    ['Active Accounts', number(stats.accounts)],
+    ['Active Accounts', formatNumber(stats.accounts)],
     ['Memory In Use', bytes(stats.memory)],
     ['File In Use', bytes(stats.storage)],
-    ['API Requests', number(stats.api.total)],
-    ['API Errors', number(stats.api.errors)],
+    ['API Requests', formatNumber(stats.api.total)],
+    ['API Errors', formatNumber(stats.api.errors)],
     ['Always sync writes to disk', config.sync_always],
     ['Write sync Frequency', goDuration(Number(config.sync_interval) / 1e6)],
     ['Maximum Memory Storage', bytes(config.max_memory)],
@@ -169,11 +180,11 @@ function jetstreamRows({config, stats, limits}: Variables['jetstream']): Row[] {
     ['Maximum HA Assets', orUnlimited(limits.max_ha_assets)],
     ['Maximum Ack Pending', orUnlimited(limits.max_ack_pending)],
     ['Maximum Request Batch', orUnlimited(limits.max_request_batch)],
-    ['Maximum Duplicate Window', orUnlimited(limits.max_duplicate_window, span)],
-    ['Maximum Messages Per Batch', number(limits.max_batch_size)],
-    ['Maximum Batch Timeout', span(limits.max_batch_timeout)],
-    ['Maximum Open Batches Per Stream', number(limits.max_batch_inflight_per_stream)],
-    ['Maximum Open Batches Per Server', number(limits.max_batch_inflight_total)],
+    ['Maximum Duplicate Window', orUnlimited(limits.max_duplicate_window, nanoDuration)],
+    ['Maximum Messages Per Batch', formatNumber(limits.max_batch_size)],
+    ['Maximum Batch Timeout', nanoDuration(limits.max_batch_timeout)],
+    ['Maximum Open Batches Per Stream', formatNumber(limits.max_batch_inflight_per_stream)],
+    ['Maximum Open Batches Per Server', formatNumber(limits.max_batch_inflight_total)],
     ['Strict API Parsing', config.strict],
   ]
 }

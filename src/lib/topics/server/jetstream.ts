@@ -1,30 +1,35 @@
 import type {Integer} from '#core/base/integers.ts'
-import {bytes, span} from '#core/output/human.ts'
+import {bytes, nanoDuration} from '#core/output/human.ts'
 import type {Text} from '#core/output/sanitize.ts'
 import type {ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers, texts} from '#core/system-api/conform.ts'
+import {fitToModel, integerFields, textFields} from '#core/system-api/conform.ts'
 import {type AskForReport, type Columns, rank, reportTable, sum} from './report.ts'
 
-const FIGURES = {...integers('memory', 'storage'), api: integers('total', 'errors')}
-const GROUP = texts('name', 'leader')
+const FIGURES = {...integerFields('memory', 'storage'), api: integerFields('total', 'errors')}
+const GROUP = textFields('name', 'leader')
 const STREAM = {
   cluster: GROUP,
-  state: integers('messages', 'bytes', 'consumer_count'),
+  state: integerFields('messages', 'bytes', 'consumer_count'),
   consumer_detail: [{cluster: GROUP}],
 }
 const META = {
-  ...texts('name', 'leader', 'peer'),
+  ...textFields('name', 'leader', 'peer'),
   cluster_size: 0,
   quorum_needed: 0,
   rescue: false,
-  ...integers('pending'),
+  ...integerFields('pending'),
   replicas: [
-    {...texts('name', 'peer'), current: false, offline: false, ...integers('active', 'lag')},
+    {
+      ...textFields('name', 'peer'),
+      current: false,
+      offline: false,
+      ...integerFields('active', 'lag'),
+    },
   ],
 }
 const SERVER = {
   ...FIGURES,
-  ...integers('streams', 'consumers', 'messages', 'bytes'),
+  ...integerFields('streams', 'consumers', 'messages', 'bytes'),
   disabled: false,
   meta_cluster: META,
   account_details: [{...FIGURES, name: '', stream_detail: [STREAM]}],
@@ -183,7 +188,7 @@ export async function askJetStream(
 
   // A server with many accounts sends several responses.
   await ask('JSZ', options, ({server, data: given}) => {
-    const data = conform(given, SERVER)
+    const data = fitToModel(given, SERVER)
     const {meta_cluster: meta, account_details: accounts, disabled} = data
     const streams = accounts.flatMap(({stream_detail}) => stream_detail)
     const {name, cluster} = server
@@ -288,7 +293,7 @@ export const renderMeta = ({cluster, peers}: MetaState): Text =>
       leader: ['Leader', (isLeader: boolean) => (isLeader ? 'yes' : '')],
       current: 'Current',
       online: 'Online',
-      active: ['Active', span],
+      active: ['Active', nanoDuration],
       lag: 'Lag',
     },
     peers,

@@ -1,14 +1,14 @@
 import {type Integer, plus} from '#core/base/integers.ts'
-import {bytes, duration, number} from '#core/output/human.ts'
+import {bytes, duration, formatNumber} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span, Text} from '#core/output/sanitize.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {integers, pick} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {integerFields, pickModelFields} from '#core/system-api/conform.ts'
 import {type Columns, distinct, rank, reportTable, sum} from './report.ts'
 
 const FIGURES = {
-  ...integers('mem', 'connections', 'subscriptions', 'slow_consumers'),
+  ...integerFields('mem', 'connections', 'subscriptions', 'slow_consumers'),
   start: '',
   cpu: 0,
   cores: 0,
@@ -41,8 +41,8 @@ export type ServerRow = {
   rtt: number
 }
 
-export function toServerRow({server, data, rtt}: Answer): ServerRow {
-  const {start, routes, gateways, ...figures} = pick(data, FIGURES)
+export function toServerRow({server, data, rtt}: ServerResponse): ServerRow {
+  const {start, routes, gateways, ...figures} = pickModelFields(data, FIGURES)
   const {name, id, cluster, host, ver, jetstream, domain, time} = server
   return {
     name,
@@ -146,7 +146,7 @@ export function renderClusters(servers: ServerRow[]): Span | undefined {
     of.length,
     of.reduce((total, {gateways}) => total + gateways, 0),
     of.reduce((total, {inbound}) => total + inbound, 0),
-    number(of.map(({connections}) => connections).reduce(plus, 0)),
+    formatNumber(of.map(({connections}) => connections).reduce(plus, 0)),
   ]
 
   const clustered = servers.filter(({cluster}) => cluster)

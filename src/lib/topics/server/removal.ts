@@ -6,8 +6,8 @@ import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announ
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
 import {counted, shortList} from '#core/output/human.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const STREAM = {
@@ -82,7 +82,7 @@ export async function forecastRemovedServer(
 }
 
 /** The streams in the answers of one server whose last sequence no other server has reached. */
-async function findOnlyCopies(servers: Servers, own: Answer[]) {
+async function findOnlyCopies(servers: Servers, own: ServerResponse[]) {
   const {name, domain} = own[0]?.server ?? {}
   const {answers} = await collectAnswers(servers, {kind: 'JSZ', options: STREAMS})
   const others = answers.filter(({server}) => server.name !== name && server.domain === domain)
@@ -108,8 +108,8 @@ function forecastNewReplica(copy: Copy): Forecast[] {
   return [{title: copy.title, stream: ALL_STREAMS, loss: NO_LOSS, descriptions: [MOVE_WARNING]}]
 }
 
-function listCopies({server, data}: Answer) {
-  return conform(data.account_details, [ACCOUNT]).flatMap((account) =>
+function listCopies({server, data}: ServerResponse) {
+  return fitToModel(data.account_details, [ACCOUNT]).flatMap((account) =>
     account.stream_detail.map((stream) => ({
       ...stream,
       title: `Stream ${stream.name} of account ${account.name}`,

@@ -1,14 +1,19 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, Flags, type FlagValues, optionalTextFlag, valueFlag} from '#core/flags/flags.ts'
+import {countFlag, Flags, type FlagValues, numberFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import {readObjects} from '#core/message/read-objects.ts'
 import {openStdin} from '#core/message/stdin.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import {renderTable, type TableOptions} from '#core/output/layout/table.ts'
-import {type Answer, type AnswerFault, isFault, readAnswer} from '#core/system-api/answer.ts'
+import {
+  type AnswerFault,
+  isFault,
+  readAnswer,
+  type ServerResponse,
+} from '#core/system-api/answer.ts'
 import {parseSeconds, sourceFlags} from '#core/system-api/flags.ts'
 import {describeUnchecked, requireAllServers, type Servers} from '#core/system-api/servers.ts'
 import {
@@ -22,16 +27,16 @@ import {
 import {sampleReplicas} from './replica-samples.ts'
 import {type Replica, type ReplicaReport, readHealth} from './replicas.ts'
 
-const seconds = valueFlag(
+const seconds = numberFlag(
   'DURATION',
   'a duration; give seconds, or a number with a unit, for example 500ms',
   parseSeconds,
 )
 
 export const checkFlags = {
-  'raft-group': optionalTextFlag('NAME', 'Only this Raft group'),
+  'raft-group': textOrNoneFlag('NAME', 'Only this Raft group'),
   health: Flags.boolean({summary: 'Check the health of the servers too'}),
-  expected: count({summary: 'Expected number of servers; fewer are an error'}),
+  expected: countFlag({summary: 'Expected number of servers; fewer are an error'}),
   unsynced: Flags.boolean({summary: 'Show only replicas that are out of sync'}),
   stdin: Flags.boolean({
     summary: 'Read the output of `nats server request jetstream --all --config` from stdin',
@@ -51,7 +56,7 @@ export type ReplicaFigure = (name: string) => Cell
 type CheckKind<R extends Replica> = {
   title: string
   /** Returns the replicas in a JSZ response. */
-  read: (answer: Answer) => ReplicaReport<R>[]
+  read: (answer: ServerResponse) => ReplicaReport<R>[]
   /** Figures that must be equal on all servers, with their labels. */
   compared: {[figure: string]: string}
   /** The cells are fields, figures or functions. */
@@ -77,7 +82,7 @@ const hasProblem = (replica: Compared) => !isInSync(replica) && replica.status !
 
 /** Base of the commands that compare replicas. */
 export abstract class ReplicaCheck extends NatsCommand {
-  static override goClient: GoClient = {successes: [ExitCode.Different, ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Different, ExitCode.Partial]}
 
   static override contradictions = [{stdin: ['archive', 'monitor', 'health'], csv: ['json']}]
 
@@ -116,11 +121,13 @@ export abstract class ReplicaCheck extends NatsCommand {
     const shown = (flags.unsynced ? differing : groups).flat() as (R & Compared)[]
 
     if (!csv) {
-      this.log(`Servers: ${number(answered.size)}`)
+      this.log(`Servers: ${formatNumber(answered.size)}`)
       if (expected && answered.size < expected) {
-        this.log(`Warning: expected ${number(expected)} responses got ${number(answered.size)}`)
+        this.log(
+          `Warning: expected ${formatNumber(expected)} responses got ${formatNumber(answered.size)}`,
+        )
       }
-      this.log(`${kind.title}: ${number(groups.length)}`)
+      this.log(`${kind.title}: ${formatNumber(groups.length)}`)
     }
 
     const isEmpty = flags.unsynced && !csv && shown.length === 0
@@ -135,14 +142,14 @@ export abstract class ReplicaCheck extends NatsCommand {
       group.some(({status, server}) => status === NOT_CHECKED && !answered.has(server)),
     )
     if (partial.length > 0) {
-      const message = `${number(partial.length)} of ${number(groups.length)} have replicas that were not checked`
+      const message = `${formatNumber(partial.length)} of ${formatNumber(groups.length)} have replicas that were not checked`
       throw new CliError(message, {exitCode: ExitCode.Partial, result: shown})
     }
     if (differing.length === 0) requireAllServers(shown, absent, answered.size)
     if (isEmpty) this.log(groups.length > 0 ? 'All replicas are in sync' : 'No replicas were found')
     if (differing.length === 0) return shown
 
-    const message = `${number(differing.length)} of ${number(groups.length)} are out of sync`
+    const message = `${formatNumber(differing.length)} of ${formatNumber(groups.length)} are out of sync`
     const hint = isRecorded ? SINGLE_SAMPLE : undefined
     throw new CliError(message, {exitCode: ExitCode.Different, result: shown, hint})
   }

@@ -1,4 +1,4 @@
-import {compareValues, type Integer, readInteger} from '#core/base/integers.ts'
+import {compareValues, type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Figures, Replica, ReplicaReport} from './replicas.ts'
 
 export type Compared = Replica & {
@@ -123,7 +123,7 @@ function isLasting(name: string, pairs: Pair[]): boolean {
 }
 
 function findRange(values: (Integer | undefined)[]) {
-  const sorted = values.map((value) => BigInt(readInteger(value))).sort(compareValues)
+  const sorted = values.map((value) => BigInt(integerOrZero(value))).sort(compareValues)
   return {min: sorted[0] ?? 0n, max: sorted.at(-1) ?? 0n}
 }
 

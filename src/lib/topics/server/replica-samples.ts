@@ -1,6 +1,11 @@
 import {delay} from '#core/base/timer.ts'
-import {type Answer, type AnswerFault, mayBeTooLarge, NO_ANSWER} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {
+  type AnswerFault,
+  mayBeTooLarge,
+  NO_ANSWER,
+  type ServerResponse,
+} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {groupReplicas, type History, type Sample} from './replica-comparison.ts'
 import {ALL_REPLICAS, type ReplicaReport} from './replicas.ts'
@@ -12,7 +17,7 @@ const META = {leader: '', cluster_size: 0, replicas: [{name: ''}]}
 
 type Options = {
   /** Returns the replicas to compare. */
-  read: (answer: Answer) => ReplicaReport[]
+  read: (answer: ServerResponse) => ReplicaReport[]
   /** The number of servers. */
   expected?: number
   /** @param answered the names of the servers */
@@ -49,11 +54,11 @@ export async function sampleReplicas(servers: Servers, {read, expected, needsAno
 async function readSamples(servers: Servers, read: Options['read'], expect?: number) {
   const answered = new Set<string>()
   const reports: ReplicaReport[][] = []
-  let leaderless = conform({}, META)
+  let leaderless = fitToModel({}, META)
   const outcome = await servers.ask({kind: 'JSZ', options: ALL_REPLICAS, expect}, (answer) => {
     answered.add(answer.server.name)
     reports.push(read(answer))
-    const meta = conform(answer.data.meta_cluster, META)
+    const meta = fitToModel(answer.data.meta_cluster, META)
     if (!meta.leader && meta.cluster_size > 0) leaderless = meta
   })
 

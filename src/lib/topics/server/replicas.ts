@@ -1,7 +1,7 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 
 export type Figures = {[figure: string]: Integer}
@@ -38,14 +38,14 @@ export type ReplicaReport<R extends Replica = Replica> = {
 
 const PEER = {name: '', current: false, offline: false}
 const GROUP = {name: '', leader: '', raft_group: '', replicas: [PEER]}
-const SEQUENCES = integers('stream_seq', 'consumer_seq')
+const SEQUENCES = integerFields('stream_seq', 'consumer_seq')
 const CONSUMER = {name: '', cluster: GROUP, delivered: SEQUENCES, ack_floor: SEQUENCES}
 const STREAM = {
   name: '',
   cluster: GROUP,
   stream_raft_group: '',
   consumer_raft_groups: [{name: '', raft_group: ''}],
-  state: integers('first_seq', 'last_seq', 'num_deleted'),
+  state: integerFields('first_seq', 'last_seq', 'num_deleted'),
   consumer_detail: [CONSUMER],
 }
 const ACCOUNT = {name: '', id: '', stream_detail: [STREAM]}
@@ -56,8 +56,8 @@ export const ALL_REPLICAS = {accounts: true, streams: true, consumer: true, raft
 const hasGroup = ({cluster, stream_raft_group}: typeof STREAM): boolean =>
   Boolean(stream_raft_group || cluster.raft_group) || cluster.replicas.length > 0
 
-const streamsIn = ({server, data}: Answer) =>
-  conform(data.account_details, [ACCOUNT]).flatMap(
+const streamsIn = ({server, data}: ServerResponse) =>
+  fitToModel(data.account_details, [ACCOUNT]).flatMap(
     ({name: account, id: account_id, stream_detail}) =>
       stream_detail.map((stream) => ({
         stream,
@@ -75,13 +75,13 @@ const streamsIn = ({server, data}: Answer) =>
 /** A server outside a cluster has no groups, and leads all its streams. */
 const readGroup = ({name, leader, replicas}: typeof GROUP, server: string) => ({
   leader: name ? leader : server,
-  peers: replicas.map((replica) => pick(replica, PEER)),
+  peers: replicas.map((replica) => pickModelFields(replica, PEER)),
 })
 
 const readFigures = (state: {[figure: string]: unknown}, ...names: string[]) =>
-  Object.fromEntries(names.map((name) => [name, readInteger(state[name])]))
+  Object.fromEntries(names.map((name) => [name, integerOrZero(state[name])]))
 
-export const streamReplicas = (answer: Answer): ReplicaReport[] =>
+export const streamReplicas = (answer: ServerResponse): ReplicaReport[] =>
   streamsIn(answer).map(({stream, scope, place}) => {
     const state = {
       ...readFigures(stream.state, 'messages', 'bytes', 'num_subjects', 'num_deleted'),
@@ -108,7 +108,7 @@ function countSharedConsumers({cluster, consumer_detail}: typeof STREAM, server:
 
 /** The consumers in a JSZ response, with the first and last sequence of their streams. */
 export const consumerReplicas = (
-  answer: Answer,
+  answer: ServerResponse,
 ): ReplicaReport<Replica & {stream_leader: string}>[] =>
   streamsIn(answer).flatMap(({stream, scope, place}) =>
     stream.consumer_detail.map((consumer) => {
@@ -157,7 +157,7 @@ function listIrrelevant({delivered}: typeof CONSUMER, {state}: typeof STREAM): s
 }
 
 /** A problem of the whole server has no names. */
-const PROBLEM = texts('account', 'stream', 'consumer', 'error')
+const PROBLEM = textFields('account', 'stream', 'consumer', 'error')
 const HEALTH = {error: '', errors: [PROBLEM]}
 
 /**
@@ -167,7 +167,7 @@ const HEALTH = {error: '', errors: [PROBLEM]}
 export async function readHealth(servers: Servers): Promise<(replica: Replica) => string> {
   const known = new Map<string, typeof HEALTH>()
   await servers.ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
-    known.set(server.name, conform(data, HEALTH))
+    known.set(server.name, fitToModel(data, HEALTH))
   })
 
   return ({server, account, stream, consumer = ''}) => {

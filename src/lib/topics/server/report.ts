@@ -1,19 +1,19 @@
-import {type GoClient, refuseNoConnections} from '#core/base/compat.ts'
+import {type GoCompatibility, refuseNoConnections} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
-import {type Integer, isInteger, largest, plus} from '#core/base/integers.ts'
+import {type Integer, isInteger, maxOfList, plus} from '#core/base/integers.ts'
 import {parseNanoseconds} from '#core/base/units.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, countArg, examples, Flags, type FlagValues} from '#core/flags/flags.ts'
+import {countArg, countFlag, examples, Flags, type FlagValues} from '#core/flags/flags.ts'
 import {type Order, rank} from '#core/flags/rank.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import {type Cell, renderTable} from '#core/output/layout/table.ts'
 import {pad, textWidth} from '#core/output/layout/width.ts'
 import {watchReport} from '#core/output/live/watch.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import type {Text} from '#core/output/sanitize.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {csvAndWatch, selected, selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   type AskedAs,
@@ -27,7 +27,7 @@ export {type Order, rank, sortFlag} from '#core/flags/rank.ts'
 
 export const viewFlags = {
   reverse: Flags.boolean({char: 'R', summary: 'Reverse the order of the rows'}),
-  top: count({summary: 'Show only this many rows: the largest numbers, or the first names'}),
+  top: countFlag({summary: 'Show only this many rows: the largest numbers, or the first names'}),
   ...csvAndWatch,
 }
 
@@ -51,7 +51,7 @@ type ReportFlags = FlagValues<typeof reportFlags>
 export type AskForReport = (
   kind: EndpointKind,
   options: object,
-  read: (answer: Answer) => void,
+  read: (answer: ServerResponse) => void,
 ) => Promise<void>
 
 export type ServerReport<T = unknown> = {
@@ -66,7 +66,7 @@ export type ServerReport<T = unknown> = {
 
 /** Base of the commands that report on servers. */
 export abstract class ReportCommand extends NatsCommand {
-  static override goClient: GoClient = {successes: [ExitCode.Partial]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Partial]}
 
   /** The account as which the servers are asked. */
   protected readonly account: AskedAs = 'either'
@@ -142,7 +142,7 @@ export type Columns<R> = {
 
 type Format = (value: unknown, row: object) => string
 
-const plain: Format = (value) => (isInteger(value) ? number(value) : String(value))
+const plain: Format = (value) => (isInteger(value) ? formatNumber(value) : String(value))
 
 export type TableLayout<R> = {
   /** The last row; a text is shown as it is. */
@@ -165,7 +165,7 @@ export type TableLayout<R> = {
 type RowReport<R> = Omit<TableLayout<R>, 'totals'> & {
   kind: EndpointKind
   options?: object
-  rowsOf: (answer: Answer) => R[]
+  rowsOf: (answer: ServerResponse) => R[]
   order: Order<R>
   title: string
   columns: Columns<R>
@@ -297,13 +297,13 @@ export abstract class UsageReport extends ReportCommand {
     return this.report(flags, args.limit, async (ask) => {
       const servers: {server: string; value: number}[] = []
       await ask('STATSZ', {}, ({server, data}) => {
-        servers.push({server: server.name, value: conform(data[field], 0)})
+        servers.push({server: server.name, value: fitToModel(data[field], 0)})
       })
 
       const {reverse, top} = flags
       const rows = rank(servers, {by: 'value', ties: ['server'], reverse, top})
-      const max = largest(rows.map(({value}) => value))
-      const width = largest(rows.map(({server}) => textWidth(server)))
+      const max = maxOfList(rows.map(({value}) => value))
+      const width = maxOfList(rows.map(({server}) => textWidth(server)))
       const bars = rows.map(({server, value}) => {
         const length = max > 0 ? Math.round((MAX_BAR * value) / max) : 0
         return `  ${pad(server, width, true)}: ${'█'.repeat(length) || '▏'} (${show(value)})`

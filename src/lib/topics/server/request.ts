@@ -1,11 +1,11 @@
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
 import {parseJson, toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, countArg, type FlagValues, optionalTextFlag} from '#core/flags/flags.ts'
+import {countArg, countFlag, type FlagValues, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {write} from '#core/output/stdout.ts'
-import type {Answer} from '#core/system-api/answer.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
 import {selection, sourceFlags} from '#core/system-api/flags.ts'
 import {
   describeUnchecked,
@@ -16,19 +16,19 @@ import {
 } from '#core/system-api/servers.ts'
 import type {ServerAnswer} from './answers.ts'
 
-export const wait = countArg({
+export const responseCountArg = countArg({
   description: 'Print the responses of the first N servers instead of all',
 })
 
 /** For responses with a paged list. */
 export const pagedFlags = {
   // For other commands, --host selects a server by its name.
-  name: optionalTextFlag('NAME', 'Only the server with this name'),
-  host: optionalTextFlag('HOST', 'Only servers that listen on this host name or address'),
+  name: textOrNoneFlag('NAME', 'Only the server with this name'),
+  host: textOrNoneFlag('HOST', 'Only servers that listen on this host name or address'),
   cluster: selection.cluster,
   tags: selection.tags,
-  limit: count({summary: 'Print one page with this many entries instead of the whole list'}),
-  offset: count({summary: 'Print one page, starting at this entry (the first is 0)'}),
+  limit: countFlag({summary: 'Print one page with this many entries instead of the whole list'}),
+  offset: countFlag({summary: 'Print one page, starting at this entry (the first is 0)'}),
   ...sourceFlags,
 }
 
@@ -37,7 +37,11 @@ const unused = {
   summary: 'Accepted for compatibility, without effect: these responses have no pages',
 }
 /** For all other responses. */
-export const serverRequestFlags = {...pagedFlags, limit: count(unused), offset: count(unused)}
+export const serverRequestFlags = {
+  ...pagedFlags,
+  limit: countFlag(unused),
+  offset: countFlag(unused),
+}
 
 export type RequestFlags = FlagValues<typeof pagedFlags>
 
@@ -58,12 +62,12 @@ type Request = {
   options?: object
   wait?: number
   /** Selects the responses to print. */
-  wanted?: (answer: Answer) => boolean
+  wanted?: (answer: ServerResponse) => boolean
 }
 
 /** Base of the commands of `server request`, which print the response of each server. */
 export abstract class ServerRequest<Data> extends NatsCommand<ServerAnswer<Data>> {
-  static override goClient: GoClient = {successes: [ExitCode.Partial, ExitCode.NotFound]}
+  static override goClient: GoCompatibility = {successes: [ExitCode.Partial, ExitCode.NotFound]}
 
   /** Prints each response unchanged, on one line, as it arrives. */
   protected async request(

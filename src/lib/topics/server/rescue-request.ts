@@ -3,9 +3,9 @@ import {toJson, tryJson} from '#core/base/json.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ALL_STREAMS, type Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_ANSWER} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 
 const RESPONSE = {server: '', prev_quorum: 0, new_quorum: 0, error: {description: '', err_code: 0}}
 
@@ -45,7 +45,7 @@ export async function requestRescue(
     connection.publish(`${api.prefix}.META.RESCUE`, toJson({quorum_needed: quorum}), {reply})
     // A missing permission is reported before the flush ends.
     await connection.flush()
-    await new Wait(connection).within(api.timeout, collect())
+    await new ResponseWait(connection).within(api.timeout, collect())
   } finally {
     subscription.unsubscribe()
   }
@@ -53,7 +53,7 @@ export async function requestRescue(
 }
 
 function readResponse(text: string): RescueResponse {
-  const {server, prev_quorum, new_quorum, error} = conform(tryJson(text), RESPONSE)
+  const {server, prev_quorum, new_quorum, error} = fitToModel(tryJson(text), RESPONSE)
   if (error.description) return {server, error: `${error.description} (${error.err_code})`}
   return {server, prev_quorum, new_quorum}
 }

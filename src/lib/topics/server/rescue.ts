@@ -5,8 +5,8 @@ import {requireVersion} from '#core/jetstream/api/requirements.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {withStatusLine} from '#core/output/status-line.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const META = {leader: '', cluster_size: 0, quorum_needed: 0, rescue: false}
@@ -51,7 +51,7 @@ async function readViews(servers: Servers, maxSilence?: number): Promise<MetaVie
   })
 }
 
-function refuseSeveralDomains(answers: Answer[]): void {
+function refuseSeveralDomains(answers: ServerResponse[]): void {
   const domains = [...new Set(answers.map(({server}) => server.domain || '(none)'))].sort()
   if (domains.length <= 1) return
   throw new CliError(`multiple domains found, pick one from ${domains.join(', ')}`, {
@@ -60,8 +60,8 @@ function refuseSeveralDomains(answers: Answer[]): void {
   })
 }
 
-function toView({server, data}: Answer): MetaView {
-  const {leader, cluster_size, quorum_needed, rescue} = conform(data.meta_cluster, META)
+function toView({server, data}: ServerResponse): MetaView {
+  const {leader, cluster_size, quorum_needed, rescue} = fitToModel(data.meta_cluster, META)
   return {
     server: server.name,
     cluster: server.cluster,

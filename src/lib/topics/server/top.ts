@@ -4,12 +4,12 @@ import {allInOrder} from '#core/base/concurrent.ts'
 import {type Integer, perSecond} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
 import {parseNanoseconds} from '#core/base/units.ts'
-import {dateTime, number} from '#core/output/human.ts'
+import {dateTime, formatNumber} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {type Span, styled} from '#core/output/sanitize.ts'
-import {type Answer, isFault, type ServerInfo} from '#core/system-api/answer.ts'
-import {conform, integers, pick, texts} from '#core/system-api/conform.ts'
+import {isFault, type ServerInfo, type ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
 import {Details} from '#core/system-api/details.ts'
 import {sendRequest} from '#core/system-api/requests.ts'
 import {
@@ -18,7 +18,7 @@ import {
   collectAnswers,
   noSuchServer,
   noUsableAnswer,
-  type Question,
+  type ServerQuestion,
   type Servers,
 } from '#core/system-api/servers.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
@@ -27,17 +27,17 @@ import {describeSilence, MAX_AGE_MS} from './watch.ts'
 /** Maximum time for a response after the first one, in milliseconds. */
 const MAX_WAIT_MS = 2000
 
-const COUNTERS = integers('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
+const COUNTERS = integerFields('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
 const SERVER = {
-  ...texts('server_name', 'server_id', 'version', 'uptime'),
+  ...textFields('server_name', 'server_id', 'version', 'uptime'),
   cpu: 0,
-  ...integers('mem', 'slow_consumers'),
+  ...integerFields('mem', 'slow_consumers'),
   ...COUNTERS,
 }
 const CONNECTION = {
-  ...texts('name', 'ip', 'start', 'last_activity', 'rtt', 'uptime', 'lang', 'version'),
+  ...textFields('name', 'ip', 'start', 'last_activity', 'rtt', 'uptime', 'lang', 'version'),
   port: 0,
-  ...integers('cid', 'pending_bytes', 'subscriptions'),
+  ...integerFields('cid', 'pending_bytes', 'subscriptions'),
   ...COUNTERS,
   subscriptions_list: [''],
 }
@@ -59,7 +59,7 @@ export type TopReading = {
 /** How to find a server by its name or id, and ask it. */
 type TopSource = {
   find(wanted: string): Promise<ServerInfo>
-  ask(question: Question & {server: ServerInfo}, maxWait: number): Promise<Answer>
+  ask(question: ServerQuestion & {server: ServerInfo}, maxWait: number): Promise<ServerResponse>
   noteSilence?(): void
 }
 
@@ -120,9 +120,11 @@ export function createTopReader(
         source.ask({kind: 'VARZ', server: found}, maxWait),
         source.ask({kind: 'CONNZ', server: found, options}, maxWait),
       ])
-      const server = pick(varz.data, SERVER)
-      const list = conform(connz.data, {total: 0 as Integer, connections: [{}]})
-      const connections = list.connections.map((connection) => pick(connection, CONNECTION))
+      const server = pickModelFields(varz.data, SERVER)
+      const list = fitToModel(connz.data, {total: 0 as Integer, connections: [{}]})
+      const connections = list.connections.map((connection) =>
+        pickModelFields(connection, CONNECTION),
+      )
       const {time} = varz.server
       respondedAt = performance.now()
 
@@ -248,7 +250,7 @@ Server: ${server.server_name}
   In:   ${traffic(server.in_msgs, server.in_bytes, rates && {msgs: rates.in_msgs, bytes: rates.in_bytes})}
   Out:  ${traffic(server.out_msgs, server.out_bytes, rates && {msgs: rates.out_msgs, bytes: rates.out_bytes})}
 
-Connections Polled: ${connections.length}${total > connections.length ? ` of ${number(total)}` : ''}, by ${view.sort}
+Connections Polled: ${connections.length}${total > connections.length ? ` of ${formatNumber(total)}` : ''}, by ${view.sort}
 ${renderTable('', getColumns(view), rows, {...options, plain: true})}`
 }
 

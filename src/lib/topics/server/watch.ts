@@ -1,13 +1,13 @@
 import {CliError} from '#core/base/errors.ts'
 import {compareValues, type Integer, perSecond, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
-import {count, durationFlag, Flags, withFallbacks} from '#core/flags/flags.ts'
-import {bytes, counted, dateTime, goDuration, number} from '#core/output/human.ts'
+import {countFlag, durationFlag, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
+import {bytes, counted, dateTime, formatNumber, goDuration} from '#core/output/human.ts'
 import {showLive} from '#core/output/live/live-screen.ts'
 import {styled, type Text} from '#core/output/sanitize.ts'
 import {isOutputTerminal, rows as windowRows} from '#core/output/terminal.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
-import {describeFaults, type Question, type Servers} from '#core/system-api/servers.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
+import {describeFaults, type ServerQuestion, type Servers} from '#core/system-api/servers.ts'
 import {type Columns, reportTable, type TableLayout} from './report.ts'
 
 const INTERVAL_MS = 2000
@@ -17,7 +17,7 @@ const FRAME_LINES = 10
 /** For each value of --sort: a title, and the number that rows are ordered by, largest first. */
 export type WatchOrders<T> = {[key: string]: [title: string, value: (row: T) => Integer]}
 
-export const {interval} = withFallbacks(
+export const {interval} = withDefaultsInHelp(
   {interval: durationFlag({summary: 'Time between updates'})},
   {interval: '2s'},
 )
@@ -29,7 +29,7 @@ export const activityFlags = <T>(orders: WatchOrders<T>, first: string) => ({
     default: first,
     summary: 'Order of the rows, largest first',
   }),
-  number: count({
+  number: countFlag({
     char: 'n',
     default: 0,
     summary: 'Maximum number of rows; 0 for as many as fit the window',
@@ -87,7 +87,7 @@ export function trafficRate(
 
 /** `902 / 567 KiB`, or `-` if unknown. */
 export const showTraffic = (traffic: WatchedTraffic | undefined): string =>
-  traffic ? `${number(traffic.msgs)} / ${bytes(traffic.bytes)}` : '-'
+  traffic ? `${formatNumber(traffic.msgs)} / ${bytes(traffic.bytes)}` : '-'
 
 export const total = (values: Integer[]): Integer => values.reduce(plus, 0)
 export const totalTraffic = (values: WatchedTraffic[]): WatchedTraffic => ({
@@ -140,8 +140,8 @@ export type ServerSample<T> = {
 /** Sends the same request to all servers repeatedly, and tolerates missing servers. */
 export class Poller<T> {
   private readonly servers: Servers
-  private readonly question: Question
-  private readonly read: (answer: Answer) => T
+  private readonly question: ServerQuestion
+  private readonly read: (answer: ServerResponse) => T
   private readonly known = new Map<
     string,
     ServerSample<T> & {id: string; time: number; respondedAt: number}
@@ -149,7 +149,7 @@ export class Poller<T> {
   private restarts = 0
 
   /** @param read extracts the data to keep */
-  constructor(servers: Servers, question: Question, read: (answer: Answer) => T) {
+  constructor(servers: Servers, question: ServerQuestion, read: (answer: ServerResponse) => T) {
     this.servers = servers
     this.question = {...question, maxSilence: MAX_SILENCE_MS}
     this.read = read
@@ -189,7 +189,7 @@ export class Poller<T> {
     }
   }
 
-  private take(answer: Answer): void {
+  private take(answer: ServerResponse): void {
     const {name, id} = answer.server
     const server = name || id
     const time = Date.parse(answer.server.time)

@@ -1,5 +1,5 @@
 import type {Msg, NatsConnection, Subscription} from '@nats-io/nats-core'
-import {bytes, counted, number} from '#core/output/human.ts'
+import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {pauseReading, resumeReading} from '#core/wire/tap.ts'
 
@@ -8,7 +8,7 @@ const MAX_BYTES = 64 * 1024 * 1024
 /** After this many requests in a row, signals and timers get their turn. */
 const BATCH = 1000
 
-export const BACKLOG_LIMIT = `${number(MAX_REQUESTS)} requests or ${bytes(MAX_BYTES)}`
+export const BACKLOG_LIMIT = `${formatNumber(MAX_REQUESTS)} requests or ${bytes(MAX_BYTES)}`
 
 /** The requests that are not answered yet. Beyond its limit, new ones are dropped. */
 export class Backlog {

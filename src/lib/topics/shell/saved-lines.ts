@@ -1,5 +1,5 @@
 import {join} from 'node:path'
-import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {readIfExists, writePrivateFile} from '#core/os/files.ts'
 import {dataHome} from '#core/os/platform.ts'
 import {mayHaveSecret} from './secret-lines.ts'
 
@@ -37,7 +37,7 @@ export function remember(context: string | undefined, line: string): void {
   const lines = readSavedLines(context)
   if (saved === undefined || lines[0] === saved) return
   try {
-    writeOwnFile(
+    writePrivateFile(
       getHistoryFile(context),
       `${[saved, ...lines].slice(0, MAX_LINES).reverse().join('\n')}\n`,
     )

@@ -5,7 +5,7 @@ import {checkName} from '#core/jetstream/api/name.ts'
 import {findFirstUnfinished} from '#core/jetstream/read/consumer-start.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {type Position, parseMicroseconds} from '#core/jetstream/read/position.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /** The messages that a consumer has not finished: those of its filters after its ack floor. */
@@ -23,7 +23,7 @@ export async function findUnfinished(
   const from = {sequence: await findFirstUnfinished(api, info, reporter)}
   if (unacknowledged > 0) {
     reporter.inform(
-      `${name} has delivered up to sequence ${delivered}, with ${number(unacknowledged)} unacknowledged. The server does not report which ones, so the output may include acknowledged messages`,
+      `${name} has delivered up to sequence ${delivered}, with ${formatNumber(unacknowledged)} unacknowledged. The server does not report which ones, so the output may include acknowledged messages`,
     )
   }
   if (await skipsSome(api, info, from.sequence, reporter)) {

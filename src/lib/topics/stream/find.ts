@@ -2,7 +2,14 @@ import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
 import {ANY, objectType} from '#core/expression/types.ts'
-import {count, durationFlag, Flags, type FlagValues, limit, textFlag} from '#core/flags/flags.ts'
+import {
+  countFlag,
+  durationFlag,
+  Flags,
+  type FlagValues,
+  limit,
+  textFlag,
+} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {isMqttStream} from '#core/jetstream/api/name.ts'
@@ -15,7 +22,7 @@ import {
   type StreamInfo,
   streamNames,
 } from '#core/jetstream/api/streams.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {isTime, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
@@ -38,7 +45,7 @@ export const findFlags = {
     summary: 'Only streams with at most this many consumers (inverted: at least)',
   }),
   subject: textFlag('SUBJECT', 'Only streams that store this subject'),
-  replicas: count({
+  replicas: countFlag({
     summary: 'Only streams with at most this many replicas, 0 for any (inverted: at least)',
   }),
   sourced: Flags.boolean({summary: 'Only streams with sources'}),
@@ -140,7 +147,7 @@ function buildCriteria(options: FindStreamOptions) {
 }
 
 const serverNames = (cluster: StreamInfo['cluster']): string[] =>
-  [cluster?.leader ?? '', ...listPeers(cluster).map(({name}) => name)].filter(Boolean)
+  [cluster?.leader ?? '', ...listFollowers(cluster).map(({name}) => name)].filter(Boolean)
 
 /** The headings of these flags in help. */
 export const findGroups = {

@@ -1,4 +1,4 @@
-import {type Integer, largest} from '#core/base/integers.ts'
+import {type Integer, maxOfList} from '#core/base/integers.ts'
 import {ApiError} from '#core/jetstream/api/api.ts'
 import {
   isNamed,
@@ -17,7 +17,15 @@ import {
   metadataRows,
   placementRows,
 } from '#core/jetstream/config/metadata.ts'
-import {bytes, isTime, localTime, number, serverClock, span, utcTime} from '#core/output/human.ts'
+import {
+  bytes,
+  formatNumber,
+  isTime,
+  localTime,
+  nanoDuration,
+  serverClock,
+  utcTime,
+} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {byName, lastSeen, renderTransform} from './sources.ts'
 
@@ -89,7 +97,7 @@ function options(config: StreamConfig): Row[] {
     ['Retention', RETENTION[config.retention ?? 'limits'] ?? config.retention],
     ['Acknowledgments', yes(!config.no_ack)],
     ['Discard Policy', config.discard === 'new' ? perSubject : 'Old'],
-    ['Duplicate Window', span(config.duplicate_window ?? 0)],
+    ['Duplicate Window', nanoDuration(config.duplicate_window ?? 0)],
     ['Direct Get', yes(config.allow_direct)],
     ['Mirror Direct Get', config.mirror_direct || undefined],
     ['Allows Atomic Batch Publish', yes(config.allow_atomic)],
@@ -99,7 +107,7 @@ function options(config: StreamConfig): Row[] {
     ['Allows Per-Message TTL', yes(config.allow_msg_ttl)],
     ['Allows Purge', yes(!config.deny_purge)],
     ['Allows Schedules', yes(config.allow_msg_schedules)],
-    ['Subject Delete Markers TTL', ifPositive(config.subject_delete_marker_ttl, span)],
+    ['Subject Delete Markers TTL', ifPositive(config.subject_delete_marker_ttl, nanoDuration)],
     ['Allows Rollups', yes(config.allow_rollup_hdrs)],
   ]
 }
@@ -107,13 +115,13 @@ function options(config: StreamConfig): Row[] {
 function limits(config: StreamConfig): Row[] {
   const {consumer_limits: consumers} = config
   return [
-    ['Maximum Messages', formatLimit(config.max_msgs, number)],
-    ['Maximum Per Subject', formatLimit(config.max_msgs_per_subject, number)],
+    ['Maximum Messages', formatLimit(config.max_msgs, formatNumber)],
+    ['Maximum Per Subject', formatLimit(config.max_msgs_per_subject, formatNumber)],
     ['Maximum Bytes', formatLimit(config.max_bytes, bytes)],
-    ['Maximum Age', formatLimit(config.max_age, span)],
+    ['Maximum Age', formatLimit(config.max_age, nanoDuration)],
     ['Maximum Message Size', formatLimit(config.max_msg_size, bytes)],
-    ['Maximum Consumers', formatLimit(config.max_consumers, number)],
-    ['Consumer Inactive Threshold', ifPositive(consumers?.inactive_threshold, span)],
+    ['Maximum Consumers', formatLimit(config.max_consumers, formatNumber)],
+    ['Consumer Inactive Threshold', ifPositive(consumers?.inactive_threshold, nanoDuration)],
     ['Consumer Max Ack Pending', ifPositive(consumers?.max_ack_pending)],
   ]
 }
@@ -135,7 +143,7 @@ const sourceConfig = ({
 }: StreamSource): string =>
   [
     name,
-    opt_start_seq && `Start Seq: ${number(opt_start_seq)}`,
+    opt_start_seq && `Start Seq: ${formatNumber(opt_start_seq)}`,
     isTime(opt_start_time) && `Start Time: ${utcTime(opt_start_time)}`,
     external?.api && `API Prefix: ${external.api}`,
     external?.deliver && `Delivery Prefix: ${external.deliver}`,
@@ -162,7 +170,7 @@ function sourceState({
     ['Subject Filter', filter_subject || undefined],
     ['Subject Filter and Transform', transforms.length === 1 ? transforms : undefined],
     ['Subject Filters and Transforms', transforms.length > 1 ? transforms : undefined],
-    ['Lag', number(lag ?? 0)],
+    ['Lag', formatNumber(lag ?? 0)],
     ['Last Seen', lastSeen(active)],
     ['Ext. API Prefix', external?.api || undefined],
     ['Ext. Delivery Prefix', external?.deliver || undefined],
@@ -173,30 +181,30 @@ function sourceState({
 function state({state, config, alternates}: StreamInfo): Row[] {
   return [
     ...hostRows(config),
-    ['Messages', number(state.messages)],
+    ['Messages', formatNumber(state.messages)],
     ['Bytes', bytes(state.bytes)],
     ['Lost Messages', lostMessages(state)],
     ['First Sequence', at(state.first_seq, state.first_ts)],
     ['Last Sequence', at(state.last_seq, state.last_ts)],
     ['Deleted Messages', ifPositive(state.num_deleted)],
-    ['Active Consumers', number(state.consumer_count)],
+    ['Active Consumers', formatNumber(state.consumer_count)],
     ['Number of Subjects', ifPositive(state.num_subjects)],
     ['Alternates', alternateLines(alternates ?? [])],
   ]
 }
 
 const at = (sequence: Integer, time?: string) =>
-  `${number(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
+  `${formatNumber(sequence)}${isTime(time) ? ` @ ${localTime(time)}` : ''}`
 
 function lostMessages({lost}: StreamState): string | undefined {
   if (!lost?.msgs?.length && !lost?.bytes) return undefined
-  return `${number(lost.msgs?.length ?? 0)} (${bytes(lost.bytes ?? 0)})`
+  return `${formatNumber(lost.msgs?.length ?? 0)} (${bytes(lost.bytes ?? 0)})`
 }
 
 function alternateLines(alternates: NonNullable<StreamInfo['alternates']>): string[] | undefined {
   if (alternates.length === 0) return undefined
 
-  const width = largest(alternates.map(({name}) => name.length))
+  const width = maxOfList(alternates.map(({name}) => name.length))
   return alternates.map(({name, cluster, domain}) => {
     const where = [cluster ? `Cluster: ${cluster}` : '', domain ? `Domain: ${domain}` : '']
       .filter(Boolean)

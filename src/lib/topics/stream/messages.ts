@@ -1,6 +1,6 @@
-import {type Integer, least} from '#core/base/integers.ts'
+import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Printing} from '#core/codecs/printing.ts'
-import {count, Flags, type FlagValues, textFlag, withFacts} from '#core/flags/flags.ts'
+import {countFlag, Flags, type FlagValues, textFlag, withFacts} from '#core/flags/flags.ts'
 import type {Contradictions} from '#core/flags/usage.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
@@ -8,7 +8,7 @@ import {
   currentState,
   isAfterLast,
   retryInOutage,
-  type SequenceRange,
+  type StreamSummary,
 } from '#core/jetstream/api/stream-state.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
@@ -127,7 +127,7 @@ export const rangeFlags = {
       'Start at this sequence or time: 1042, 2026-11-21T21:16:59Z, "2026-11-21 21:16", 2h (ago)',
   }),
   to: positionFlag({summary: 'Stop at this sequence or time'}),
-  last: count({summary: 'Only this many of the newest messages'}),
+  last: countFlag({summary: 'Only this many of the newest messages'}),
   consumer: consumerFlag,
   follow: Flags.boolean({summary: 'Keep printing new messages'}),
 }
@@ -178,7 +178,7 @@ export async function resolveSlice(
       : unlessEmpty({...slice, start, end: state.lastSequence}, state)
   }
 
-  const check = (state: SequenceRange | undefined) => {
+  const check = (state: StreamSummary | undefined) => {
     for (const position of [from, to]) {
       checkPosition(position, {stream, last: state?.lastSequence}, reporter)
     }
@@ -194,14 +194,14 @@ export async function resolveSlice(
   if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
   if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)
   return unlessEmpty(
-    {...slice, start: from, end: least(to.sequence, state?.lastSequence ?? to.sequence)},
+    {...slice, start: from, end: minInteger(to.sequence, state?.lastSequence ?? to.sequence)},
     state,
   )
 }
 
 function unlessEmpty(
   slice: Slice & {start: Position},
-  state: SequenceRange | undefined,
+  state: StreamSummary | undefined,
 ): Slice | undefined {
   const {start, end} = slice
   if (!state) return slice

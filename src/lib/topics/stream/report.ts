@@ -4,7 +4,15 @@ import type {ListedStream, SourceState, StreamInfo} from '#core/jetstream/api/st
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
 import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel, emptyColumns} from '#core/jetstream/config/metadata.ts'
-import {age, bytes, goDuration, localTime, number, serverClock, span} from '#core/output/human.ts'
+import {
+  age,
+  bytes,
+  formatNumber,
+  goDuration,
+  localTime,
+  nanoDuration,
+  serverClock,
+} from '#core/output/human.ts'
 import {renderCsv} from '#core/output/layout/csv.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {textWidth} from '#core/output/layout/width.ts'
@@ -31,7 +39,7 @@ export function sortStreams(streams: ListedStream[], order: keyof typeof ORDERS)
 
 /** @param raw render exact numbers without units */
 export function renderReport(streams: ListedStream[], raw: boolean): Span {
-  const [count, size] = raw ? [String, String] : [number, bytes]
+  const [count, size] = raw ? [String, String] : [formatNumber, bytes]
   const rows = streams.map((info) => [
     info.config.name,
     info.config.storage === 'memory' ? 'Memory' : 'File',
@@ -102,8 +110,8 @@ export function renderReplication(list: Replication[], raw: boolean): Span {
     state.external?.api ?? '',
     state.name,
     describeFilters(state).join(', '),
-    lastSeen(state.active, raw ? (active) => goDuration(Number(active) / 1e6) : span),
-    (raw ? String : number)(state.lag ?? 0),
+    lastSeen(state.active, raw ? (active) => goDuration(Number(active) / 1e6) : nanoDuration),
+    (raw ? String : formatNumber)(state.lag ?? 0),
     state.error?.description ?? '',
   ])
 
@@ -142,7 +150,7 @@ export function renderStreams(title: string, streams: ListedStream[]): Span {
     info.config.name,
     info.config.description ?? '',
     localTime(info.created),
-    showState(info, ({state}) => number(state.messages)),
+    showState(info, ({state}) => formatNumber(state.messages)),
     showState(info, ({state}) => bytes(state.bytes)),
     showState(info, ({state}) => age(state.last_ts, serverClock(info))),
   ])
@@ -161,7 +169,7 @@ const MAX_MULTI_COLUMN = 1000
 
 /** Renders subjects and their message counts in up to three columns. */
 export function renderSubjects(title: string, subjects: Subject[], width: number): Span {
-  const cells = subjects.map(({name, messages}): SubjectCells => [name, number(messages)])
+  const cells = subjects.map(({name, messages}): SubjectCells => [name, formatNumber(messages)])
   const across =
     cells.length > MAX_MULTI_COLUMN
       ? 1

@@ -1,6 +1,6 @@
 import {type Integer, plus} from '#core/base/integers.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
-import {bytes, counted, number} from '#core/output/human.ts'
+import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 
@@ -19,10 +19,10 @@ export function describeStreams(streams: StreamInfo[]): string {
 export function renderSelected(streams: StreamInfo[], purged?: Integer[]): Span {
   const rows = streams.map(({config, state}, i) => [
     config.name,
-    number(state.messages),
-    ...(purged ? [number(purged[i]!)] : []),
+    formatNumber(state.messages),
+    ...(purged ? [formatNumber(purged[i]!)] : []),
     bytes(state.bytes),
-    number(state.consumer_count),
+    formatNumber(state.consumer_count),
   ])
 
   const head = ['Stream', 'Messages', ...(purged ? ['To Delete'] : []), 'Size', 'Consumers']

@@ -3,7 +3,7 @@
 import {compareValues, type Integer} from '#core/base/integers.ts'
 import type {Transform} from '#core/jetstream/api/streams.ts'
 import {ifPositive} from '#core/jetstream/config/metadata.ts'
-import {span} from '#core/output/human.ts'
+import {nanoDuration} from '#core/output/human.ts'
 
 export const byName = (a: {name: string}, b: {name: string}): number =>
   compareValues(a.name, b.name)
@@ -15,5 +15,5 @@ export const renderTransform = ({src, dest}: Transform) =>
 /**
  * Renders the time since the last contact with a mirror or source, in nanoseconds; -1 for never.
  */
-export const lastSeen = (active: Integer | undefined, show = span): string =>
+export const lastSeen = (active: Integer | undefined, show = nanoDuration): string =>
   ifPositive(active, show) ?? 'never'

@@ -1,7 +1,7 @@
 import type {ChildProcess} from 'node:child_process'
 import type {Readable} from 'node:stream'
 import spawn from 'cross-spawn'
-import {after, within} from '#core/base/timer.ts'
+import {after, waitAtMost} from '#core/base/timer.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {waitForOwnSignal} from '#core/os/signals.ts'
@@ -71,7 +71,7 @@ export function runChild(
       release()
       await waitForOwnSignal(code, signal)
       // A process that it has left in the background keeps its output open.
-      void within(COPY_MS, copied).then(() => resolve({code, signal}))
+      void waitAtMost(COPY_MS, copied).then(() => resolve({code, signal}))
     })
 
     // The program may exit without reading its input.

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {durationFlag, type FlagValues, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {durationFlag, type FlagValues, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {drainFlags} from '#core/message/drain.ts'
 import {splitCommand} from '#core/message/program.ts'
 
@@ -9,7 +9,7 @@ const NAK_DELAY_MS = 5000
 /** An action of our templates. Those of other programs, such as `{{.Id}}`, are ordinary text. */
 const TEMPLATE = /\{\{\s*[A-Z\d].*?\}\}/
 
-export const commandFlags = withFallbacks(
+export const commandFlags = withDefaultsInHelp(
   {
     command: textFlag(
       'COMMAND',

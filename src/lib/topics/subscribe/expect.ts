@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Interrupted} from '#core/os/signals.ts'
-import {counted, goDuration, number} from '#core/output/human.ts'
+import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import type {SubscribeFlags} from './flags.ts'
 import type {LimitOptions} from './reception-limits.ts'
 
@@ -18,7 +18,7 @@ export function checkExpected(
 ): void {
   if (!tally || tally.received >= expect) return
 
-  const message = `expected ${counted(expect, 'message')}, received ${number(tally.received)}`
+  const message = `expected ${counted(expect, 'message')}, received ${formatNumber(tally.received)}`
   if (interrupted) {
     const {exitCode} = interrupted
     throw new CliError(`interrupted: ${message}`, {exitCode, result})

@@ -1,15 +1,15 @@
 import {MissingArgument, UsageError} from '#core/base/errors.ts'
 import {expression, printFlags} from '#core/codecs/flags.ts'
 import {
-  count,
+  countFlag,
   durationFlag,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
-  sequence,
+  sequenceFlag,
   splitList,
   textFlag,
-  withFallbacks,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '#core/flags/usage.ts'
@@ -25,18 +25,20 @@ const starts = {
   'last-per-subject': Flags.boolean({summary: 'Start with the last message of each subject'}),
   new: Flags.boolean({summary: 'Only new messages'}),
   since: durationFlag({summary: 'Start with messages stored this long ago'}),
-  'start-sequence': sequence({summary: 'Start at this sequence'}),
+  'start-sequence': sequenceFlag({summary: 'Start at this sequence'}),
 }
 
 const flags = {
   queue: Flags.string({
-    ...emptyIsNone,
+    ...emptyMeansNotGiven,
     helpValue: 'NAME',
     summary: 'Queue group to share messages with',
   }),
-  count: count({summary: 'Stop after this number of messages'}),
+  count: countFlag({summary: 'Stop after this number of messages'}),
   wait: durationFlag({summary: 'Stop if no message arrives for this long'}),
-  expect: count({summary: 'Stop after this number of messages, and exit with 6 if fewer arrive'}),
+  expect: countFlag({
+    summary: 'Stop after this number of messages, and exit with 6 if fewer arrive',
+  }),
   trigger: textFlag('COMMAND', 'Run this shell command once the server has the subscription'),
   'ignore-subject': Flags.string({
     char: 'I',
@@ -75,7 +77,7 @@ const flags = {
   ),
   'report-subjects': Flags.boolean({summary: 'Count messages and bytes by subject'}),
   'report-subscriptions': Flags.boolean({summary: 'Count messages and bytes by subscription'}),
-  'report-top': count({summary: 'Number of subjects in a report'}),
+  'report-top': countFlag({summary: 'Number of subjects in a report'}),
   graph: Flags.boolean({summary: 'Plot the message rate in the terminal'}),
   stream: textFlag('NAME', 'Read this stream'),
   ...starts,
@@ -119,7 +121,7 @@ const GROUPS = {
   'Counting messages': ['report-subjects', 'report-subscriptions', 'report-top', 'graph'],
 }
 
-export const subscribeFlags = withGroups(GROUPS, withFallbacks(flags, {'report-top': '10'}))
+export const subscribeFlags = withGroups(GROUPS, withDefaultsInHelp(flags, {'report-top': '10'}))
 
 export type SubscribeFlags = FlagValues<typeof flags> & {json?: boolean}
 

@@ -1,4 +1,4 @@
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {LiveScreen} from '#core/output/live/live-screen.ts'
 import {plot, plotCapacity} from '#core/output/live/plot.ts'
@@ -82,18 +82,18 @@ export class Report implements MessageSink {
     const {subjects, total} = this.result
     const rows = subjects.map((count) => [
       count.subject,
-      number(count.messages),
+      formatNumber(count.messages),
       bytes(count.bytes),
     ])
 
     const title = top === 1 ? 'Top Subject Report' : `Top ${top} Active Subjects Report`
-    const totals = ['Totals', number(total.messages), bytes(total.bytes)]
+    const totals = ['Totals', formatNumber(total.messages), bytes(total.bytes)]
 
     const hidden = total.subjects - subjects.length
     if (hidden > 0) {
       const shown = sum(subjects)
-      const messages = number(total.messages - shown.messages)
-      rows.push([`(${number(hidden)} more)`, messages, bytes(total.bytes - shown.bytes)])
+      const messages = formatNumber(total.messages - shown.messages)
+      rows.push([`(${formatNumber(hidden)} more)`, messages, bytes(total.bytes - shown.bytes)])
     }
 
     return renderTable(title, ['Subject', 'Message Count', 'Bytes'], rows, {

@@ -16,7 +16,7 @@ import {describeFailure, fitVariable, toVariables} from '#core/message/program.t
 import {headerLines} from '#core/message/record.ts'
 import {waitForOutput} from '#core/os/pipe-queue.ts'
 import {Interrupted, type Interruption} from '#core/os/signals.ts'
-import {counted, goDuration, number} from '#core/output/human.ts'
+import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -106,7 +106,7 @@ export class Worker implements MessageSink {
     await this.working
     if (this.failures === 0) return
 
-    const share = `${number(this.failures)} of ${counted(this.total, 'message')}`
+    const share = `${formatNumber(this.failures)} of ${counted(this.total, 'message')}`
     throw new CliError(`--command: ${this.options.argv[0]} failed for ${share}`, {
       exitCode: ExitCode.Partial,
     })

@@ -5,11 +5,11 @@ import {tryJson} from '#core/base/json.ts'
 import {firstVersion, serverHas} from '#core/base/server-versions.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
-import {duration, waitedTime} from '#core/output/human.ts'
+import {duration, formatWaitedTime} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 
 /**
  * In a dry run, missing reports count as lost after this many times the time that the previous ones
@@ -65,14 +65,20 @@ export async function traceMessage(
 
     nc.publish(subject, data, {headers: encodedHeaders(block)})
     const ended = new Promise<void>((end) => {
-      cancel = new Wait(nc).after(timeout, end)
+      cancel = new ResponseWait(nc).after(timeout, end)
       onHop = (hop) => {
         hops.push(hop)
         cancel()
         const elapsed = performance.now() - started
         const silence = isDryRun ? Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * elapsed) : timeout
-        if (isComplete(hops)) end()
-        else cancel = new Wait(nc).after(Math.max(1, Math.min(silence, timeout - elapsed)), end)
+        if (isComplete(hops)) {
+          end()
+        } else {
+          cancel = new ResponseWait(nc).after(
+            Math.max(1, Math.min(silence, timeout - elapsed)),
+            end,
+          )
+        }
       }
     })
 
@@ -93,10 +99,13 @@ export async function traceMessage(
     if (!nc.isClosed()) subscription.unsubscribe()
   }
 
-  throw new CliError(`no trace received from the server within ${waitedTime(timeout, started)}`, {
-    exitCode: ExitCode.Timeout,
-    hint: 'raise --timeout to wait longer',
-  })
+  throw new CliError(
+    `no trace received from the server within ${formatWaitedTime(timeout, started)}`,
+    {
+      exitCode: ExitCode.Timeout,
+      hint: 'raise --timeout to wait longer',
+    },
+  )
 }
 
 function isComplete(hops: Hop[]): boolean {
@@ -179,7 +188,7 @@ const TRACE = {
 }
 
 function readHop(text: string): Hop | undefined {
-  const {server, request, events} = conform(tryJson(text) as typeof TRACE, TRACE)
+  const {server, request, events} = fitToModel(tryJson(text) as typeof TRACE, TRACE)
   const {name, id, cluster, ver} = server
   if (!id) return undefined
 

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 
 const words = ['stream', 'server', 'publish', 'pub', 'ls']
 
@@ -11,8 +11,10 @@ test.each([
   ['publ', 'pub'],
   ['publi', 'publish'],
   ['strea', 'stream'],
-])('the word nearest to %s is %s', (word, expected) => expect(nearest(word, words)).toBe(expected))
+])('the word nearest to %s is %s', (word, expected) =>
+  expect(findSimilarWord(word, words)).toBe(expected),
+)
 
 test.each(['x', 'lx', 'kangaroo', ''])('no word is near %j', (word) =>
-  expect(nearest(word, ['stream', 'server'])).toBeUndefined(),
+  expect(findSimilarWord(word, ['stream', 'server'])).toBeUndefined(),
 )

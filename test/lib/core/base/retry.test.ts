@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {poll, retry} from '#core/base/retry.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 
 const failUntil = (last: number) => async (attempt: number) => {
   if (attempt < last) throw new Error(`attempt ${attempt}`)
@@ -38,7 +38,7 @@ test('a signal ends the wait between two attempts', async () => {
 })
 
 test('within returns the result, the error, or undefined if the work is late', async () => {
-  expect(await within(1e9, Promise.resolve(1))).toBe(1)
-  await expect(within(1e9, Promise.reject(new Error('failed')))).rejects.toThrow('failed')
-  expect(await within(1, new Promise(() => {}))).toBeUndefined()
+  expect(await waitAtMost(1e9, Promise.resolve(1))).toBe(1)
+  await expect(waitAtMost(1e9, Promise.reject(new Error('failed')))).rejects.toThrow('failed')
+  expect(await waitAtMost(1, new Promise(() => {}))).toBeUndefined()
 })

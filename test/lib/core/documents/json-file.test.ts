@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 
 test.each([
   ['', 'x is empty'],
@@ -22,12 +22,12 @@ test.each([
   ['{"a" 1}', 'x is not JSON: line 1, column 6: unexpected "1"'],
   ['['.repeat(3_000_000), 'x is not JSON: it is nested more than 200 levels deep'],
 ])('the error for invalid JSON explains the problem: %#', (text, message) => {
-  expect(() => parseDocument('x', text)).toThrow(expect.objectContaining({message}))
+  expect(() => parseJsonDocument('x', text)).toThrow(expect.objectContaining({message}))
 })
 
 test('brackets in strings do not count as nesting', () => {
   const text = `["${'['.repeat(1000)}\\"${'{'.repeat(1000)}"]`
-  expect(parseDocument('x', text)).toEqual(JSON.parse(text))
+  expect(parseJsonDocument('x', text)).toEqual(JSON.parse(text))
 })
 
 /** Returns random numbers from 0 to 1 that are the same in each run. */
@@ -70,12 +70,12 @@ test('text that JSON.parse accepts is read, and errors have a position and a rea
     try {
       parsed = JSON.parse(text)
     } catch {
-      expect(() => parseDocument('x', text), text).toThrow(
+      expect(() => parseJsonDocument('x', text), text).toThrow(
         /^x is (empty|not JSON: line \d+, column \d+: \S.*)$/,
       )
       continue
     }
 
-    expect(parseDocument('x', text)).toEqual(parsed)
+    expect(parseJsonDocument('x', text)).toEqual(parsed)
   }
 })

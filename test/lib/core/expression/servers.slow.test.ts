@@ -1,7 +1,7 @@
 import {test} from 'vitest'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
-import type {Answer} from '#core/system-api/answer.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
 import {checkFilters, choice, type FilterField} from '#support/random/filters.ts'
 import {consumerFilter} from '#topics/consumer/find.ts'
 import {connectionReport} from '#topics/server/connections.ts'
@@ -139,7 +139,7 @@ test('a filter of connections gives the answer that its author meant, or an erro
     const answer = {
       server: {id: 'N', name: 'n1', cluster: ''},
       data: {connections},
-    } as unknown as Answer
+    } as unknown as ServerResponse
 
     return async (filter, reporter) => {
       const {result, warnings = []} = await connectionReport({filter, sort: 'cid', json: true})(

@@ -3,9 +3,9 @@ import {
   bytes,
   dateTime,
   duration,
+  formatNumber,
   formatTimeOfDay,
   goDuration,
-  number,
   shortList,
 } from '#core/output/human.ts'
 
@@ -71,7 +71,7 @@ test.each([
   [-1536, '-1.5 KiB'],
 ])('%d bytes is %s', (value, expected) => expect(bytes(value)).toBe(expected))
 
-test('numbers have thousands separators', () => expect(number(1234567)).toBe('1,234,567'))
+test('numbers have thousands separators', () => expect(formatNumber(1234567)).toBe('1,234,567'))
 
 test('clock and dateTime are local', () => {
   const date = new Date(2026, 10, 21, 9, 3, 5)

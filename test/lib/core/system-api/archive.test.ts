@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {Archive} from '#core/system-api/archive.ts'
-import {collectAnswers, type Question} from '#core/system-api/servers.ts'
+import {collectAnswers, type ServerQuestion} from '#core/system-api/servers.ts'
 import {writeArchive} from '#support/fixtures/archive.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
@@ -40,7 +40,7 @@ const archive = await writeArchive({
   'misc/audit_gather_log.log': 'gathered',
 })
 
-const ask = async (question: Question) => {
+const ask = async (question: ServerQuestion) => {
   const {answers, faults} = await collectAnswers(await Archive.open(archive), question)
   return {
     names: answers.map(({server}) => server.name),

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import type {Answer} from '#core/system-api/answer.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
 import {Census} from '#core/system-api/census.ts'
 
 /** Its name, the seconds since its start, its count of servers, and the names of its routes. */
@@ -16,7 +16,7 @@ function takeCensus(servers: Server[], members: string[] = []): Census {
       jetstream: {meta: {leader, replicas: followers.map((name) => ({name}))}},
     }
     const server = {name, id: name, time: new Date(uptime * 1000).toISOString()}
-    census.add({server, data} as unknown as Answer)
+    census.add({server, data} as unknown as ServerResponse)
   }
   return census
 }

@@ -1,6 +1,6 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest'
 import {LiveServers} from '#core/system-api/live.ts'
-import {collectAnswers, type Question} from '#core/system-api/servers.ts'
+import {collectAnswers, type ServerQuestion} from '#core/system-api/servers.ts'
 import {type Client, connectTo} from '#support/servers/client.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
 import {type System, startSystem} from '#support/servers/system.ts'
@@ -15,7 +15,7 @@ beforeAll(async () => {
 
 /** Sends a request, with enough time for a busy machine. */
 const ask = async (
-  question: Question,
+  question: ServerQuestion,
   {timeout = 20_000, url}: {timeout?: number; url?: string} = {},
 ) => {
   const nc = await connectAsCommand(url ?? system.url)
@@ -83,7 +83,7 @@ describe('a request to all servers', () => {
   })
 
   test('reports an error of all servers', async () => {
-    const question: Question = {kind: 'CONNZ', options: {filter_subject: 'a'}}
+    const question: ServerQuestion = {kind: 'CONNZ', options: {filter_subject: 'a'}}
     await expect(ask(question)).rejects.toThrow(
       'filter by subject only valid with account filtering (500)',
     )
@@ -91,7 +91,7 @@ describe('a request to all servers', () => {
 
   test('returns all pages of a long list', async () => {
     for (let i = 0; i < 4; i++) await connectTo(system.servers[0]!.url.replace('://', '://app:p@'))
-    const question: Question = {
+    const question: ServerQuestion = {
       kind: 'CONNZ',
       options: {limit: 2, acc: 'APP'},
       select: {name: 'N1'},

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {readAnswer, type ServerResponse} from '#core/system-api/answer.ts'
 import {findMetaGroup} from '#core/system-api/meta.ts'
 
 /** A JSZ response, shortened. */
@@ -12,7 +12,7 @@ const answer = (name: string, cluster: string, leader?: string) =>
           ? {}
           : {meta_cluster: {name: cluster, leader, replicas: [{name: 'other'}]}},
     }),
-  ) as Answer
+  ) as ServerResponse
 
 test('returns the group as its leader reports it', () => {
   const answers = [

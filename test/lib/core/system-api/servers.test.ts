@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import type {Question, Servers} from '#core/system-api/servers.ts'
+import type {ServerQuestion, Servers} from '#core/system-api/servers.ts'
 import {accountId} from '#core/system-api/servers.ts'
 
 const key = (letter: string) => `A${letter.repeat(55)}`
@@ -17,7 +17,7 @@ const SERVER = {
 
 /** Simulates a server with these accounts: their names by ID. */
 const serversWith = (system_account: string, accounts: {[id: string]: string}): Servers => ({
-  async ask({options}: Question, read) {
+  async ask({options}: ServerQuestion, read) {
     const {account} = (options ?? {}) as {account?: string}
     const details = account && {
       account_detail: {account_name: account, name_tag: accounts[account]},

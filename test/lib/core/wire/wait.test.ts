@@ -1,10 +1,10 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {beforeEach, expect, test, vi} from 'vitest'
 import {delay} from '#core/base/timer.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {Link} from '#core/wire/link.ts'
 import type {Probe} from '#core/wire/probe.ts'
-import {explainIfLate, Wait} from '#core/wire/wait.ts'
+import {explainIfLate, ResponseWait} from '#core/wire/wait.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -41,10 +41,10 @@ function connect({timeout = 1000, bytes = 0, arrival = 0, isStuck = false, isPau
 /** Waits for a response that never arrives. */
 function timeOut(options: Parameters<typeof connect>[0]) {
   const {nc, timeout, notices} = connect(options)
-  const wait = new Wait(nc)
+  const wait = new ResponseWait(nc)
   let end = {}
   wait.after(timeout, () => {
-    end = {at: performance.now(), time: waitedTime(timeout, wait.start)}
+    end = {at: performance.now(), time: formatWaitedTime(timeout, wait.start)}
   })
   vi.runAllTimers()
   return {...end, notices}

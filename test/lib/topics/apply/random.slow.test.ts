@@ -5,9 +5,9 @@ import {UsageError} from '#core/base/errors.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   convertFields,
-  differences,
   type FieldKind,
   type Fields,
+  listDifferences,
 } from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {SILENT} from '#core/output/reporter.ts'
@@ -228,7 +228,7 @@ test('exported files are read back without differences', async () => {
     const {config: stream, consumers: found} = wanted.get('S')!
 
     // `readManifests` omits empty values that contradict other fields. `differences` ignores these.
-    expect(differences(stream!, rest), yaml).toEqual([])
-    expect(differences(found.get('C')!.config, inner), yaml).toEqual([])
+    expect(listDifferences(stream!, rest), yaml).toEqual([])
+    expect(listDifferences(found.get('C')!.config, inner), yaml).toEqual([])
   }
 })

@@ -5,7 +5,7 @@ import {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {listConsumers} from '#core/jetstream/api/consumers.ts'
 import {listStreams} from '#core/jetstream/api/streams.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
-import {differences} from '#core/jetstream/config/fields.ts'
+import {listDifferences} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
@@ -102,7 +102,7 @@ describe.each(['2.9', '2.10', 'newest'] as const)('with nats-server %s', (versio
     const after = await listAll()
     expect(after.map(({config}) => config.name)).toEqual(before.map(({config}) => config.name))
     const differing = before.flatMap(({config, fields}, i) =>
-      differences(config, after[i]!.config, fields),
+      listDifferences(config, after[i]!.config, fields),
     )
 
     // `export` warns about these.

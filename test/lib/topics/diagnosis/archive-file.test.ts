@@ -1,11 +1,11 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {readAnswer, type ServerResponse} from '#core/system-api/answer.ts'
 import {withoutNames} from '#topics/diagnosis/audit/archive-file.ts'
 
 const kept = (data: object) => {
   const answer = readAnswer(
     JSON.stringify({server: {name: 'N1', metadata: {name: 'shop'}}, data}),
-  ) as Answer
+  ) as ServerResponse
   return JSON.parse(withoutNames(answer))
 }
 

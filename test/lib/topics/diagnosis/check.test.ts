@@ -2,7 +2,7 @@ import {expect, test} from 'vitest'
 import {markOffline} from '#core/jetstream/api/offline.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
 import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
-import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {readAnswer, type ServerResponse} from '#core/system-api/answer.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import {checkReplicas, checkUsage} from '#topics/diagnosis/check/jetstream.ts'
 import {renderMetrics} from '#topics/diagnosis/check/prometheus.ts'
@@ -220,7 +220,7 @@ const answer = (changes: object = {}) =>
         ...changes,
       },
     }),
-  ) as Answer
+  ) as ServerResponse
 const facts = (changes?: object) => readVariables(answer(changes))
 
 const found = (limits: Partial<ServerLimits>, demands: Demands = {}, changes?: object) =>
@@ -336,7 +336,9 @@ const servers: Pick<Servers, 'ask'> = {
     for (const name of ['hub', 'leaf']) {
       const meta_cluster = {name: name.toUpperCase(), leader: name}
       read(
-        readAnswer(JSON.stringify({server: {name, domain: name}, data: {meta_cluster}})) as Answer,
+        readAnswer(
+          JSON.stringify({server: {name, domain: name}, data: {meta_cluster}}),
+        ) as ServerResponse,
       )
     }
     return {faults: [], active: 2}

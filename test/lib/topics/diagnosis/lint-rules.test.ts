@@ -1,12 +1,12 @@
 import {expect, test} from 'vitest'
 import {sameConnection} from '#core/connection/same-connection.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
-import {pick} from '#core/system-api/conform.ts'
+import {pickModelFields} from '#core/system-api/conform.ts'
 import {leadsWithDeletion} from '#support/program/advice.ts'
 import {completeAdvice} from '#topics/diagnosis/lint/advice/complete.ts'
 import {findProblems, LINT_CHECKS, type StreamCheckName} from '#topics/diagnosis/lint/catalog.ts'
 import type {LintProblem} from '#topics/diagnosis/lint/checks/check.ts'
-import {CONSUMER, createLintSetup, type LintSetup, STREAM} from '#topics/diagnosis/lint/setup.ts'
+import {CONSUMER, createLintSetup, STREAM, type StreamFacts} from '#topics/diagnosis/lint/setup.ts'
 
 const SINGLE = {name: '', leader: 'N1', replicas: []}
 const sourcing = (name: string) => ({name, config: {sourcing: true}})
@@ -95,9 +95,9 @@ type Change = {
   origin?: {created?: string; state: object}
   /** Changes to the consumer above, for each consumer. */
   consumers?: {config?: object; [field: string]: unknown}[]
-  twins?: LintSetup['twins']
-  starts?: LintSetup['starts']
-  orphans?: LintSetup['orphans']
+  twins?: StreamFacts['twins']
+  starts?: StreamFacts['starts']
+  orphans?: StreamFacts['orphans']
 }
 
 function toSetup({
@@ -110,7 +110,7 @@ function toSetup({
   twins = [],
   starts = [],
   orphans = [],
-}: Change): LintSetup {
+}: Change): StreamFacts {
   const stream = {
     ...STREAM_INFO,
     config: {...STREAM_INFO.config, ...config},
@@ -722,8 +722,8 @@ test('supports numbers above 2^53, and empty answers', () => {
     }
 
     const empty = {
-      stream: pick({}, STREAM as object),
-      consumers: [pick({}, CONSUMER as object)],
+      stream: pickModelFields({}, STREAM as object),
+      consumers: [pickModelFields({}, CONSUMER as object)],
       twins: [],
       starts: [],
       orphans: [],
@@ -731,7 +731,7 @@ test('supports numbers above 2^53, and empty answers', () => {
       domain: '',
     }
 
-    for (const {evidence} of LINT_CHECKS[rule].find(empty as unknown as LintSetup, {idle: 0})) {
+    for (const {evidence} of LINT_CHECKS[rule].find(empty as unknown as StreamFacts, {idle: 0})) {
       expect(String(evidence), rule).not.toMatch(/NaN|Infinity|undefined/)
     }
   }

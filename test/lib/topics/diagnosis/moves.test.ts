@@ -6,7 +6,7 @@ import {
   replicaWarnings,
   stuckMoveWarning,
 } from '#core/jetstream/cluster/cluster-info.ts'
-import type {Answer} from '#core/system-api/answer.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
 import {diagnose} from '#topics/diagnosis/doctor/doctor.ts'
 import {readSystem} from '#topics/diagnosis/system/system.ts'
 import {checkPeers} from '#topics/diagnosis/thresholds/replicas.ts'
@@ -81,7 +81,7 @@ async function diagnoseStream(cluster: ClusterInfo) {
   }
   const system = await readSystem(async ({kind}, read) => {
     const server = {name: kind === 'JSZ' ? 'n1' : 'n2', time: new Date(NOW).toISOString()}
-    if (answers[kind]) read({server, data: answers[kind]} as Answer)
+    if (answers[kind]) read({server, data: answers[kind]} as ServerResponse)
     return []
   })
 

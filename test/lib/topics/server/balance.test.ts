@@ -1,10 +1,10 @@
 import {expect, test} from 'vitest'
-import {type Answer, readAnswer} from '#core/system-api/answer.ts'
+import {readAnswer, type ServerResponse} from '#core/system-api/answer.ts'
 import {planConnectionBalance, type ServerLoad} from '#topics/server/balance.ts'
 
 /** A server with connections 0, 1, …; the first is idle longest. */
 function load(name: string, cluster: string, count: number): ServerLoad {
-  const {server} = readAnswer(JSON.stringify({server: {name, cluster}, data: {}})) as Answer
+  const {server} = readAnswer(JSON.stringify({server: {name, cluster}, data: {}})) as ServerResponse
   return {
     server,
     count,

@@ -1,7 +1,7 @@
 import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '#core/flags/usage.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
-import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import {buildStream, contradictions, type StreamOptions} from '#topics/stream/config/flags.ts'
 
 /** A configuration with an unknown field. */
@@ -22,10 +22,10 @@ const edit = (options: StreamOptions) => {
   return buildStream(existing, options)
 }
 
-describe('newStream', () => {
+describe('defaultStreamConfig', () => {
   test('has the defaults of the Go client', () => {
     expect(
-      JSON.parse(JSON.stringify(buildStream(newStream('TMP'), {subjects: ['tmp.>']}))),
+      JSON.parse(JSON.stringify(buildStream(defaultStreamConfig('TMP'), {subjects: ['tmp.>']}))),
     ).toEqual({
       name: 'TMP',
       subjects: ['tmp.>'],

@@ -1,4 +1,4 @@
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import {findShared, kindName, removeShared, sharedArgs} from '#topics/auth/change/exports.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import {operatorFlag} from '#topics/auth/store/select.ts'
@@ -9,7 +9,7 @@ export default class AuthAccountExportsRm extends AccountCommand {
   static override aliases = ['auth:account:exports:remove', 'auth:account:exports:delete']
   static override examples = examples('"ev.>" SHOP --force')
   static override args = sharedArgs
-  static override flags = {operator: operatorFlag, ...confirmation}
+  static override flags = {operator: operatorFlag, ...confirmationFlags}
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountExportsRm)

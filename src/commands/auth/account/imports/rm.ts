@@ -1,4 +1,4 @@
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import {
   findShared,
   kindName,
@@ -15,7 +15,7 @@ export default class AuthAccountImportsRm extends AccountCommand {
   static override aliases = ['auth:account:imports:remove', 'auth:account:imports:delete']
   static override examples = examples('"shop.>" BUYER --force')
   static override args = sharedArgs
-  static override flags = {operator: operatorFlag, ...confirmation}
+  static override flags = {operator: operatorFlag, ...confirmationFlags}
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountImportsRm)

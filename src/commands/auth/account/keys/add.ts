@@ -1,5 +1,5 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
-import {Args, examples, Flags, optionalTextFlag, withGroups} from '#core/flags/flags.ts'
+import {Args, examples, Flags, textOrNoneFlag, withGroups} from '#core/flags/flags.ts'
 import {askText} from '#core/output/prompt/ask.ts'
 import {
   applyUserFlags,
@@ -31,7 +31,7 @@ export default class AuthAccountKeysAdd extends AccountCommand {
   static override commonFlags = ['pub-allow', 'sub-allow', 'pub-deny', 'sub-deny', 'description']
   static override flags = withGroups(userGroups, {
     operator: operatorFlag,
-    description: optionalTextFlag('TEXT', 'Description of the role'),
+    description: textOrNoneFlag('TEXT', 'Description of the role'),
     plain: Flags.boolean({
       summary: 'Create a signing key without a role, whose users have their own permissions',
     }),

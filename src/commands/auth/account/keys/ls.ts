@@ -1,5 +1,5 @@
 import {examples} from '#core/flags/flags.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
 import type {Rules} from '#topics/auth/jwt/claims.ts'
@@ -25,7 +25,7 @@ export default class AuthAccountKeysLs extends AccountCommand {
     const rows = keys.map(({key, role = '', description = '', template}) => {
       if (!template) return [key, '', '', '', '', '']
       const {subs = -1, pub, sub} = template
-      return [key, role, description, number(subs), count(pub), count(sub)]
+      return [key, role, description, formatNumber(subs), count(pub), count(sub)]
     })
 
     const head = ['Key', 'Role', 'Description', 'Max Subscriptions', 'Pub Perms', 'Sub Perms']

@@ -1,5 +1,5 @@
 import {shellLine} from '#core/base/text.ts'
-import {confirmation, examples, textFlag} from '#core/flags/flags.ts'
+import {confirmationFlags, examples, textFlag} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {changeAccount} from '#topics/auth/change/change.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
@@ -16,7 +16,7 @@ export default class AuthAccountKeysRm extends AccountCommand {
   static override flags = {
     operator: operatorFlag,
     key: textFlag('ROLE', 'Role: its name, or its public key (default: the only one)'),
-    ...confirmation,
+    ...confirmationFlags,
   }
 
   async run() {

@@ -1,4 +1,4 @@
-import {confirmation, examples} from '#core/flags/flags.ts'
+import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import {askSource, listDestinations, sourceArg} from '#topics/auth/account/mappings.ts'
 import {changeAccount} from '#topics/auth/change/change.ts'
 import {AccountCommand} from '#topics/auth/command.ts'
@@ -10,7 +10,7 @@ export default class AuthAccountMappingsRm extends AccountCommand {
   static override aliases = ['auth:account:mappings:remove', 'auth:account:mappings:delete']
   static override examples = examples('SHOP old.orders')
   static override args = {account: accountArg, source: sourceArg}
-  static override flags = {operator: operatorFlag, 'dry-run': confirmation['dry-run']}
+  static override flags = {operator: operatorFlag, 'dry-run': confirmationFlags['dry-run']}
 
   async run() {
     const {args, flags, account} = await this.parseAccount(AuthAccountMappingsRm)

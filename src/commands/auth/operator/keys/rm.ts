@@ -1,6 +1,6 @@
 import {shellLine} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
-import {Args, confirmation, examples} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {changeOperator} from '#topics/auth/change/change.ts'
 import {chooseOperator, findOne} from '#topics/auth/store/select.ts'
@@ -17,7 +17,7 @@ export default class AuthOperatorKeysRm extends NatsCommand {
     name: Args.string({description: 'Operator'}),
     key: Args.string({description: 'Public key to remove (default: the only one)'}),
   }
-  static override flags = confirmation
+  static override flags = confirmationFlags
 
   async run() {
     const {args, flags} = await this.parse(AuthOperatorKeysRm)

@@ -2,16 +2,16 @@ import type {Msg} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {tryJson} from '#core/base/json.ts'
 import {
-  count,
+  countFlag,
   durationFlag,
   examples,
   Flags,
-  optionalTextFlag,
-  withFallbacks,
+  textOrNoneFlag,
+  withDefaultsInHelp,
 } from '#core/flags/flags.ts'
-import {dateTime, goDuration, number} from '#core/output/human.ts'
+import {dateTime, formatNumber, goDuration} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {accountId} from '#core/system-api/servers.ts'
 import {interval, nameApiRequest, RequestCounts, WatchCommand} from '#topics/server/watch.ts'
 
@@ -28,9 +28,9 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
   static override aliases = ['server:watch:api:req']
   static override examples = examples('--account APP', '--no-record-consumer --rate 10s')
   static override flags = {
-    account: optionalTextFlag('NAME', 'Only requests of this account'),
-    top: count({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
-    ...withFallbacks(
+    account: textOrNoneFlag('NAME', 'Only requests of this account'),
+    top: countFlag({char: 'n', default: 10, summary: 'Maximum number of rows; 0 for all'}),
+    ...withDefaultsInHelp(
       {rate: durationFlag({summary: 'Time window in which to count requests'})},
       {rate: '1m'},
     ),
@@ -87,7 +87,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     const draw = ({requests}: Round) => {
       if (requests.length === 0) return 'Waiting for requests...'
       const title = `Top ${requests.length} JetStream API requests in ${goDuration(rate)} at ${dateTime(new Date())}`
-      const rows = requests.map((row) => [row.account, row.request, number(row.requests)])
+      const rows = requests.map((row) => [row.account, row.request, formatNumber(row.requests)])
       return renderTable(title, ['Account', 'Request', 'Requests'], rows, {
         shorten: ['Request', 'Account'],
       })
@@ -99,4 +99,4 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
 
 /** The account of a request, or '' if unknown. */
 const readAccount = ({headers}: Msg): string =>
-  conform(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc
+  fitToModel(tryJson(headers?.get(CLIENT) ?? ''), {acc: ''}).acc

@@ -1,4 +1,4 @@
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {MAX_FRAMES} from '../limits.ts'
 
 /** A frame of zstd (RFC 8878, 3.1.1). */
@@ -45,7 +45,7 @@ export function splitFrames(body: Buffer): ZstdFrame[] {
 
     if (magic !== MAGIC) throw new Error(`no frame begins at byte ${at}`)
     if (frames.length === MAX_FRAMES) {
-      throw new Error(`it has more than ${number(MAX_FRAMES)} frames`)
+      throw new Error(`it has more than ${formatNumber(MAX_FRAMES)} frames`)
     }
     const frame = readFrame(body.subarray(at))
     frames.push(frame)

@@ -2,7 +2,7 @@ import {isUtf8} from 'node:buffer'
 import {setKey} from '#core/base/objects.ts'
 import {counted} from '#core/output/human.ts'
 import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
-import {type PlainMap, REPEATED_KEY} from '../plain.ts'
+import {type PlainObject, REPEATED_KEY} from '../plain.ts'
 import {printJson} from '../print-json.ts'
 
 const truncated = () => new Error('it ends too early')
@@ -111,7 +111,7 @@ export class BodyReader {
    * @param hasOtherKeys whether the map has keys that were no text, such as 1, which is printed
    *   like "1"
    */
-  protected addEntry(map: PlainMap, key: string, value: unknown, hasOtherKeys = false): void {
+  protected addEntry(map: PlainObject, key: string, value: unknown, hasOtherKeys = false): void {
     this.countValues(1)
     if (Object.hasOwn(map, key)) {
       if (hasOtherKeys) throw new Error('two keys of a map are the same as text')

@@ -2,7 +2,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {nanoTime} from '#core/base/units.ts'
 import {
   canFormatTime,
-  type PlainMap,
+  type PlainObject,
   readUnsigned,
   toPlainInteger,
   toPlainNumber,
@@ -130,11 +130,11 @@ export class CborReader extends BodyReader {
     return array
   }
 
-  private readMap(head: number): PlainMap {
+  private readMap(head: number): PlainObject {
     const count = this.readCount(head)
     this.enter()
 
-    const map: PlainMap = {}
+    const map: PlainObject = {}
     let hasOtherKeys = false
     for (let i = 0; this.hasItem(i, count); i++) {
       const first = this.body[this.at] ?? 0

@@ -1,5 +1,5 @@
 import {NANOSECONDS} from '#core/base/units.ts'
-import {canFormatTime, type PlainMap, toPlainInteger, toPlainNumber, toTime} from '../plain.ts'
+import {canFormatTime, type PlainObject, toPlainInteger, toPlainNumber, toTime} from '../plain.ts'
 import {BodyReader} from './body-reader.ts'
 
 const TIMESTAMP = -1
@@ -61,11 +61,11 @@ export class MsgpackReader extends BodyReader {
     return array
   }
 
-  private readMap(count: number): PlainMap {
+  private readMap(count: number): PlainObject {
     this.expectValues(count)
     this.enter()
 
-    const map: PlainMap = {}
+    const map: PlainObject = {}
     let hasOtherKeys = false
     for (let i = 0; i < count; i++) {
       const head = this.body[this.at] ?? 0

@@ -13,7 +13,7 @@ import {quote} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {Connection} from '#core/wire/connection.ts'
 import {ErrorCode} from './error-codes.ts'
@@ -288,7 +288,7 @@ export class JetStreamApi {
         const isLost = canRepeat === true ? undefined : canRepeat
         return await sendRepeatedly(this.connection, send, timeout, isLost)
       } catch (error) {
-        throw this.explain(error as Error, subject, waitedTime(timeout, started))
+        throw this.explain(error as Error, subject, formatWaitedTime(timeout, started))
       }
     })
   }

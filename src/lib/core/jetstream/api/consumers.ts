@@ -8,7 +8,7 @@ import type {ClusterInfo} from './cluster.ts'
 import {probeCluster, seemsClustered} from './clustered.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
-import {checkComplete, describeMissing, type Listing, unreachable} from './pages.ts'
+import {checkComplete, describeMissing, type Listing, listUnreachable} from './pages.ts'
 import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.ts'
 import {checkExists, type StreamInfo} from './streams.ts'
 
@@ -122,10 +122,10 @@ export async function listReachableConsumers(
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
 }
 
-/** Like `unreachable`, without the consumers that are known to be ephemeral. */
+/** Like `listUnreachable`, without the consumers that are known to be ephemeral. */
 export function listUnreachableDurables(listing: Listing<ListedConsumer>) {
   const ephemeral = listing.items.filter(({config}) => !config.durable_name).map(({name}) => name)
-  return unreachable(listing).filter(([name]) => !ephemeral.includes(name))
+  return listUnreachable(listing).filter(([name]) => !ephemeral.includes(name))
 }
 
 /** For listing the consumers of many streams. The size of a listing is its number of consumers. */

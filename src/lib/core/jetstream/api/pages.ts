@@ -14,7 +14,7 @@ export type Listing<T> = {
 }
 
 /** The names without information, with the reason: `cannot be reached: …`, `is offline: …`. */
-export function unreachable({
+export function listUnreachable({
   missing,
   offline,
 }: Listing<unknown>): [name: string, reason: string][] {
@@ -40,7 +40,7 @@ export function describeMissing(
   listing: Listing<unknown>,
   label: (name: string) => string | undefined = (name) => name,
 ): string[] {
-  return unreachable(listing).flatMap(([name, reason]) => {
+  return listUnreachable(listing).flatMap(([name, reason]) => {
     const shown = label(name)
     return shown === undefined ? [] : `${shown} ${reason}`
   })

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 
 /** How much a command needs a request: see the methods of `JetStreamApi` with these names. */
@@ -59,7 +59,7 @@ export class Permissions {
 
     // Concurrent requests for many streams would all be sent before the first one is refused.
     const first = this.first.get(kind)
-    if (need === 'optional' && first && this.hasLogin) await within(FIRST_RESPONSE_MS, first)
+    if (need === 'optional' && first && this.hasLogin) await waitAtMost(FIRST_RESPONSE_MS, first)
     this.check(request)
 
     const response = this.record(request, send())

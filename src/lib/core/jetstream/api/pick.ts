@@ -17,7 +17,7 @@ export type PickOptions = {
 }
 
 /** The flag `--all` of commands that ask for confirmation. */
-export const offerAll = Flags.boolean({
+export const pickFromAllFlag = Flags.boolean({
   char: 'a',
   summary: 'Include the streams of buckets and object stores in the prompt',
 })

@@ -1,6 +1,6 @@
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {getTransport, isConnected} from '#core/wire/internals.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 
 export const REPEAT_MS = 1500
 /** How often to look at the connection. A listener would cost every request more time. */
@@ -48,7 +48,7 @@ export async function sendRepeatedly(
       const scheduleRepeat = (pause = REPEAT_MS) => {
         const used = changes
         cancelRepeat()
-        cancelRepeat = new Wait(connection).after(pause, async () => {
+        cancelRepeat = new ResponseWait(connection).after(pause, async () => {
           const nextCheck = performance.now() + REPEAT_MS
           const repeats = !isLost || (await isLost())
           const left = end - performance.now()

@@ -4,7 +4,7 @@ import type {Json} from '#core/base/json.ts'
 import {bytes} from '#core/output/human.ts'
 import {type JetStreamApi, readDomain} from './api.ts'
 import {getOwnDomain} from './domains.ts'
-import type {SequenceRange} from './stream-state.ts'
+import type {StreamSummary} from './stream-state.ts'
 
 // Since 2.11.16 and 2.12.7, a server closes a leaf node connection that carries a message above
 // `max_payload`, even a response of JetStream. All clients of that leaf node then lose messages.
@@ -32,7 +32,7 @@ export const canListDeleted = (api: JetStreamApi, count: Integer, last: Integer)
  *
  * @param state shows where the stream is; without it, only the connected server is considered
  */
-export function mayCrossLeaf(api: JetStreamApi, state?: SequenceRange): boolean {
+export function mayCrossLeaf(api: JetStreamApi, state?: StreamSummary): boolean {
   const {server_name: server, cluster, jetstream} = api.connection.info ?? {}
   const domain = readDomain(api.prefix)
   if (domain && domain !== getOwnDomain(api)) return true

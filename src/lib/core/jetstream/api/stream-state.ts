@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {type Integer, minus, plus, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero, minus, plus} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {type Behaviour, inferOldVersion, serverHas} from '#core/base/server-versions.ts'
 import {delay} from '#core/base/timer.ts'
@@ -15,7 +15,7 @@ const RETRY_MS = 250
  * The state of a stream, and the settings that affect reading. Times are in milliseconds since the
  * epoch.
  */
-export type SequenceRange = {
+export type StreamSummary = {
   messages: Integer
   bytes: Integer
   firstSequence: Integer
@@ -46,7 +46,7 @@ export type SequenceRange = {
 export const isBucket = (stream: string): boolean => /^(KV|OBJ)_/.test(stream)
 
 /** Whether no message between the first and the last sequence is deleted. */
-export const hasNoGaps = ({messages, firstSequence, lastSequence}: SequenceRange): boolean =>
+export const hasNoGaps = ({messages, firstSequence, lastSequence}: StreamSummary): boolean =>
   messages === minus(plus(lastSequence, 1), firstSequence)
 
 /**
@@ -55,20 +55,20 @@ export const hasNoGaps = ({messages, firstSequence, lastSequence}: SequenceRange
  */
 export const streamServerHas = (
   api: JetStreamApi,
-  state: SequenceRange,
+  state: StreamSummary,
   behaviour: Behaviour,
 ): boolean =>
   [state, getServerInfo(api.connection)].every((own) => serverHas(own.version, behaviour))
 
 /** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
-export const isAfterLast = (time: number, {lastTime}: SequenceRange): boolean =>
+export const isAfterLast = (time: number, {lastTime}: StreamSummary): boolean =>
   time >= lastTime + 1
 
 /** A replica without a leader still answers, with a state that may be old. */
-export const isLeaderlessState = ({isClustered, isSingle, leader}: SequenceRange): boolean =>
+export const isLeaderlessState = ({isClustered, isSingle, leader}: StreamSummary): boolean =>
   isClustered && !isSingle && !leader
 
-export const isLeaderless = (info: StreamInfo): boolean => isLeaderlessState(toSequenceRange(info))
+export const isLeaderless = (info: StreamInfo): boolean => isLeaderlessState(toStreamSummary(info))
 
 export class NoLeaderError extends CliError {
   constructor() {
@@ -120,18 +120,18 @@ export async function retryInOutage<T>(
  *
  * @throws ApiError when there is no such stream; CliError (6) if it has no leader
  */
-export const streamState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
-  toSequenceRange(requireLeader(await streamInfo(api, stream)))
+export const stateFromLeader = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
+  toStreamSummary(requireLeader(await streamInfo(api, stream)))
 
-/** Like `streamState`, but also accepts the state of a replica without a leader. */
-export const availableState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
-  toSequenceRange(await streamInfo(api, stream))
+/** Like `stateFromLeader`, but also accepts the state of a replica without a leader. */
+export const availableState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
+  toStreamSummary(await streamInfo(api, stream))
 
-/** Like `streamState`, but waits for a leader. */
-export const currentState = async (api: JetStreamApi, stream: string): Promise<SequenceRange> =>
-  toSequenceRange(await waitForLeader(api, await streamInfo(api, stream)))
+/** Like `stateFromLeader`, but waits for a leader. */
+export const currentState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
+  toStreamSummary(await waitForLeader(api, await streamInfo(api, stream)))
 
-export function toSequenceRange({config, state, cluster, created, ts}: Json): SequenceRange {
+export function toStreamSummary({config, state, cluster, created, ts}: Json): StreamSummary {
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
   const limits = isObject(config) ? config.consumer_limits : undefined
@@ -139,11 +139,11 @@ export function toSequenceRange({config, state, cluster, created, ts}: Json): Se
   const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
-    messages: readInteger(messages),
-    bytes: readInteger(bytes),
-    firstSequence: readInteger(first_seq),
+    messages: integerOrZero(messages),
+    bytes: integerOrZero(bytes),
+    firstSequence: integerOrZero(first_seq),
     firstTime: readTime(first_ts),
-    lastSequence: readInteger(last_seq),
+    lastSequence: integerOrZero(last_seq),
     lastTime: readTime(last_ts),
     created: String(created),
     // Server 2.9 does not report its time.

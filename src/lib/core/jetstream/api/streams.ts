@@ -1,11 +1,11 @@
 import {CliError} from '#core/base/errors.ts'
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {type JetStreamApi, withErrorPrefix} from './api.ts'
 import type {ClusterInfo} from './cluster.ts'
 import {checkName} from './name.ts'
 import {isOnline, markOffline, type Offline} from './offline.ts'
-import {checkComplete, describeMissing, type Listing, unreachable} from './pages.ts'
+import {checkComplete, describeMissing, type Listing, listUnreachable} from './pages.ts'
 import {findStream, type PickOptions} from './pick.ts'
 
 export type Transform = {src?: string; dest?: string}
@@ -141,7 +141,7 @@ export const isNamed = (value: unknown): value is Json & {name: string} =>
   isObject(value) && typeof value.name === 'string'
 
 function readState(state: Json): StreamState {
-  const count = (key: string) => readInteger(state[key])
+  const count = (key: string) => integerOrZero(state[key])
   const counters = {
     messages: count('messages'),
     bytes: count('bytes'),
@@ -233,7 +233,7 @@ export async function listReachableStreams(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
-  const missing = new Map(unreachable(listing))
+  const missing = new Map(listUnreachable(listing))
   const items = listing.items
     .filter(isObject)
     .map(readStreamInfo)

@@ -1,4 +1,4 @@
-import {type Integer, plus, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {hasWildcard, MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
 import type {JetStreamApi} from './api.ts'
@@ -6,7 +6,7 @@ import {checkName} from './name.ts'
 import {collectPages} from './pages.ts'
 import {REPEAT_MS} from './repeat.ts'
 import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
-import {toSequenceRange} from './stream-state.ts'
+import {toStreamSummary} from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
 // The server lists up to 100,000 subjects in a response, and a request can only skip the first ones.
@@ -24,7 +24,7 @@ const LIST_MS_PER_SUBJECT = 0.005
 export type Subject = {name: string; messages: Integer}
 
 /** A name, or the information about the stream, which can save a request. */
-export type ListedStream = string | StreamInfo
+export type StreamNameOrInfo = string | StreamInfo
 
 export type SubjectList = {
   info: StreamInfo
@@ -45,7 +45,7 @@ export const sumMessages = (subjects: Subject[]): Integer =>
  */
 export async function requestSubjects(
   api: JetStreamApi,
-  stream: ListedStream,
+  stream: StreamNameOrInfo,
   filter = '>',
 ): Promise<SubjectList> {
   const listAll = () => readPages((offset) => requestPage(api, stream, filter, offset))
@@ -111,7 +111,7 @@ function requestUnknownSize(
 ): Promise<Json> {
   const subject = `STREAM.INFO.${info.config.name}`
   const payload = {offset, subjects_filter: filter}
-  return mayCrossLeaf(api, toSequenceRange(info))
+  return mayCrossLeaf(api, toStreamSummary(info))
     ? requestLarge(api, subject, payload, 'select fewer subjects')
     : requestPage(api, info, filter, offset)
 }
@@ -129,7 +129,7 @@ function estimateSize({total, subjects}: Page): number {
   return size + (total - subjects.length) * average * LENGTH_MARGIN
 }
 
-function requestPage(api: JetStreamApi, stream: ListedStream, filter: string, offset: number) {
+function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string, offset: number) {
   const name = typeof stream === 'string' ? stream : stream.config.name
   checkName('stream', name)
   const subject = `STREAM.INFO.${name}`
@@ -171,7 +171,7 @@ function readPage(answer: Json): Page {
   const info = readStreamInfo(answer)
   const subjects = Object.entries(info.state.subjects ?? {}).map(([name, messages]) => ({
     name,
-    messages: readInteger(messages),
+    messages: integerOrZero(messages),
   }))
-  return {info, total: Number(readInteger(answer.total)) || subjects.length, subjects}
+  return {info, total: Number(integerOrZero(answer.total)) || subjects.length, subjects}
 }

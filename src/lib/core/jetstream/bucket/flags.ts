@@ -1,16 +1,16 @@
 import {
   Args,
-  count,
+  countFlag,
   durationLimit,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   mayBeEmpty,
-  optionalTextFlag,
   repeatable,
   sizeLimit,
+  textOrNoneFlag,
+  withDefaultsInHelp,
   withFacts,
-  withFallbacks,
 } from '#core/flags/flags.ts'
 import {checkBucket} from './kind.ts'
 
@@ -31,20 +31,20 @@ export const bucketFlags = {
     summary: "Description of the bucket; '' removes it",
   }),
   ttl: durationLimit({summary: 'Maximum age of values', isLifetime: true}),
-  replicas: count({summary: 'Number of replicas'}),
+  replicas: countFlag({summary: 'Number of replicas'}),
   'max-bucket-size': sizeLimit(-1)({summary: 'Maximum size of the bucket'}),
   tags: repeatable('TAG', 'Placement: only on servers with this tag', {
-    ...emptyIsNone,
+    ...emptyMeansNotGiven,
     aliases: ['tag'],
   }),
-  cluster: optionalTextFlag('NAME', 'Placement: in this cluster'),
+  cluster: textOrNoneFlag('NAME', 'Placement: in this cluster'),
   compress: withFacts(Flags.boolean({allowNo: true, summary: 'Compress the data on disk'}), {
     spellings: {s2: 'true', none: 'false'},
   }),
   metadata: repeatable('KEY=VALUE', 'Replace the metadata'),
 }
 
-export const newBucketFlags = withFallbacks(
+export const newBucketFlags = withDefaultsInHelp(
   {
     ...bucketFlags,
     storage: withFacts(

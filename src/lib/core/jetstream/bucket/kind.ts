@@ -10,7 +10,7 @@ import {didYouMean} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {quote, shellLine} from '#core/base/text.ts'
-import {confirmation, Flags} from '#core/flags/flags.ts'
+import {confirmationFlags, Flags} from '#core/flags/flags.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import {findFailedRequest, isNotFound, type JetStreamApi} from '../api/api.ts'
@@ -154,7 +154,7 @@ export async function pickBucket(
  * @param name the argument for a part of the bucket: `KEY`
  */
 export const removalFlags = (name: string) => ({
-  ...confirmation,
+  ...confirmationFlags,
   whole: Flags.boolean({summary: `Delete the whole bucket, the same as omitting ${name}`}),
 })
 

@@ -1,5 +1,5 @@
 import {compareValues} from '#core/base/integers.ts'
-import {age, bytes, localTime, number, serverClock} from '#core/output/human.ts'
+import {age, bytes, formatNumber, localTime, serverClock} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {type Span, styled, type Text} from '#core/output/sanitize.ts'
@@ -68,7 +68,7 @@ function renderBuckets(kind: BucketKind, buckets: (ListedStream & {bucket: strin
     info.config.description ?? '',
     localTime(info.created),
     showState(info, ({state}) => bytes(state.bytes)),
-    ...(hasValues ? [showState(info, ({state}) => number(state.messages))] : []),
+    ...(hasValues ? [showState(info, ({state}) => formatNumber(state.messages))] : []),
     showState(info, ({state}) => age(state.last_ts, serverClock(info))),
   ])
 

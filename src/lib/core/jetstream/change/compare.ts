@@ -1,6 +1,6 @@
 // Compares what is wanted with what exists.
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {type Integer, least} from '#core/base/integers.ts'
+import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -13,7 +13,7 @@ import {accountInfo} from '../api/requirements.ts'
 import {hasOlderMessages, type StreamConfig, streamInfo} from '../api/streams.ts'
 import {toBucketName} from '../bucket/kind.ts'
 import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING, deriveConsumer} from '../config/consumer-fields.ts'
-import {type Difference, differences, sameValue} from '../config/fields.ts'
+import {type Difference, listDifferences, sameValue} from '../config/fields.ts'
 import {isFixed} from '../config/fixed.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
@@ -53,7 +53,7 @@ export async function checkSameStream(
   // Without a duplicate window in the request, the limits of the server choose one.
   const isOpen = (one: Difference) =>
     bucket ? isClientSpecific(one) : one.field === 'duplicate_window' && !config.duplicate_window
-  const all = differences(before, config, fields)
+  const all = listDifferences(before, config, fields)
   const requested = all.filter((one) => !isOpen(one))
   if (requested.length === 0 && !isRefused) return
 
@@ -134,7 +134,7 @@ export async function compareConsumer(
   }
 
   const found: Difference[] = []
-  for (const difference of differences(before, after, CONSUMER_FIELDS)) {
+  for (const difference of listDifferences(before, after, CONSUMER_FIELDS)) {
     if (!isLeftToServer(difference) || !(await isDefault(difference))) found.push(difference)
   }
   return found
@@ -154,7 +154,7 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
 
   const account = await api.optional(accountInfo)
   const ofAccount = (account && findTier(account, stream ?? {}).limits?.max_ack_pending) ?? 0
-  return ofAccount > 0 ? least(ofAccount, DEFAULT_MAX_PENDING) : DEFAULT_MAX_PENDING
+  return ofAccount > 0 ? minInteger(ofAccount, DEFAULT_MAX_PENDING) : DEFAULT_MAX_PENDING
 }
 
 /** How far the clocks of client and server may differ, in milliseconds. */

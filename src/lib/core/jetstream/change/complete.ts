@@ -1,6 +1,6 @@
 // Chooses the size and the replicas that the user left open, where the account needs other ones.
 
-import {greatest, largest, least, smallest} from '#core/base/integers.ts'
+import {maxInteger, maxOfList, minInteger, minOfList} from '#core/base/integers.ts'
 import {bytes, counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
@@ -63,7 +63,7 @@ export class AccountDefaults {
       // the smallest.
       const counts = listTiers(account).map(([name]) => Number(name.slice(1)))
       const fewer = counts.filter((count) => count < Number(config.num_replicas))
-      chosen.num_replicas = fewer.length > 0 ? largest(fewer) : smallest(counts)
+      chosen.num_replicas = fewer.length > 0 ? maxOfList(fewer) : minOfList(counts)
     }
     if (account && open.includes('max_bytes')) {
       const size = await this.chooseSize(account, {...config, ...chosen}, stored)
@@ -82,7 +82,7 @@ export class AccountDefaults {
 
     const wanted = preferred > 0 ? preferred : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
     const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
-    const allowed = perStream > 0 ? least(wanted, perStream) : wanted
+    const allowed = perStream > 0 ? minInteger(wanted, perStream) : wanted
     const competes = ({config: other}: {config: Placed}) =>
       !(Number(other.max_bytes) > 0) &&
       findTier(account, other) === findTier(account, config) &&
@@ -92,7 +92,7 @@ export class AccountDefaults {
     const share = (free - stored) / shares
     const size = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
     // Servers read 0 as no limit.
-    return greatest(size > 0 && size < allowed ? size : allowed, stored)
+    return maxInteger(size > 0 && size < allowed ? size : allowed, stored)
   }
 
   /**
@@ -109,7 +109,7 @@ export class AccountDefaults {
     const version = await jetstreamVersion(api)
     const upcoming = [...this.upcoming.values()].map(({config, stored = 0}) => ({
       ...config,
-      max_bytes: greatest(config.max_bytes ?? 0, stored),
+      max_bytes: maxInteger(config.max_bytes ?? 0, stored),
     }))
     const findBeside = (streams: Placed[]) =>
       findReservable(account, version, config, [...streams, ...planned, ...upcoming], 'strict')

@@ -3,7 +3,7 @@ import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {isNewerThanKnown, NEWEST_SERIES} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '#core/flags/flags.ts'
 import {readNamedFile} from '#core/os/files.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -254,7 +254,7 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   const hint = /\.ya?ml$/i.test(path)
     ? `for a YAML manifest, preview the changes with \`${shellLine`nats diff -f ${path}`}\` and apply them with \`${shellLine`nats apply -f ${path}`}\``
     : undefined
-  const document = parseDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
+  const document = parseJsonDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
 
   // The files of consumers may name their stream, like the requests of the API.

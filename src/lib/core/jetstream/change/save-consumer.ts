@@ -8,7 +8,7 @@ import {ErrorCode} from '../api/error-codes.ts'
 import {isAnsweredByConnected, jetstreamHas} from '../api/requirements.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
-import {type Difference, differences} from '../config/fields.ts'
+import {type Difference, listDifferences} from '../config/fields.ts'
 import {forecastLoss, forecastSavedConsumer, mayCauseLoss} from '../loss/forecast.ts'
 import {
   compareConsumer,
@@ -161,7 +161,7 @@ export async function editConsumer(
   const {stream, config: after} = wanted
   const title = `Consumer ${stream} > ${consumer}`
   const found = keepEffective(
-    differences(before, after, CONSUMER_FIELDS),
+    listDifferences(before, after, CONSUMER_FIELDS),
     await compareConsumer(api, wanted, existing),
   )
   if (found.length === 0) return {info: existing, differences: []}

@@ -6,11 +6,11 @@ import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
-import {differences, isZero, sameValue} from '../config/fields.ts'
-import {defaultWindow, deriveStream, getsFirstWindow} from '../config/stream-fields.ts'
+import {isZero, listDifferences, sameValue} from '../config/fields.ts'
+import {defaultDuplicateWindow, deriveStream, getsFirstWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
-import {checkMove} from '../loss/interest-move.ts'
+import {checkInterestMove} from '../loss/interest-move.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
@@ -117,7 +117,7 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
  * Gives a stream or bucket another configuration.
  *
  * @param flags.interactive whether an editor was open, so that `existing` is outdated
- * @throws as checkMove, reviewEdit and updateStream; CliError (8) if another client undoes the change at once
+ * @throws as checkInterestMove, reviewEdit and updateStream; CliError (8) if another client undoes the change at once
  */
 export async function editStream(
   changes: ChangeDialog,
@@ -134,8 +134,8 @@ export async function editStream(
   const derived = deriveStream(wanted, before)
   const after = {...derived, ...pickNamed(before, wanted, flags.file !== undefined)}
   const found = keepEffective(
-    differences(before, given.config, fields),
-    differences(before, after, fields),
+    listDifferences(before, given.config, fields),
+    listDifferences(before, after, fields),
   )
   if (found.length === 0) {
     // In the API, a window of 0 is the default, and not the end of duplicate detection.
@@ -144,7 +144,7 @@ export async function editStream(
     return {info: existing, differences: []}
   }
 
-  const moveWarnings = checkMove(title, existing, {kind: 'edit', after})
+  const moveWarnings = checkInterestMove(title, existing, {kind: 'edit', after})
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
   const [forecast, ...warnings] = await Promise.all([
     forecastLoss(
@@ -182,7 +182,7 @@ function withFirstWindow(wanted: WantedStream, before: StreamConfig): WantedStre
   if (config.duplicate_window !== undefined || !getsFirstWindow(config, before)) return wanted
   return {
     ...wanted,
-    config: {...config, duplicate_window: defaultWindow(config)},
+    config: {...config, duplicate_window: defaultDuplicateWindow(config)},
     open: [...open, 'duplicate_window'],
   }
 }

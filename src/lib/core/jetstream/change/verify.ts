@@ -7,7 +7,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {seemsSingle} from '../api/clustered.ts'
 import {ignored, type Requirement} from '../api/requirements.ts'
-import {configNeeds, type Difference, differences, type Fields} from '../config/fields.ts'
+import {configNeeds, type Difference, type Fields, listDifferences} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
 
@@ -23,7 +23,7 @@ type Outcome = {
 /** The changes that the server does not have. `old` is its value. */
 function listUnsaved({before = {}, sent, saved, fields}: Outcome): Difference[] {
   const compare = (one: Json) =>
-    differences(withoutServerMetadata(one), withoutServerMetadata(sent), fields)
+    listDifferences(withoutServerMetadata(one), withoutServerMetadata(sent), fields)
   const changed = compare(before).map(({field}) => field)
   return compare(saved).filter(({field}) => changed.includes(field))
 }

@@ -7,7 +7,7 @@ import {BUCKET_FIELDS} from '../bucket/fields.ts'
 import type {BucketOptions} from '../bucket/flags.ts'
 import {type BucketKind, toBucketName} from '../bucket/kind.ts'
 import type {Fields} from '../config/fields.ts'
-import {defaultWindow, getsFirstWindow, STREAM_FIELDS} from '../config/stream-fields.ts'
+import {defaultDuplicateWindow, getsFirstWindow, STREAM_FIELDS} from '../config/stream-fields.ts'
 
 export type OpenField = 'max_bytes' | 'num_replicas' | 'duplicate_window'
 
@@ -54,7 +54,7 @@ export function chooseDuplicateWindow({
   open,
 }: WantedStream): Pick<StreamConfig, 'duplicate_window'> {
   const needsWindow = open?.includes('duplicate_window') && getsFirstWindow(config)
-  return needsWindow ? {duplicate_window: defaultWindow(config)} : {}
+  return needsWindow ? {duplicate_window: defaultDuplicateWindow(config)} : {}
 }
 
 /** Those of the fields that have no value. */

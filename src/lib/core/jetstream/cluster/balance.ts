@@ -2,12 +2,12 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
-import {listPeers} from './cluster-info.ts'
+import {listFollowers} from './cluster-info.ts'
 import {type RaftGroup, stepDown} from './step-down.ts'
 
 export type BalanceMember = {name: string; cluster?: ClusterInfo | null}
 /** A member of a cluster that has a leader. */
-type LedMember = {name: string; leader: string; peers: ReturnType<typeof listPeers>}
+type LedMember = {name: string; leader: string; peers: ReturnType<typeof listFollowers>}
 /** Moves the leader of `name` to another server. */
 type Move = {name: string; from: string; to: string}
 /**
@@ -30,7 +30,7 @@ export function planBalance(members: BalanceMember[]): LeaderPlan[] {
   const clusters = new Map<string, LedMember[]>()
   for (const {name, cluster} of members) {
     if (!cluster?.name || !cluster.leader) continue
-    const member = {name, leader: cluster.leader, peers: listPeers(cluster)}
+    const member = {name, leader: cluster.leader, peers: listFollowers(cluster)}
     clusters.set(cluster.name, [...(clusters.get(cluster.name) ?? []), member])
   }
   return [...clusters].map(([cluster, list]) => planCluster(cluster, list))

@@ -1,9 +1,9 @@
 import type {Integer} from '#core/base/integers.ts'
-import {age, counted, isTime, span} from '#core/output/human.ts'
+import {age, counted, isTime, nanoDuration} from '#core/output/human.ts'
 import type {Row} from '#core/output/layout/record.ts'
 import type {ClusterInfo, PeerInfo} from '../api/cluster.ts'
 
-export const listPeers = (cluster?: ClusterInfo | null): PeerInfo[] =>
+export const listFollowers = (cluster?: ClusterInfo | null): PeerInfo[] =>
   (Array.isArray(cluster?.replicas) ? cluster.replicas : []).filter(
     (peer) => typeof peer?.name === 'string',
   )
@@ -61,7 +61,7 @@ function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
   const {status, created} = cluster.desired ?? {}
   if (status?.err) return status.err
 
-  const peers = listPeers(cluster).filter((peer) => !isLeaving(peer, cluster))
+  const peers = listFollowers(cluster).filter((peer) => !isLeaving(peer, cluster))
   const offline = [...listTargets(cluster), ...peers].find((peer) => peer.offline)
   if (offline) return `${offline.name} is offline`
 
@@ -116,7 +116,7 @@ export function clusterRows(
     ['Name', cluster.name],
     [group, cluster.raft_group || undefined],
     ['Leader', cluster.leader ? `${cluster.leader}${since}` : 'none'],
-    ...listPeers(cluster).map((peer): Row => ['Replica', describeReplica(peer, cluster)]),
+    ...listFollowers(cluster).map((peer): Row => ['Replica', describeReplica(peer, cluster)]),
   ]
 }
 
@@ -150,7 +150,8 @@ export function peerState(peer: PeerInfo): string {
   return words.filter(Boolean).join(', ')
 }
 
-const seen = (peer: PeerInfo) => (wasSeen(peer) ? `seen ${span(peer.active ?? 0)} ago` : 'not seen')
+const seen = (peer: PeerInfo) =>
+  wasSeen(peer) ? `seen ${nanoDuration(peer.active ?? 0)} ago` : 'not seen'
 const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 
 /**
@@ -162,7 +163,7 @@ const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
 export function peerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
-  const peers = listPeers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)
+  const peers = listFollowers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)
   const names = `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
   if (!cluster.desired) return names
   return `${names} (${stuckMoveWarning(cluster, now) ? 'stuck moving' : 'moving'})`
@@ -186,7 +187,7 @@ export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerI
   const hasSeenAll = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
   const isMissing = (peer: PeerInfo) =>
     isSilent(peer) || (hasSeenAll && !peer.current && !wasSeen(peer))
-  return listPeers(cluster).filter(
+  return listFollowers(cluster).filter(
     (peer) => peer.offline || (leader && !peer.pending && isMissing(peer)),
   )
 }
@@ -197,7 +198,7 @@ export const describeDown = (servers: string[]): string =>
 
 /** Whether members are down, and the others are just enough for a quorum. */
 export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boolean {
-  const size = 1 + listPeers(cluster).filter(({pending}) => !pending).length
+  const size = 1 + listFollowers(cluster).filter(({pending}) => !pending).length
   const down = listOfflinePeers(cluster).filter(({pending}) => !pending).length
   return Boolean(cluster?.leader) && down > 0 && size - down === Math.floor(size / 2) + 1
 }
@@ -206,7 +207,7 @@ export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boole
 export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
   if (!cluster?.name) return []
   const offline = listOfflinePeers(cluster)
-  return listPeers(cluster).flatMap((peer) => {
+  return listFollowers(cluster).flatMap((peer) => {
     const {name, current, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
     if (offline.includes(peer)) return [`has an offline replica: ${name}, ${seen(peer)}`]

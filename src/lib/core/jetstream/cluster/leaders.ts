@@ -1,4 +1,4 @@
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
@@ -21,7 +21,7 @@ export function renderLeaders(leaders: Leader[], of: string): Span {
   const total = leaders.reduce((sum, {led}) => sum + led, 0)
   const rows = leaders.map(({server, cluster, led}) => {
     const share = '*'.repeat(Math.round((led / total) * 10))
-    return [server, cluster, number(led), share]
+    return [server, cluster, formatNumber(led), share]
   })
   return renderTable('RAFT Leader Report', ['Server', 'Cluster', of, 'Distribution'], rows, {
     drop: ['Distribution', 'Cluster'],

@@ -9,7 +9,7 @@ import type {ClusterInfo} from '../api/cluster.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import {checkFeatures} from '../api/requirements.ts'
 import {streamInfo} from '../api/streams.ts'
-import {isMoveProgressing, listPeers} from './cluster-info.ts'
+import {isMoveProgressing, listFollowers} from './cluster-info.ts'
 
 /** A replicated stream or consumer, or the meta group. */
 export type RaftGroup = {
@@ -71,7 +71,7 @@ export async function stepDown(
   // A group that has just got more replicas has nobody to elect yet.
   const isSettled = (now?: ClusterInfo | null) => !isMoveProgressing(now, Date.now())
   const cluster = await poll(group.cluster, {timeout, interval: POLL_MS, until: isSettled})
-  const peers = listPeers(cluster)
+  const peers = listFollowers(cluster)
   if (!cluster || peers.length === 0) throw new CliError(`${group.title} is not clustered`)
 
   const old = cluster.leader

@@ -2,7 +2,7 @@ import {isInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
-import {differences, type Fields} from './fields.ts'
+import {type Fields, listDifferences} from './fields.ts'
 
 type Settings<Options> = {
   /** Makes the configuration from options. */
@@ -27,7 +27,7 @@ export function equivalentCommand<Options extends object>(
   const config = build(options)
   const isNeeded = (option: string) => {
     try {
-      return differences(config, build({...options, [option]: undefined}), fields).length > 0
+      return listDifferences(config, build({...options, [option]: undefined}), fields).length > 0
     } catch {
       // Without this option, the others are invalid.
       return true

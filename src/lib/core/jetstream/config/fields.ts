@@ -260,7 +260,7 @@ export type Difference = {field: string; old?: unknown; new?: unknown}
  * Compares two configurations. An absent field equals a zero one and the value that the server uses
  * for it.
  */
-export function differences(
+export function listDifferences(
   before: Json,
   after: Json,
   fields: Fields = {},
@@ -276,7 +276,7 @@ export function differences(
     if (isObject(old) || isObject(fresh)) {
       const left = isObject(old) ? old : {}
       const right = isObject(fresh) ? fresh : {}
-      return differences(left, right, fieldsIn(field), `${prefix}${name}.`)
+      return listDifferences(left, right, fieldsIn(field), `${prefix}${name}.`)
     }
 
     const effective = (value: unknown, config: Json) =>
@@ -331,7 +331,7 @@ export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boole
 
   if (isObject(one) && isObject(other)) {
     return (
-      differences(one, other, typeof kind === 'object' && 'fields' in kind ? kind.fields : {})
+      listDifferences(one, other, typeof kind === 'object' && 'fields' in kind ? kind.fields : {})
         .length === 0
     )
   }

@@ -1,4 +1,4 @@
-import {readInteger} from '#core/base/integers.ts'
+import {integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
 import {type Difference, isZero} from './fields.ts'
@@ -23,7 +23,7 @@ const FIXED: {
     // A mirror can only become an ordinary stream.
     mirror: (_old, _fresh, has, {mirror}) => !isZero(mirror) || !has('promotesMirror'),
     // Servers accept a higher sequence, and remove all messages below it at their next start.
-    first_seq: (old, fresh) => readInteger(fresh) > readInteger(old),
+    first_seq: (old, fresh) => integerOrZero(fresh) > integerOrZero(old),
     republish: (_old, _fresh, has) => !has('changesRepublish'),
     persist_mode: true,
     allow_msg_counter: true,

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Row} from '#core/output/layout/record.ts'
 import type {StreamConfig} from '../api/streams.ts'
 
@@ -54,7 +54,7 @@ export function toCopiedConfig<T extends Json>(config: T): T {
 /** Renders a setting or counter; undefined if it is absent, 0 or -1. */
 export const ifPositive = (
   value: Integer | undefined,
-  show: (value: Integer) => string = number,
+  show: (value: Integer) => string = formatNumber,
 ) => (value !== undefined && value > 0 ? show(value) : undefined)
 
 /** Renders a limit; `unlimited` if it is absent, 0 or -1. */

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {type Integer, least, MAX_INT64} from '#core/base/integers.ts'
+import {type Integer, MAX_INT64, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {changeFields} from './exclusions.ts'
@@ -11,9 +11,9 @@ export const DUPLICATE_WINDOW = 120_000_000_000
 /**
  * The duplicate window of a new stream, unless the server's own configuration limits it further.
  */
-export function defaultWindow({mirror, max_age: age}: Json): Integer {
+export function defaultDuplicateWindow({mirror, max_age: age}: Json): Integer {
   if (mirror) return 0
-  return age ? least(age as Integer, DUPLICATE_WINDOW) : DUPLICATE_WINDOW
+  return age ? minInteger(age as Integer, DUPLICATE_WINDOW) : DUPLICATE_WINDOW
 }
 
 /**
@@ -38,7 +38,7 @@ export const getsFirstWindow = (config: StreamConfig, before?: StreamConfig): bo
  * The duplicate window that the server chooses if the configuration has none. For a stream with
  * sources it is 0 since 2.14, so that duplicates are not detected.
  */
-const unsetWindow = (config: Json) => (isZero(config.sources) ? defaultWindow(config) : 0)
+const unsetWindow = (config: Json) => (isZero(config.sources) ? defaultDuplicateWindow(config) : 0)
 
 const limit = (flag: string): Field => ({kind: {least: -1, most: MAX_INT64}, flag, unset: -1})
 const sizeLimit = (flag: string, most: Integer = MAX_INT64): Field => ({
@@ -161,7 +161,7 @@ export const STREAM_FIELDS = {
 } satisfies Fields
 
 /** The default configuration of a new stream, as the reference client sends it. */
-export function newStream(name: string): StreamConfig {
+export function defaultStreamConfig(name: string): StreamConfig {
   return {
     name,
     // Listed here for their position in the JSON.
@@ -204,7 +204,7 @@ export function changeStream(before: StreamConfig, changes: Json): StreamConfig 
   // server is no window.
   const wasLimited = window === before.max_age && isZero(config.sources)
   if (wasLimited) return {...config, duplicate_window: undefined}
-  return {...config, duplicate_window: age ? least(window, age) : window}
+  return {...config, duplicate_window: age ? minInteger(window, age) : window}
 }
 
 /**
@@ -237,7 +237,7 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
   // A stream with sources gets the usual window from this program, or from a server before 2.14.
   // The limit of a server can have shortened it.
   const {duplicate_window: window = 0} = before ?? {}
-  const usual = defaultWindow(config)
+  const usual = defaultDuplicateWindow(config)
   const mayBeUsual = window === usual || (window < usual && !isZero(config.subjects))
   if (window > 0 && mayBeUsual && !isZero(config.sources) && !('duplicate_window' in config)) {
     derived.duplicate_window = window

@@ -1,6 +1,6 @@
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {counted} from '#core/output/human.ts'
 import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
@@ -10,7 +10,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {noteAnswer, sendOperations} from '#core/wire/connection.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 
 /** The body of an acknowledgement (ADR-15). */
 export type Acknowledgement = '+ACK' | '-NAK' | '+TERM'
@@ -26,7 +26,7 @@ const PIPE_BYTES = 64 * 1024
 const SHORT_EXIT_MS = 5
 
 /** Acknowledgements that were sent together. The server confirms the last one. */
-type Batch = {replies: string[]; confirmation: string; wait: Wait}
+type Batch = {replies: string[]; confirmation: string; wait: ResponseWait}
 
 /** Messages that were written together to stdout. */
 export type AckBlock = {
@@ -150,7 +150,7 @@ export class Acknowledger {
   private send(replies: string[]): void {
     if (replies.length === 0) return
     const confirmation = `${this.inbox}.${++this.batches}`
-    const batch = {replies, confirmation, wait: new Wait(this.connection)}
+    const batch = {replies, confirmation, wait: new ResponseWait(this.connection)}
     this.unconfirmed.push(batch)
     this.transmit(batch)
   }
@@ -211,7 +211,9 @@ export class Acknowledger {
         this.onConfirmed = resolve
       })
       const answer = Promise.race([progress, this.refused])
-      await (isUrgent ? within(timeout, answer) : new Wait(this.connection).within(timeout, answer))
+      await (isUrgent
+        ? waitAtMost(timeout, answer)
+        : new ResponseWait(this.connection).within(timeout, answer))
       if (this.unconfirmed.length === before) throw this.unsettled()
     }
 

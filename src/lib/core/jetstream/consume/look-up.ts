@@ -1,7 +1,7 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
-import {goDuration, number} from '#core/output/human.ts'
+import {formatNumber, goDuration} from '#core/output/human.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {isNotFound, type JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
@@ -109,7 +109,7 @@ type Late = {
 export function lateError({received, count, time, info}: Late): CliError {
   const message =
     received > 0
-      ? `received only ${number(received)} of ${number(count)} messages, then none for ${time}`
+      ? `received only ${formatNumber(received)} of ${formatNumber(count)} messages, then none for ${time}`
       : `no message received within ${time}`
   // Scripts for the Go client recognize an empty fetch by the last word.
   return new CliError(`${message} (timeout)`, {

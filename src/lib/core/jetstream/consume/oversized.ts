@@ -1,10 +1,10 @@
-import {greatest, minus, plus} from '#core/base/integers.ts'
+import {maxInteger, minus, plus} from '#core/base/integers.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
-import {streamState} from '../api/stream-state.ts'
+import {stateFromLeader} from '../api/stream-state.ts'
 import {OversizedMessageError, refuseOversized} from '../read/oversized.ts'
 import {readSlice} from '../read/reader.ts'
 
@@ -19,12 +19,12 @@ const MAX_SEQUENCES = 1000
 export async function checkUnacknowledged(api: JetStreamApi, info: ConsumerInfo): Promise<void> {
   const {stream_name: stream, config, delivered, ack_floor: floor} = info
   const end = delivered?.stream_seq ?? 0
-  const sequence = greatest(plus(floor?.stream_seq ?? 0, 1), minus(end, MAX_SEQUENCES))
+  const sequence = maxInteger(plus(floor?.stream_seq ?? 0, 1), minus(end, MAX_SEQUENCES))
   const message: Receiver['message'] = (frame, {sequence}) =>
     refuseOversized(api, stream, frame, sequence)
 
   try {
-    const state = await streamState(api, stream)
+    const state = await stateFromLeader(api, stream)
     // With other retention policies, a consumer can delete messages.
     if (state.retention !== 'limits' || !mayCrossLeaf(api, state)) return
     const slice = {stream, state, subjects: listFilters(config), start: {sequence}, end}

@@ -5,7 +5,7 @@ import {shellLine} from '#core/base/text.ts'
 import {delay} from '#core/base/timer.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {whileConnected} from '#core/connection/watch.ts'
-import {bytes, number, waitedTime} from '#core/output/human.ts'
+import {bytes, formatNumber, formatWaitedTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {inboxPrefix, isConnected} from '#core/wire/internals.ts'
 import {getLink} from '#core/wire/link.ts'
@@ -13,7 +13,7 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
-import {NOTICE_MS, Wait} from '#core/wire/wait.ts'
+import {NOTICE_MS, ResponseWait} from '#core/wire/wait.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
@@ -89,7 +89,7 @@ export class Pull implements Listener {
   private sid = -1
   /** What the current chunk of the socket contained for this subscription. */
   private news: 'nothing' | 'status' | 'message' = 'nothing'
-  private readonly silence: Wait
+  private readonly silence: ResponseWait
   /** The requests count as lost after this many milliseconds without a response. */
   private maxSilence = Infinity
   /** Whether the next request can have more bytes, if no message fits into this one. */
@@ -108,7 +108,7 @@ export class Pull implements Listener {
     this.options = options
     this.ackWaitMs = Number(info.config.ack_wait ?? Infinity) / NS_PER_MS
     this.blockedRequestMs = Math.min(BLOCKED_REQUEST_MS, this.ackWaitMs / 4)
-    this.silence = new Wait(api.connection)
+    this.silence = new ResponseWait(api.connection)
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
     this.outage = new Outage({
@@ -368,7 +368,7 @@ export class Pull implements Listener {
 
   private async late(): Promise<CliError> {
     const {received, options} = this
-    const time = waitedTime(options.timeout, this.waitLimit.since)
+    const time = formatWaitedTime(options.timeout, this.waitLimit.since)
     const info = await this.lookUp.lookForCause()
     if (info === 'gone') return this.gone()
 
@@ -391,9 +391,9 @@ export class Pull implements Listener {
   private gone(): NotFoundError {
     this.isDeleted = true
     const {received, options} = this
-    const all = options.count === Infinity ? '' : `of ${number(options.count)} `
+    const all = options.count === Infinity ? '' : `of ${formatNumber(options.count)} `
     return this.lookUp.gone(
-      received > 0 ? `; ${number(received)} ${all}messages were received before that` : '',
+      received > 0 ? `; ${formatNumber(received)} ${all}messages were received before that` : '',
     )
   }
 }

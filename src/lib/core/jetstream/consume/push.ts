@@ -9,7 +9,7 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {ConsumerInfo} from '../api/consumers.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
@@ -44,7 +44,7 @@ export class Push implements Listener {
   private readonly outage: Outage
   private readonly subscription: Subscription
   private readonly sid: number
-  private readonly silence: Wait
+  private readonly silence: ResponseWait
   private hasNews = false
   private hasWarned = false
   /** Answers to flow control that wait until the messages are processed. */
@@ -64,7 +64,7 @@ export class Push implements Listener {
     this.api = api
     this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
-    this.silence = new Wait(api.connection)
+    this.silence = new ResponseWait(api.connection)
     this.options = options
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
@@ -112,7 +112,7 @@ export class Push implements Listener {
       if (drain?.aborted) resolve(undefined)
       drain?.addEventListener('abort', resolve)
     })
-    await new Wait(this.api.connection).within(this.api.timeout, this.subscription.drain())
+    await new ResponseWait(this.api.connection).within(this.api.timeout, this.subscription.drain())
   }
 
   message(frame: Frame): void {

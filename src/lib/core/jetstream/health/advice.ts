@@ -1,6 +1,6 @@
 // The type of all advice, and that about a consumer for `consumer watch`, `consumer info`, `lint` and
 // `server doctor`. test/commands/consumer/advice.long.test.ts follows each command with real workers.
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
@@ -19,7 +19,7 @@ export const advise = (text: string, ...commands: string[][]): Advice =>
   commands.length > 0 ? {text, commands} : {text}
 
 /** Creates the words of a command. Names with a leading dash follow `--`. */
-export const command = (
+export const adviceCommand = (
   topic: string,
   verb: string,
   names: string[],
@@ -34,7 +34,7 @@ export const formatCommands = (commands: string[][], flags: string[] = []): stri
   commands.map((words) => shellLine`nats ${[...flags, ...words]}`).join(' && ')
 
 const edit = (stream: string, {name}: {name: string}, ...flags: string[]) =>
-  command('consumer', 'edit', [stream, name], ...flags)
+  adviceCommand('consumer', 'edit', [stream, name], ...flags)
 
 type State = Deliveries & Pick<ConsumerInfo, 'name' | 'num_waiting' | 'ts'>
 
@@ -54,7 +54,7 @@ function toWaitFlags({backoff}: ConsumerConfig, milliseconds: number): string[] 
   const wait = milliseconds * 1e6
   if (!backoff?.length) return ['--wait', formatNanoseconds(wait)]
 
-  const longest = largest([2 * wait, ...backoff.map(Number)])
+  const longest = maxOfList([2 * wait, ...backoff.map(Number)])
   const range = `--backoff-min ${formatNanoseconds(wait)} --backoff-max ${formatNanoseconds(longest)}`
   return `--backoff linear ${range} --backoff-steps ${backoff.length}`.split(' ')
 }

@@ -1,6 +1,6 @@
-import {largest, minus} from '#core/base/integers.ts'
+import {maxOfList, minus} from '#core/base/integers.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
-import {counted, isTime, localTime, number, serverClock} from '#core/output/human.ts'
+import {counted, formatNumber, isTime, localTime, serverClock} from '#core/output/human.ts'
 import {
   type ConsumerInfo,
   isAtMaxAckPending,
@@ -60,7 +60,7 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
 }
 
 export const describeBlocked = ({config}: ConsumerInfo): string =>
-  `is blocked: max ack pending (${number(config.max_ack_pending ?? 0)}) reached`
+  `is blocked: max ack pending (${formatNumber(config.max_ack_pending ?? 0)}) reached`
 
 /** Whether messages were delivered once, and are not overdue. Mirrors and sources have no ack wait. */
 const isFirstAttempt = (info: ConsumerInfo): boolean =>
@@ -107,7 +107,10 @@ function redelivered(info: ConsumerInfo): HealthProblem[] {
   const count = countRedeliveries(info)
   if (count === 0) return []
   return [
-    warning('redelivered', `has ${number(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`),
+    warning(
+      'redelivered',
+      `has ${formatNumber(count)} ${count === 1 ? 'redelivery' : 'redeliveries'}`,
+    ),
   ]
 }
 
@@ -133,7 +136,7 @@ function withoutWorker(info: ConsumerInfo): HealthProblem[] {
   if (isPush(config) || unacknowledged === 0 || (info.num_waiting ?? 0) > 0) return []
   if (info.paused || blocked(info).length > 0 || !isTime(created)) return []
 
-  const longestWait = largest([config.ack_wait ?? 0, ...(config.backoff ?? [])].map(Number)) / 1e6
+  const longestWait = maxOfList([config.ack_wait ?? 0, ...(config.backoff ?? [])].map(Number)) / 1e6
   const silence = measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active])
   if (silence < Math.max(SILENCE_MS, 2 * longestWait)) return []
 
@@ -158,4 +161,4 @@ function describePullLimits({max_batch, max_bytes, max_expires}: ConsumerInfo['c
 
 /** Milliseconds since the last of these times; Infinity without one. */
 const measureSilence = (info: {ts?: string}, times: (string | undefined)[]): number =>
-  serverClock(info) - largest(times.filter(isTime).map((time) => Date.parse(time)))
+  serverClock(info) - maxOfList(times.filter(isTime).map((time) => Date.parse(time)))

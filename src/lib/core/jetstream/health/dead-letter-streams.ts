@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {overlap} from '#core/message/subject.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {isOnline} from '../api/offline.ts'
-import {unreachable} from '../api/pages.ts'
+import {listUnreachable} from '../api/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {DEAD_LETTER_SUBJECTS, DEFAULT_STORE, findMissingSubjects} from './dead-letters.ts'
 
@@ -19,7 +19,7 @@ export async function listDeadLetterStreams(api: JetStreamApi) {
   const stores = [...byName.values()].filter(({config: {subjects = []}}) =>
     subjects.some((subject) => DEAD_LETTER_SUBJECTS.some((all) => overlap(subject, all))),
   )
-  const missing = new Map(listings.flatMap(unreachable))
+  const missing = new Map(listings.flatMap(listUnreachable))
   return {stores, unreachable: [...missing].map(([name, reason]) => `stream ${name} ${reason}`)}
 }
 

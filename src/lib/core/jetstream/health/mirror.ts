@@ -1,4 +1,4 @@
-import {isTime, localTime, number, serverClock} from '#core/output/human.ts'
+import {formatNumber, isTime, localTime, serverClock} from '#core/output/human.ts'
 import {formatOrigin} from '../api/domains.ts'
 import {isOnline} from '../api/offline.ts'
 import type {ListedStream, StreamInfo} from '../api/streams.ts'
@@ -28,7 +28,7 @@ export function mirrorProblems(
   const name = formatOrigin({...mirror.config.mirror, name: origin.config.name})
   const created = `${origin.config.name} was created at ${localTime(origin.created)}`
   if (isAhead(mirror, origin)) {
-    const positions = `is at sequence ${number(mirror.state.last_seq)}, but its origin ${name} ends at ${number(origin.state.last_seq)}`
+    const positions = `is at sequence ${formatNumber(mirror.state.last_seq)}, but its origin ${name} ends at ${formatNumber(origin.state.last_seq)}`
     const isNew = isBefore(mirror.state.last_ts, origin.created)
     return [critical('origin', isNew ? `${positions}; ${created}` : positions)]
   }

@@ -10,7 +10,7 @@ import {
 } from '../api/api.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {getOwnDomain, suggestUnreachable, withDomain} from '../api/domains.ts'
-import {type Failure, inTime, TIMEOUT_MS} from './failure.ts'
+import {inTime, type RequestFailure, TIMEOUT_MS} from './failure.ts'
 
 const SEE_SERVERS = 'To see which are down: nats server doctor'
 
@@ -72,7 +72,7 @@ const mayBeClustered = ({connection, isForeign}: JetStreamApi): boolean =>
  *
  * @returns undefined if they all work, or nothing is known
  */
-export async function findOutage(failure: Failure): Promise<string | undefined> {
+export async function findOutage(failure: RequestFailure): Promise<string | undefined> {
   const {api, stream, consumer, action} = failure
   if (!mayBeClustered(api)) return undefined
 
@@ -105,14 +105,14 @@ export async function findOutage(failure: Failure): Promise<string | undefined> 
 }
 
 /** As `findOutage`, for the stream that stores the subject of a published message. */
-export async function findPublishOutage(failure: Failure): Promise<string | undefined> {
+export async function findPublishOutage(failure: RequestFailure): Promise<string | undefined> {
   const names = await probe(failure.api, 'STREAM.NAMES', {subject: failure.subject})
   const [stream = ''] = (isResponse(names) && names.streams) || []
   return findOutage({...failure, stream, consumer: ''})
 }
 
 /** Why nothing subscribes to a subject of the API. */
-export async function explainNoResponders(failure: Failure): Promise<string | undefined> {
+export async function explainNoResponders(failure: RequestFailure): Promise<string | undefined> {
   const {api, subject} = failure
   // The servers of the stream subscribe to these subjects.
   const outage = subject.startsWith('DIRECT.') ? await findOutage(failure) : undefined

@@ -1,14 +1,14 @@
 // Hints for a configuration that the server refuses, whatever its limits are.
 import {shellLine} from '#core/base/text.ts'
 import {findBucketKind} from '../bucket/kind.ts'
-import {type Failure, isUpdate} from './failure.ts'
+import {isUpdate, type RequestFailure} from './failure.ts'
 
 /** The descriptions of servers, and those of a dry run. */
 const STORES_API = /requires? no-ack|overlap with jetstream api/
 const IS_FIXED = /can not (change|cancel)|cannot be changed/
 
 /** Explains error 10052, which servers use for many settings. */
-export function explainInvalidStream(failure: Failure): string | undefined {
+export function explainInvalidStream(failure: RequestFailure): string | undefined {
   const {description, stream} = failure
   if (STORES_API.test(description)) {
     return "begin each subject with a prefix, such as 'orders.>'; with no-ack on all subjects, publishers get no acknowledgements, and no bucket or other stream can be added"
@@ -25,5 +25,5 @@ export function explainInvalidStream(failure: Failure): string | undefined {
 }
 
 /** Explains errors 10099 and 10100. */
-export const explainWorkQueue = ({stream}: Failure): string =>
+export const explainWorkQueue = ({stream}: RequestFailure): string =>
   `a work queue has one consumer for each subject: let all workers share the one that \`${shellLine`nats consumer ls ${stream}`}\` shows, or give the consumers filters that do not overlap`

@@ -1,5 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
 import {ApiError, type FailedRequest, findFailedRequest} from '../api/api.ts'
 import {withDomain} from '../api/domains.ts'
@@ -8,10 +8,10 @@ import {AckTimeoutError} from '../publish/outcome.ts'
 import {explainNoResponders, findOutage, findPublishOutage, START_SERVERS} from './availability.ts'
 import {explainInvalidStream, explainWorkQueue} from './configuration.ts'
 import {
-  type Failure,
   ifSuccessful,
   inTime,
   isBenchmark,
+  type RequestFailure,
   type RunningCommand,
   USE_OWN_STREAM,
 } from './failure.ts'
@@ -26,7 +26,7 @@ import {
 import {explainSize} from './size.ts'
 import {explainMissingAck} from './subjects.ts'
 
-type FindHint = (failure: Failure) => string | undefined | Promise<string | undefined>
+type FindHint = (failure: RequestFailure) => string | undefined | Promise<string | undefined>
 
 /** The hints that depend on the request, the command or the servers, by the error code. */
 const HINTS: Record<number, FindHint> = {
@@ -111,7 +111,7 @@ export async function explainApiError(
 
   if (error instanceof NotFoundError && error.findHint) {
     if (isMinimal) return
-    error.hint = (await ifSuccessful(within(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
+    error.hint = (await ifSuccessful(waitAtMost(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
     return
   }
 
@@ -163,7 +163,7 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
   error.hint = (await find(failure)) ?? error.hint
 }
 
-async function explainRefusal(error: ApiError, failure: Failure): Promise<void> {
+async function explainRefusal(error: ApiError, failure: RequestFailure): Promise<void> {
   const {causeCode: code} = error
   const {api, stream, consumer} = failure
   if (ABOUT_STREAM.includes(code) && stream) add(error, withDomain(stream, api.prefix))

@@ -1,11 +1,11 @@
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import type {JetStreamApi} from '../api/api.ts'
 
 /** The running command: `stream:add`, and its flags by name. */
 export type RunningCommand = {id?: string; flags?: object}
 
 /** A request that failed, with everything that a hint can depend on. */
-export type Failure = {
+export type RequestFailure = {
   api: JetStreamApi
   command: RunningCommand
   /** Without the prefix: `STREAM.INFO.ORDERS`. Empty if no request was sent. */
@@ -25,7 +25,7 @@ export const TIMEOUT_MS = 1000
 
 /** Returns undefined if the response is late or an error. */
 export const inTime = <T>(response: Promise<T>): Promise<T | undefined> =>
-  within(TIMEOUT_MS, response).catch(() => undefined)
+  waitAtMost(TIMEOUT_MS, response).catch(() => undefined)
 
 /** For requests without which there is no hint: they may take the whole timeout. */
 export const ifSuccessful = <T>(response: Promise<T>): Promise<T | undefined> =>
@@ -41,5 +41,5 @@ export const isBenchmark = ({id}: RunningCommand): boolean => id?.split(':')[0] 
 export const USE_OWN_STREAM =
   'give the benchmark its own stream on an unused subject: nats bench js pub sync SUBJECT --create --stream NAME'
 
-export const isUpdate = ({action}: Failure): boolean => action === 'update'
-export const isRestore = ({action}: Failure): boolean => action === 'restore'
+export const isUpdate = ({action}: RequestFailure): boolean => action === 'update'
+export const isRestore = ({action}: RequestFailure): boolean => action === 'restore'

@@ -1,5 +1,5 @@
 // Finds a setting by any of its names: the field, or the flag of a stream, consumer or bucket.
-import {flagTable, nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord, flagTable} from '#core/base/flag-words.ts'
 import {FLAG_SYNONYMS, findSynonyms, isSameName} from '#core/base/synonyms.ts'
 import {type Syntax, withUsage} from '#core/flags/syntax.ts'
 import {BUCKET_FIELDS} from '../bucket/fields.ts'
@@ -59,7 +59,7 @@ export function suggestFields(paths: string[], fields: Fields): string | undefin
     const parents = path.replace(/\[\d+\]/g, '').split('.')
     const name = parents.pop() ?? ''
     const known = parents.reduce(getInnerFields, fields)
-    const field = findField(name, known) ?? nearest(name, Object.keys(known))
+    const field = findField(name, known) ?? findSimilarWord(name, Object.keys(known))
     return field ? [`${field} for ${name}`] : []
   })
   return found.length > 0 ? `did you mean ${found.join(', ')}?` : undefined

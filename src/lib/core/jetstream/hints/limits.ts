@@ -6,20 +6,20 @@ import {accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
 import {type StreamConfig, streamInfo} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
 import {isFixed} from '../config/fixed.ts'
-import {either, type Failure, ifSuccessful, inTime} from './failure.ts'
+import {either, ifSuccessful, inTime, type RequestFailure} from './failure.ts'
 import {type Field, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
 /** For errors that end with the limit: "… exceeds system limit of 100". */
 export const suggestLimit =
   (field: Field) =>
-  (failure: Failure): string | undefined => {
+  (failure: RequestFailure): string | undefined => {
     const limit = /limit of ([^\s)]+)/.exec(failure.description)?.[1]
     return limit && failure.action === 'consumer' ? suggestValue(failure, field, limit) : undefined
   }
 
 /** Explains error 10120: the account has tiers, but none for this number of replicas. */
-export async function explainTier(failure: Failure): Promise<string> {
+export async function explainTier(failure: RequestFailure): Promise<string> {
   const account = await ifSuccessful(accountInfo(failure.api))
   const counts = listTiers(account ?? {}).map(([name]) => name.slice(1))
   if (counts.length === 0) return SEE_LIMITS
@@ -36,7 +36,7 @@ const FULL: Record<string, [keyof StreamConfig, flag: string]> = {
 }
 
 /** Explains error 10077 of a bucket, or of a stream that discards new messages. */
-export async function explainFull({api, stream, description}: Failure) {
+export async function explainFull({api, stream, description}: RequestFailure) {
   const [field, flag] = FULL[description] ?? []
   if (!field) return undefined
 
@@ -59,7 +59,7 @@ const ANY_CONSUMER_LIMIT =
   'the limit is set by the stream or the account; without one, servers since 2.15 allow 1,000 consumers per stream'
 
 /** Explains error 10026: a stream has too many consumers, or its configuration allows too many. */
-export async function explainConsumerLimit(failure: Failure): Promise<string> {
+export async function explainConsumerLimit(failure: RequestFailure): Promise<string> {
   const config = readStreamConfig(failure)
   if (!config) return (await ifSuccessful(findConsumerLimit(failure))) ?? ANY_CONSUMER_LIMIT
 
@@ -73,7 +73,7 @@ export async function explainConsumerLimit(failure: Failure): Promise<string> {
 }
 
 /** Names the limit that was reached. The server's default is not in the info of a stream. */
-async function findConsumerLimit({api, stream}: Failure): Promise<string> {
+async function findConsumerLimit({api, stream}: RequestFailure): Promise<string> {
   const [{config, state}, account, version] = await allInOrder([
     streamInfo(api, stream),
     accountInfo(api),

@@ -5,11 +5,11 @@ import {getOwnDomain} from '../api/domains.ts'
 import {type StreamInfo, streamNames} from '../api/streams.ts'
 import {requestSubjects} from '../api/subject-list.ts'
 import {describeOtherKind, findBucketKind} from '../bucket/kind.ts'
-import {type Failure, inTime} from './failure.ts'
+import {inTime, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
-export async function suggestStream({api, stream, consumer}: Failure) {
+export async function suggestStream({api, stream, consumer}: RequestFailure) {
   const names = await inTime(streamNames(api))
   if (!names || names.includes(stream)) return undefined
   if (names.includes(consumer)) return `the stream comes first: ${consumer} ${stream}`
@@ -23,7 +23,7 @@ export async function suggestStream({api, stream, consumer}: Failure) {
   )
 }
 
-export async function suggestConsumer({api, stream, consumer}: Failure) {
+export async function suggestConsumer({api, stream, consumer}: RequestFailure) {
   const names = await inTime(api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers'))
   return (
     names &&
@@ -50,7 +50,7 @@ export async function listFewSubjects(
 export type Overlap = {subject: string; owner: string}
 
 /** The first subject of a new configuration that another stream stores. */
-export async function findOverlap(failure: Failure): Promise<Overlap | undefined> {
+export async function findOverlap(failure: RequestFailure): Promise<Overlap | undefined> {
   const {api, stream} = failure
   for (const subject of readStreamConfig(failure)?.subjects ?? [stream]) {
     const owner = (await streamNames(api, subject)).find((other) => other !== stream)
@@ -59,7 +59,7 @@ export async function findOverlap(failure: Failure): Promise<Overlap | undefined
 }
 
 /** The subjects of buckets and of dead letters are fixed, so only the other stream can change. */
-export function explainOverlap(failure: Failure, overlap?: Overlap): string | undefined {
+export function explainOverlap(failure: RequestFailure, overlap?: Overlap): string | undefined {
   const subjects = findFlag(failure, 'subjects')
   if (!subjects) {
     const own = !findBucketKind(failure.stream) && suggestValue(failure, 'subjects', 'unused ones')

@@ -3,7 +3,7 @@ import {lacksTier} from '../api/account-limits.ts'
 import {accountInfo} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {findOutage} from './availability.ts'
-import {either, type Failure, inTime, isRestore, isUpdate, RESERVED} from './failure.ts'
+import {either, inTime, isRestore, isUpdate, RESERVED, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 import {findServerLimit, readStreamConfig} from './size.ts'
 
@@ -13,7 +13,7 @@ const MAX_HA_ASSETS = 'max_ha_assets in the JetStream limits of the servers'
  * Explains error 10005 by the reasons that the server lists (`selectPeerError`). Elections have the
  * same code, with descriptions that need no hint.
  */
-export async function explainPlacement(failure: Failure): Promise<string | undefined> {
+export async function explainPlacement(failure: RequestFailure): Promise<string | undefined> {
   const config = readStreamConfig(failure)
   if (!config || !failure.description.startsWith('no suitable peers')) return undefined
 
@@ -27,13 +27,16 @@ export async function explainPlacement(failure: Failure): Promise<string | undef
 }
 
 /** Undefined if the account has no tier for that many. */
-async function suggestReplicas(failure: Failure, count: number): Promise<string | undefined> {
+async function suggestReplicas(
+  failure: RequestFailure,
+  count: number,
+): Promise<string | undefined> {
   const account = await inTime(accountInfo(failure.api))
   if (account && lacksTier(account, {num_replicas: count})) return undefined
   return suggestValue(failure, 'num_replicas', count)
 }
 
-function listReasons(failure: Failure, config: StreamConfig): string[] {
+function listReasons(failure: RequestFailure, config: StreamConfig): string[] {
   const {description} = failure
   const few = (config.num_replicas ?? 1) > 1 ? 'too few servers have' : 'no server has'
   const size = findFlag(failure, 'max_bytes')
@@ -60,7 +63,7 @@ function listReasons(failure: Failure, config: StreamConfig): string[] {
 }
 
 /** Without a reason, the server has rejected no server: the cluster has too few, or none. */
-async function explainClusterSize(failure: Failure, config: StreamConfig): Promise<string> {
+async function explainClusterSize(failure: RequestFailure, config: StreamConfig): Promise<string> {
   const {api} = failure
   const server = !api.isForeign && api.connection.info?.jetstream ? api.connection.info : undefined
   const replicas = config.num_replicas || 1
@@ -87,7 +90,7 @@ export const SERVER_IS_FULL =
   'the JetStream storage of a server is full: remove messages, or raise its max_file_store or max_memory_store'
 
 /** Explains error 10023, whose description is only "insufficient resources". */
-export async function explainResources(failure: Failure): Promise<string | undefined> {
+export async function explainResources(failure: RequestFailure): Promise<string | undefined> {
   if (isRestore(failure)) return SERVER_IS_FULL
 
   const tooMany = `a server has reached its limit of replicated streams and consumers: raise ${MAX_HA_ASSETS}`
@@ -99,7 +102,7 @@ export async function explainResources(failure: Failure): Promise<string | undef
 }
 
 /** Explains error 10074. */
-export function explainSingleServer(failure: Failure): string {
+export function explainSingleServer(failure: RequestFailure): string {
   const one = suggestValue(failure, 'num_replicas', 1) ?? 'use one replica'
   return `a single server can hold only one replica: ${one}, or connect to a cluster`
 }

@@ -1,4 +1,4 @@
-import {type Failure, isRestore} from './failure.ts'
+import {isRestore, type RequestFailure} from './failure.ts'
 
 /** The flags with which commands set the fields of a stream or consumer. */
 const FLAGS = {
@@ -18,7 +18,7 @@ const FLAGS = {
 export type Field = keyof typeof FLAGS
 
 /** The flag for a field, if the running command has one: `--max-bytes`. */
-export function findFlag({command}: Failure, field: Field): string | undefined {
+export function findFlag({command}: RequestFailure, field: Field): string | undefined {
   const name = FLAGS[field].find((flag) => flag in (command.flags ?? {}))
   return name && `--${name}`
 }
@@ -29,7 +29,7 @@ export function findFlag({command}: Failure, field: Field): string | undefined {
  * @param inFile the value in JSON, if it is not the one for the flag
  */
 export function suggestValue(
-  failure: Failure,
+  failure: RequestFailure,
   field: Field,
   value: string | number,
   inFile: string | number = value,

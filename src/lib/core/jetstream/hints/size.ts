@@ -15,19 +15,19 @@ import {findReservable} from '../api/reservation.ts'
 import {listReachableStreams, type StreamConfig} from '../api/streams.ts'
 import {
   either,
-  type Failure,
   ifSuccessful,
   isBenchmark,
   isRestore,
   isUpdate,
   RESERVED,
+  type RequestFailure,
 } from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 
 type Backup = {config: StreamConfig; state?: {bytes?: number}}
 
 /** The configuration in a request that creates, updates or restores a stream. */
-export function readStreamConfig(failure: Failure): StreamConfig | undefined {
+export function readStreamConfig(failure: RequestFailure): StreamConfig | undefined {
   if (isRestore(failure)) return (failure.payload as Backup).config
   const hasConfig = failure.action === 'create' || isUpdate(failure)
   return hasConfig ? (failure.payload as StreamConfig) : undefined
@@ -50,7 +50,7 @@ type Room = {
   stored: number
 }
 
-async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | undefined> {
+async function findRoom(failure: RequestFailure, config: StreamConfig): Promise<Room | undefined> {
   const {api} = failure
   const account = await ifSuccessful(accountInfo(api))
   if (!account || lacksTier(account, config)) return undefined
@@ -85,7 +85,7 @@ async function findRoom(failure: Failure, config: StreamConfig): Promise<Room | 
 const METADATA_BYTES = 64 * 1024
 
 /** Servers 2.10 to 2.14 need room for the files of a backup in addition to its size limit. */
-const countsFiles = (failure: Failure, config: StreamConfig, version: string): boolean =>
+const countsFiles = (failure: RequestFailure, config: StreamConfig, version: string): boolean =>
   isRestore(failure) &&
   Number(config.max_bytes) > 0 &&
   serverHas(version, 'checksRestoreSize') &&
@@ -105,7 +105,7 @@ function formatSize(size: number, least: number): string {
  * Explains that the size limit of a stream is missing or too large for the account or the server
  * (10028, 10047, 10113, 10122). Never suggests a limit that shrinks a stream or removes messages.
  */
-export async function explainSize(failure: Failure): Promise<string | undefined> {
+export async function explainSize(failure: RequestFailure): Promise<string | undefined> {
   const config = readStreamConfig(failure)
   if (!config) return undefined
 
@@ -127,7 +127,7 @@ export async function explainSize(failure: Failure): Promise<string | undefined>
 }
 
 /** Names a size limit that the account allows, or how to make room for one. */
-function suggestSize(failure: Failure, config: StreamConfig, room: Required<Room>): string {
+function suggestSize(failure: RequestFailure, config: StreamConfig, room: Required<Room>): string {
   const {perStream, reservable, current, stored} = room
   const storage = config.storage ?? 'file'
   const largest = Math.min(perStream, reservable)
@@ -162,7 +162,7 @@ function suggestSize(failure: Failure, config: StreamConfig, room: Required<Room
 }
 
 /** Without the limits and the streams of the account, there is no value to suggest. */
-function explainUnknown(failure: Failure, isShort: boolean, wanted: number): string {
+function explainUnknown(failure: RequestFailure, isShort: boolean, wanted: number): string {
   const flag = findFlag(failure, 'max_bytes')
   const change = flag && `${wanted > 0 ? 'lower' : 'set'} ${flag}`
   if (!isShort) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
@@ -179,7 +179,11 @@ function explainUnknown(failure: Failure, isShort: boolean, wanted: number): str
  * Explains a refusal although the size limits of the other streams leave enough room. The cause is
  * then the stored data, or a limit of the server.
  */
-function explainUsage(failure: Failure, config: StreamConfig, {account, stored}: Room): string {
+function explainUsage(
+  failure: RequestFailure,
+  config: StreamConfig,
+  {account, stored}: Room,
+): string {
   const storage = config.storage ?? 'file'
   const unused = findUnused(account, config) / (config.num_replicas || 1)
   if (isRestore(failure) && stored > unused) {

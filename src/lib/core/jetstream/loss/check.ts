@@ -1,14 +1,14 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import type {Loss} from '../api/destructive/loss.ts'
 import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
-import {differences} from '../config/fields.ts'
+import {listDifferences} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {STREAM_FIELDS} from '../config/stream-fields.ts'
 import {estimateLoss} from './estimate.ts'
@@ -45,7 +45,7 @@ export async function checkUnchanged(
 /** @throws CliError (8) if far more would be deleted than was announced */
 export function checkAsAnnounced(loss: Loss, announced: Loss): void {
   if (isFarMore(loss.messages, announced.messages)) {
-    const numbers = `${number(loss.messages)}, not ${number(announced.messages)}`
+    const numbers = `${formatNumber(loss.messages)}, not ${formatNumber(announced.messages)}`
     throw conflict(`it received messages meanwhile: this would delete ${numbers}`)
   }
   if (loss.positions > announced.positions) {
@@ -65,5 +65,7 @@ const isFarMore = (found: Integer, announced: Integer): boolean =>
  */
 export function isSameConfig(kind: 'stream' | 'consumer', one: Json, other: Json): boolean {
   const fields = kind === 'stream' ? STREAM_FIELDS : CONSUMER_FIELDS
-  return differences(withoutServerMetadata(one), withoutServerMetadata(other), fields).length === 0
+  return (
+    listDifferences(withoutServerMetadata(one), withoutServerMetadata(other), fields).length === 0
+  )
 }

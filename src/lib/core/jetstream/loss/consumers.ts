@@ -1,4 +1,4 @@
-import {greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {covers, matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {
@@ -9,9 +9,9 @@ import {
 } from '../api/consumers.ts'
 import {
   addLosses,
-  atMost,
-  exactly,
   type Loss,
+  lossOfAtMost,
+  lossOfExactly,
   mergeLosses,
   NO_LOSS,
   whenInactive,
@@ -64,7 +64,9 @@ export const isTemporaryConsumer = ({durable_name, inactive_threshold}: Consumer
 export function estimateDeletedConsumers({config, state}: StreamInfo, count: number): Loss {
   if (config.retention !== 'interest') return {messages: 0, positions: count}
   const loss =
-    state.consumer_count === count ? exactly(state.messages) : atMost(state.messages, NO_INTEREST)
+    state.consumer_count === count
+      ? lossOfExactly(state.messages)
+      : lossOfAtMost(state.messages, NO_INTEREST)
   return {...loss, positions: count}
 }
 
@@ -84,7 +86,7 @@ export async function estimateTemporaryConsumer(
   const {items, missing} = await listReachableConsumers(api, config.name)
   const canGiveUp =
     missing.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
-  return canGiveUp ? atMost(state.messages, GIVEN_UP) : NO_LOSS
+  return canGiveUp ? lossOfAtMost(state.messages, GIVEN_UP) : NO_LOSS
 }
 
 /**
@@ -132,7 +134,10 @@ async function estimateNewFilters(
   const isSelected = matcher(listFilters(after))
   if (isInterest) {
     const isDropped = (subject: string) => wasSelected(subject) && !isSelected(subject)
-    return atMost(losesSubjects ? await countSelected(api, stream, isDropped) : 0, NO_INTEREST)
+    return lossOfAtMost(
+      losesSubjects ? await countSelected(api, stream, isDropped) : 0,
+      NO_INTEREST,
+    )
   }
 
   // A consumer does not go back for new subjects. The work queue takes their messages as
@@ -141,7 +146,7 @@ async function estimateNewFilters(
   const {delivered} = await consumerInfo(api, name, consumer)
   if ((delivered?.stream_seq ?? 0) < state.first_seq) return NO_LOSS
   const isAdded = (subject: string) => isSelected(subject) && !wasSelected(subject)
-  return atMost(await countSelected(api, stream, isAdded), SKIPPED)
+  return lossOfAtMost(await countSelected(api, stream, isAdded), SKIPPED)
 }
 
 const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
@@ -163,14 +168,14 @@ async function estimateReset(
 ): Promise<Loss> {
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
   const countBefore = (sequence: Integer) =>
-    greatest(0, least(minus(sequence, state.first_seq), state.messages))
+    maxInteger(0, minInteger(minus(sequence, state.first_seq), state.messages))
   if (reset.sequence) {
-    return atMost(countBefore(reset.sequence), `messages before sequence ${reset.sequence}`)
+    return lossOfAtMost(countBefore(reset.sequence), `messages before sequence ${reset.sequence}`)
   }
 
   const {config: consumer, delivered} = await consumerInfo(api, reset.stream, reset.consumer)
   const canGiveUp = (consumer.max_deliver ?? -1) > 0
   return canGiveUp
-    ? atMost(countBefore(plus(delivered?.stream_seq ?? 0, 1)), 'messages that it gave up on')
+    ? lossOfAtMost(countBefore(plus(delivered?.stream_seq ?? 0, 1)), 'messages that it gave up on')
     : NO_LOSS
 }

@@ -3,7 +3,7 @@ import {shortList} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {Forecast} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'
-import {unreachable} from '../api/pages.ts'
+import {listUnreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'
 import {type ListedStream, listReachableStreams, type StreamSource} from '../api/streams.ts'
 
@@ -60,7 +60,7 @@ async function listStreams(api: JetStreamApi) {
     const listing = await api.with({timeout}).safetyCheck((api) => listReachableStreams(api))
     if (!listing) return {streams: [], gap: describeRefusal(api, 'list streams')}
 
-    const names = unreachable(listing).map(([name]) => name)
+    const names = listUnreachable(listing).map(([name]) => name)
     const gap = names.length > 0 ? `${formatNames(names)} cannot be reached` : undefined
     return {streams: listing.items, gap}
   } catch (error) {

@@ -1,5 +1,5 @@
 import type {JetStreamApi} from '../api/api.ts'
-import {addLosses, atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamInfo, StreamSource} from '../api/streams.ts'
 import {listSubjectsIfCheap} from '../read/subjects.ts'
 import {estimatePublication, type Publication} from './publication.ts'
@@ -44,9 +44,9 @@ export async function estimateCopies(
   const loss = addLosses(
     effects.map(({stream: {config}, loss}) => {
       if (config.name === target.config.name) {
-        return atMost(loss.messages, `older messages for those of ${name}`)
+        return lossOfAtMost(loss.messages, `older messages for those of ${name}`)
       }
-      const lost = atMost(loss.messages, `older messages of ${config.name}`)
+      const lost = lossOfAtMost(loss.messages, `older messages of ${config.name}`)
       return loss.messages > 0 ? {...lost, otherStreams: [config.name]} : lost
     }),
   )

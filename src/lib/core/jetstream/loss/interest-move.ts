@@ -76,7 +76,7 @@ function replacesHalf(before: Settings, move: Move): boolean {
  * @returns the warning of a possible loss, if there is one
  * @throws CliError if the loss is nearly certain
  */
-export function checkMove(title: string, info: StreamInfo, move: Move): string[] {
+export function checkInterestMove(title: string, info: StreamInfo, move: Move): string[] {
   const {'_nats.ver': version} = serverMetadata(info.config)
   const risk = version && judgeMove(info, move, version)
   if (!risk) return []

@@ -1,7 +1,13 @@
-import {half, type Integer, isInteger, least, minus, plus} from '#core/base/integers.ts'
+import {half, type Integer, isInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {atMost, exactly, type Loss, mergeLosses, whenInactive} from '../api/destructive/loss.ts'
+import {
+  type Loss,
+  lossOfAtMost,
+  lossOfExactly,
+  mergeLosses,
+  whenInactive,
+} from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
 import {sameValue} from '../config/fields.ts'
@@ -37,8 +43,8 @@ export async function estimateNewLimits(
   const hasTooMany = isExceeded(maxMessages, messages)
   const isTooLarge = isExceeded(after.max_bytes, state.bytes)
   if ((hasTooMany || isTooLarge) && (await discardsOld(api, after))) {
-    if (hasTooMany) found.push(exactly(minus(messages, maxMessages)))
-    if (isTooLarge) found.push(atMost(messages, 'older messages'))
+    if (hasTooMany) found.push(lossOfExactly(minus(messages, maxMessages)))
+    if (isTooLarge) found.push(lossOfAtMost(messages, 'older messages'))
   }
 
   // Older servers delete these later: when the next message of the subject arrives, or when they
@@ -47,19 +53,21 @@ export async function estimateNewLimits(
     const excess = await countAboveLimit(api, info, after.max_msgs_per_subject)
     const unchecked = 'how many messages each subject has: there are too many subjects'
     found.push(
-      excess === undefined ? {...atMost(messages, 'older messages'), unchecked} : exactly(excess),
+      excess === undefined
+        ? {...lossOfAtMost(messages, 'older messages'), unchecked}
+        : lossOfExactly(excess),
     )
   }
 
   if (isLower(after.max_age, config.max_age)) {
-    found.push(atMost(await countExpiring(api, info, after.max_age), 'older messages'))
+    found.push(lossOfAtMost(await countExpiring(api, info, after.max_age), 'older messages'))
   }
 
   if (after.retention === 'interest' && config.retention !== 'interest') {
     found.push(
       state.consumer_count === 0
-        ? exactly(messages)
-        : atMost(messages, 'messages without interest'),
+        ? lossOfExactly(messages)
+        : lossOfAtMost(messages, 'messages without interest'),
     )
   }
 
@@ -129,5 +137,5 @@ async function countExpiring(
     else to = middle
   }
 
-  return least(minus(from, state.first_seq), state.messages)
+  return minInteger(minus(from, state.first_seq), state.messages)
 }

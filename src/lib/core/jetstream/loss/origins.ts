@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
-import {least} from '#core/base/integers.ts'
+import {minInteger} from '#core/base/integers.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
-import {addLosses, atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamOperation} from '../api/destructive/operation.ts'
 import {formatOrigin} from '../api/domains.ts'
 import {isSystemStream} from '../api/name.ts'
@@ -121,7 +121,7 @@ async function examine(
 async function estimateAdded({origin, originApi}: CopyOrigin, source: StreamSource): Promise<Loss> {
   const name = formatOrigin(source)
   if (origin.config.retention === 'workqueue') {
-    return atMost(origin.state.messages, `messages from work queue ${name}`)
+    return lossOfAtMost(origin.state.messages, `messages from work queue ${name}`)
   }
   return estimateDead(originApi, origin, name)
 }
@@ -139,10 +139,13 @@ async function estimateRemoved(
 
   const states = [copy?.mirror ?? [], copy?.sources ?? []].flat()
   const lag = states.find((state) => isSame(state, source))?.lag ?? 0
-  return atMost(least(lag, origin.state.messages), `messages of ${name} that are not copied yet`)
+  return lossOfAtMost(
+    minInteger(lag, origin.state.messages),
+    `messages of ${name} that are not copied yet`,
+  )
 }
 
 async function estimateDead(api: JetStreamApi, origin: StreamInfo, name: string): Promise<Loss> {
   const {messages} = await estimateTemporaryConsumer(api, origin)
-  return atMost(messages, `messages of ${name} that consumers gave up on`)
+  return lossOfAtMost(messages, `messages of ${name} that consumers gave up on`)
 }

@@ -1,11 +1,18 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {compareValues, greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {
+  compareValues,
+  type Integer,
+  maxInteger,
+  minInteger,
+  minus,
+  plus,
+} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {PurgeSelection} from '../api/destructive/requests.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import {canListDeleted} from '../api/response-size.ts'
-import {isLeaderless, streamState} from '../api/stream-state.ts'
+import {isLeaderless, stateFromLeader} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {getNextMessage} from '../read/get.ts'
 import {startOfLast} from '../read/last.ts'
@@ -100,11 +107,11 @@ async function findStartByReading(
 ): Promise<Integer> {
   const findNext = async (from: Integer) => {
     const message = await getNextMessage(api, name, [], from)
-    return least(message?.seq ?? Infinity, plus(state.last_seq, 1))
+    return minInteger(message?.seq ?? Infinity, plus(state.last_seq, 1))
   }
   if (seq) return findNext(seq)
 
-  const start = await startOfLast(api, name, [], Number(keep), await streamState(api, name))
+  const start = await startOfLast(api, name, [], Number(keep), await stateFromLeader(api, name))
   return storage === 'memory' ? findNext(start) : start
 }
 
@@ -121,7 +128,7 @@ export async function countPurged(
   if (seq !== undefined) return countUntil(api, info, {subject, end: minus(seq, 1)}, reporter)
   const count =
     subject === undefined ? info.state.messages : await countMessages(api, info, subject, reporter)
-  return greatest(0, minus(count, keep))
+  return maxInteger(0, minus(count, keep))
 }
 
 /** The number of messages up to a sequence. */
@@ -131,7 +138,7 @@ async function countUntil(
   {subject, end}: {subject?: string; end: Integer},
   reporter: Reporter,
 ): Promise<Integer> {
-  const last = least(end, state.last_seq)
+  const last = minInteger(end, state.last_seq)
   if (last < state.first_seq) return 0
   if (subject === undefined && !state.num_deleted) return plus(minus(last, state.first_seq), 1)
 

@@ -14,9 +14,9 @@ import {
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
-import {atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
-import {listPeers} from '../cluster/cluster-info.ts'
+import {listFollowers} from '../cluster/cluster-info.ts'
 import {toServerHash} from '../cluster/hash.ts'
 import {listServers} from '../cluster/move/peers.ts'
 import {estimateMove} from './retention.ts'
@@ -58,7 +58,7 @@ export async function forecastRemovedReplica(
       ...ASKING,
       shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
     })
-  const isAlone = ({cluster}: StreamInfo) => listPeers(cluster).length === 0
+  const isAlone = ({cluster}: StreamInfo) => listFollowers(cluster).length === 0
   const read = () =>
     poll(ask, {...SAMPLING, until: (info) => isAlone(info) || !hasOnlyCopy(info.cluster, peer)})
 
@@ -74,7 +74,7 @@ export async function forecastRemovedReplica(
     if (hasOnlyCopy(info.cluster, peer)) {
       const {messages, consumer_count: positions} = info.state
       // A replica that is not current may still have them.
-      const loss = isAlone(info) ? {messages} : atMost(messages, 'messages')
+      const loss = isAlone(info) ? {messages} : lossOfAtMost(messages, 'messages')
       return {...describe({...loss, positions}), isOnlyCopy: true, info}
     }
 
@@ -113,11 +113,11 @@ function hasOnlyCopy(cluster: ClusterInfo | undefined, peer: string): boolean {
   // The server refuses to remove anything else.
   const isMember =
     listServers(cluster).some((name) => isPeer(name, peer)) ||
-    listPeers(cluster).some((replica) => replica.peer === peer)
+    listFollowers(cluster).some((replica) => replica.peer === peer)
   if (!cluster?.name || !isMember) return false
   if (cluster.leader && !isPeer(cluster.leader, peer)) return false
   // A follower that has crashed stays `current` for some seconds.
-  return !listPeers(cluster)
+  return !listFollowers(cluster)
     .filter(({active = 0}) => !cluster.leader || active < CONFIRM_MS * NS_PER_MS)
     .some(
       ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),

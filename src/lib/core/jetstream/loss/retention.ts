@@ -2,7 +2,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {listFilters, listReachableConsumers} from '../api/consumers.ts'
-import {atMost, type Loss, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
+import {type Loss, lossOfAtMost, mergeLosses, NO_LOSS} from '../api/destructive/loss.ts'
 import {isOnline} from '../api/offline.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {sumMessages} from '../api/subject-list.ts'
@@ -38,7 +38,7 @@ export async function estimateUnwanted(api: JetStreamApi, stream: StreamInfo): P
 
   const isWanted = matcher(filters)
   const unwanted = await countSelected(api, stream, (subject) => !isWanted(subject))
-  return unwanted > 0 ? atMost(state.messages, NO_INTEREST) : NO_LOSS
+  return unwanted > 0 ? lossOfAtMost(state.messages, NO_INTEREST) : NO_LOSS
 }
 
 /** A new replica of a consumer does not know which messages failed, and takes them as acknowledged. */
@@ -55,7 +55,7 @@ export async function estimateGivenUp(
       ({config: {max_deliver: limit = -1}, delivered}) =>
         limit > 0 && (delivered?.stream_seq ?? 0) >= state.first_seq,
     )
-  return mayHaveFailed || missing.length > 0 ? atMost(state.messages, GIVEN_UP) : NO_LOSS
+  return mayHaveFailed || missing.length > 0 ? lossOfAtMost(state.messages, GIVEN_UP) : NO_LOSS
 }
 
 /** What a stream can lose when it gets a replica on another server. */

@@ -2,7 +2,7 @@ import {covers, overlap} from '#core/message/subject.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import {isOnline} from '../api/offline.ts'
-import {unreachable} from '../api/pages.ts'
+import {listUnreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'
 import {
   listReachableStreams,
@@ -190,6 +190,6 @@ export async function readRoutes(api: JetStreamApi, names: string[] = []): Promi
     return new Routes(api, streams, [describeRefusal(api, 'list streams')])
   }
 
-  const gaps = unreachable(listing).map(([name, reason]) => `stream ${name} ${reason}`)
+  const gaps = listUnreachable(listing).map(([name, reason]) => `stream ${name} ${reason}`)
   return new Routes(api, listing.items.filter(isOnline), gaps)
 }

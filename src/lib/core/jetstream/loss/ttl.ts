@@ -1,9 +1,9 @@
 import {findTtl} from '#core/message/ttl.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {atMost, type Loss, NO_LOSS} from '../api/destructive/loss.ts'
+import {type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamInfo} from '../api/streams.ts'
 
 /** The maximum number of messages whose headers are read. */
@@ -19,8 +19,8 @@ export async function estimateOldTtls(
   {config, state}: StreamInfo,
 ): Promise<Loss> {
   if (state.messages > MAX_READ) {
-    if (config.mirror || config.sources?.length) return atMost(state.messages, OLD_TTL)
-    return {...NO_LOSS, unchecked: `whether ${number(state.messages)} messages have old TTLs`}
+    if (config.mirror || config.sources?.length) return lossOfAtMost(state.messages, OLD_TTL)
+    return {...NO_LOSS, unchecked: `whether ${formatNumber(state.messages)} messages have old TTLs`}
   }
 
   let count = 0
@@ -31,5 +31,5 @@ export async function estimateOldTtls(
   const {readSlice} = await import('../read/reader.ts')
   const slice = {stream: config.name, subjects: [], start: {sequence: 1}, end: state.last_seq}
   await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter: SILENT})
-  return atMost(count, OLD_TTL)
+  return lossOfAtMost(count, OLD_TTL)
 }

@@ -4,7 +4,7 @@ import type {Integer} from '#core/base/integers.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {getLink, type Link} from '#core/wire/link.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import type {PubAck, PublishOutcome, UnknownOutcomeError} from './outcome.ts'
 
 /** The message id, by which a stream recognizes duplicates. Servers ignore an empty one. */
@@ -67,13 +67,13 @@ export class InFlight<T extends Outgoing> {
   private maxBytes: number
   /** The oldest message that waits for an answer, and when it was last sent. */
   private head = {number: 0, sent: 0}
-  private readonly headWait: Wait
+  private readonly headWait: ResponseWait
 
   constructor(connection: NatsConnection, maxLocalBytes?: number) {
     this.link = getLink(connection)
     this.maxLocalBytes = maxLocalBytes
     this.maxBytes = this.link.sendWindowUpTo(maxLocalBytes)
-    this.headWait = new Wait(connection)
+    this.headWait = new ResponseWait(connection)
   }
 
   /** Adapts the limit to the link, which would take too long for each message. */

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, isInteger} from '#core/base/integers.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
 import {covers} from '#core/message/subject.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {ApiError, isTemporary, type JetStreamApi, readDomain, withRequest} from '../api/api.ts'
 import {getOwnDomain, resolveSubject, suggestUnreachable, withDomain} from '../api/domains.ts'
@@ -100,7 +100,7 @@ function describeTimeout(api: JetStreamApi, start: number): string {
     domain && domain !== getOwnDomain(api)
       ? ` from the domain ${domain}, which may be unreachable`
       : ''
-  return `no acknowledgement within ${waitedTime(api.timeout, start)}${from}`
+  return `no acknowledgement within ${formatWaitedTime(api.timeout, start)}${from}`
 }
 
 const KEEP_GOING = '`nats publish --keep-going` retries the failed messages, but out of order'

@@ -5,14 +5,14 @@
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {getLink} from '#core/wire/link.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
-import {isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
+import {isBucket, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
 import {countEachSubject, isFilteredHere, mayEndWithGap} from './last.ts'
 import type {ModeChoice} from './mode-choice.ts'
 import {OrderedConsumer, type OrderedReader} from './ordered.ts'
@@ -57,7 +57,7 @@ type Outcome =
   /** The plan has changed. */
   | {kind: 'again'}
   /** The consumer does not start at the last message, or the stream has none on the subjects. */
-  | {kind: 'no last'; state: SequenceRange}
+  | {kind: 'no last'; state: StreamSummary}
   /** Another consumer may succeed. */
   | {kind: 'lost'; error: unknown}
   | {kind: 'failed'; error: unknown}
@@ -229,7 +229,7 @@ export class Attempt implements OrderedReader {
    */
   private async finishFirstCheck(check: Promise<void>): Promise<void> {
     const {api, session} = this
-    await within(FIRST_CHECK_MS + getLink(api.connection).roundTrip, check)
+    await waitAtMost(FIRST_CHECK_MS + getLink(api.connection).roundTrip, check)
     check.then(() => session.checkStream(api)).catch((error) => this.end({kind: 'lost', error}))
   }
 

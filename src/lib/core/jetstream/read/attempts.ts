@@ -3,7 +3,7 @@ import {covers} from '#core/message/subject.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
-import {isBucket, type SequenceRange} from '../api/stream-state.ts'
+import {isBucket, type StreamSummary} from '../api/stream-state.ts'
 import {Attempt, isCountRight, type Plan} from './attempt.ts'
 import {isFilteredHere, searchNewestSequence} from './last.ts'
 import {ModeChoice} from './mode-choice.ts'
@@ -20,7 +20,7 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
   const isInterest = session.state?.retention === 'interest'
   const plan = createPlan(session, slice)
 
-  const startAtNewest = async (state: SequenceRange) => {
+  const startAtNewest = async (state: StreamSummary) => {
     plan.start = {sequence: await session.begin(() => searchNewestSequence(api, slice, state))}
     // The sequence means nothing in a stream that replaces this one, so that must be checked.
     session.hasBegun = true

@@ -1,5 +1,5 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
-import {compareValues, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {compareValues, type Integer, minInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY, MAX_REQUESTED_BYTES} from '#core/base/limits.ts'
 import type {Fetched, Getter} from './getter.ts'
 import {BASE64_GROWTH} from './stored-message.ts'
@@ -47,7 +47,7 @@ export async function* getBatches(
     await forEachConcurrently(unfinished, CONCURRENCY.requests, (cursor) =>
       retry(() => cursor.fill(1 / unfinished.length)),
     )
-    next = cursors.map((cursor) => cursor.next).reduce(least)
+    next = cursors.map((cursor) => cursor.next).reduce(minInteger)
 
     // Subjects can overlap.
     const taken = cursors.flatMap((cursor) => cursor.takeBefore(next))

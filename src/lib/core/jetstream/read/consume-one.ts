@@ -1,6 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
 import {parseInteger} from '#core/base/integers.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {headerBlock} from '#core/wire/internals.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {consumerInfo} from '../api/consumers.ts'
@@ -51,7 +51,7 @@ async function pullUntilReceived(api: JetStreamApi, stream: string, consumer: st
     const isLost = info?.delivered?.consumer_seq === 0 && info.num_waiting === 0
     return isLost ? pull(api, stream, consumer) : first
   }
-  return (await within(CHECK_MS, first)) ?? Promise.race([first, repeatIfLost()])
+  return (await waitAtMost(CHECK_MS, first)) ?? Promise.race([first, repeatIfLost()])
 }
 
 async function pull(

@@ -1,4 +1,4 @@
-import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
@@ -19,7 +19,7 @@ export async function findFirstUnfinished(
 ): Promise<Integer> {
   const {config, ack_floor: floor, delivered, num_ack_pending: unacknowledged = 0} = info
   if (unacknowledged === 0) return plus(delivered?.stream_seq ?? 0, 1)
-  if (floor?.stream_seq) return greatest(plus(floor.stream_seq, 1), config.opt_start_seq ?? 1)
+  if (floor?.stream_seq) return maxInteger(plus(floor.stream_seq, 1), config.opt_start_seq ?? 1)
 
   // On these servers, `created` can also be the time of a restore.
   const startsAtCreation = config.deliver_policy === 'new' || config.deliver_policy === 'last'

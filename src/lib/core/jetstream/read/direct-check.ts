@@ -2,22 +2,22 @@
 // can be behind. A message names its stream, but "not found" does not. That is therefore confirmed
 // with a neighbouring message of the stream, or with the state, which only the stream reports.
 
-import {type Integer, least, minus} from '#core/base/integers.ts'
+import {type Integer, minInteger, minus} from '#core/base/integers.ts'
 import {canListDeleted} from '../api/response-size.ts'
-import type {SequenceRange} from '../api/stream-state.ts'
+import type {StreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import type {DirectMessage} from './direct-message.ts'
-import {ignoreUnavailable, type StreamSource, sendDirect} from './get-source.ts'
+import {type GetTarget, ignoreUnavailable, sendDirect} from './get-source.ts'
 import type {MessageQuery} from './stored-message.ts'
 
 /** Checks the responses to direct gets for a stream with one replica. */
 export class DirectCheck {
-  private readonly source: StreamSource
+  private readonly source: GetTarget
   /** Concurrent checks share this request. */
   private findingNewest: Promise<Integer> | undefined
 
-  constructor(source: StreamSource) {
+  constructor(source: GetTarget) {
     this.source = source
   }
 
@@ -25,7 +25,7 @@ export class DirectCheck {
   async isCurrent(
     query: MessageQuery,
     message: DirectMessage | undefined,
-    state: SequenceRange,
+    state: StreamSummary,
   ): Promise<boolean> {
     if (message) return message.stream === this.source.stream
     if ('last_by_subj' in query) return this.hasNoneOn(query.last_by_subj)
@@ -35,13 +35,13 @@ export class DirectCheck {
     return subject ? this.hasNoneFrom(seq, subject, state) : this.hasNoneAt(seq, state)
   }
 
-  private async hasNoneAt(seq: Integer, state: SequenceRange): Promise<boolean> {
+  private async hasNoneAt(seq: Integer, state: StreamSummary): Promise<boolean> {
     const next = await this.getNeighbour({seq, next_by_subj: '>'})
     if (!next) return this.hasNoneFrom(seq, '>', state)
     return next.stream === this.source.stream && next.delivered.sequence > seq
   }
 
-  private async hasNoneFrom(seq: Integer, subject: string, state: SequenceRange): Promise<boolean> {
+  private async hasNoneFrom(seq: Integer, subject: string, state: StreamSummary): Promise<boolean> {
     // Servers find no last message on `>` if the last sequence is deleted.
     const {firstSequence, lastSequence, messages} = state
     const deleted = minus(minus(lastSequence, firstSequence), messages)
@@ -69,12 +69,12 @@ export class DirectCheck {
 }
 
 /** The newest sequence up to `last` whose message is not deleted, or 0. */
-async function findNewest({api, stream}: StreamSource, last: Integer): Promise<Integer> {
+async function findNewest({api, stream}: GetTarget, last: Integer): Promise<Integer> {
   const {state} = readStreamInfo(
     await api.request(`STREAM.INFO.${stream}`, {deleted_details: true}),
   )
   const deleted = new Set(Array.isArray(state.deleted) ? state.deleted : [])
-  let newest = least(last, state.last_seq)
+  let newest = minInteger(last, state.last_seq)
   while (deleted.has(newest)) newest = minus(newest, 1)
   return newest < state.first_seq ? 0 : newest
 }

@@ -1,6 +1,6 @@
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
-import {greatest, type Integer, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -12,8 +12,8 @@ import {getLink} from '#core/wire/link.ts'
 import type {Listener, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
-import {Wait} from '#core/wire/wait.ts'
-import {streamState} from '../api/stream-state.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
+import {stateFromLeader} from '../api/stream-state.ts'
 import {checkNextMessage} from './attempts.ts'
 import {readDirectMessage} from './direct-message.ts'
 import {Getter} from './getter.ts'
@@ -85,7 +85,7 @@ async function resolveStart(session: ReadSession, {start, subjects}: Slice): Pro
   const {api, stream, state} = session
   const getter = new Getter(session, {acceptsAnyReplica: session.isReadingWithoutLeader})
   const newest = 'last' in start ? await getNewestSequence(getter, subjects, state) : undefined
-  return {sequence: newest ?? plus((state ?? (await streamState(api, stream))).lastSequence, 1)}
+  return {sequence: newest ?? plus((state ?? (await stateFromLeader(api, stream))).lastSequence, 1)}
 }
 
 /** Resolves when the next request may be sent. */
@@ -144,7 +144,7 @@ class Batch implements Listener {
   /** Sequence of the last message. */
   private previous: Integer = 0
   private responses = 0
-  private readonly silence: Wait
+  private readonly silence: ResponseWait
   private hasNews = false
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, isSingle: boolean) {
@@ -154,7 +154,7 @@ class Batch implements Listener {
     this.isSingle = isSingle
     const {version} = session.state ?? getServerInfo(session.api.connection)
     this.countsOwn = !('lastPerSubject' in slice.start) && !serverHas(version, 'pendingExcludesOwn')
-    this.silence = new Wait(session.api.connection)
+    this.silence = new ResponseWait(session.api.connection)
   }
 
   async run(): Promise<Outcome> {
@@ -241,7 +241,7 @@ class Batch implements Listener {
 /** The request for the messages after `position`. */
 function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
   // To the server, 0 means no limit.
-  const upTo = typeof end === 'string' || end === undefined ? {} : {up_to_seq: greatest(1, end)}
+  const upTo = typeof end === 'string' || end === undefined ? {} : {up_to_seq: maxInteger(1, end)}
   const filter =
     'lastPerSubject' in start
       ? {multi_last: subjects.length > 0 ? subjects : ['>'], ...upTo}

@@ -2,7 +2,7 @@ import {half, type Integer, minus, plus, times} from '#core/base/integers.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
+import {hasNoGaps, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
 
 /** Finds the first message from a sequence on. */
 export type FindNext = (
@@ -16,7 +16,7 @@ export type FindNext = (
 export async function canSearchByTime(
   api: JetStreamApi,
   filters: string[],
-  state?: SequenceRange,
+  state?: StreamSummary,
 ): Promise<boolean> {
   if (filters.length > 1) return false
   if (!state) return jetstreamHas(api, 'searchesByTimeWithGaps')

@@ -2,22 +2,22 @@
 
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import type {SequenceRange} from '../api/stream-state.ts'
+import type {StreamSummary} from '../api/stream-state.ts'
 import {getAvailableMessage, getFromReplica, getMessage} from './get.ts'
 import type {MessageQuery} from './stored-message.ts'
 
 /** `state` is undefined if the user may not ask for it. */
-export type StreamSource = {api: JetStreamApi; stream: string; state?: SequenceRange}
+export type GetTarget = {api: JetStreamApi; stream: string; state?: StreamSummary}
 
-export const sendDirect = ({api, stream, state}: StreamSource, query: MessageQuery) =>
+export const sendDirect = ({api, stream, state}: GetTarget, query: MessageQuery) =>
   unlessRefused(api, (api) => getFromReplica(api, stream, query, state))
 
-export const askOnlyLeader = ({api, stream, state}: StreamSource, query: MessageQuery) =>
+export const askOnlyLeader = ({api, stream, state}: GetTarget, query: MessageQuery) =>
   unlessRefused(api, (api) => getMessage(api, stream, query, state))
 
 /** Asks the leader, or sends a direct get while the cluster has no meta leader. */
 export const askAvailable = (
-  {api, stream, state}: StreamSource,
+  {api, stream, state}: GetTarget,
   query: MessageQuery,
   onDirect?: () => void,
 ) => unlessRefused(api, (api) => getAvailableMessage(api, stream, query, state, onDirect))

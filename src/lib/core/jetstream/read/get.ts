@@ -2,7 +2,7 @@ import type {Integer} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary, type JetStreamApi} from '../api/api.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
-import {type SequenceRange, streamState, toSequenceRange} from '../api/stream-state.ts'
+import {type StreamSummary, stateFromLeader, toStreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {getDirect, toStored} from './direct-message.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
@@ -13,7 +13,7 @@ const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
 export function mayCloseLeaf(
   api: JetStreamApi,
   query: MessageQuery,
-  state?: SequenceRange,
+  state?: StreamSummary,
 ): boolean {
   const isSmall = 'last_by_subj' in query && OBJECT_METADATA.test(query.last_by_subj)
   return !isSmall && mayCrossLeaf(api, state)
@@ -28,7 +28,7 @@ export async function getMessage(
   api: JetStreamApi,
   stream: string,
   query: MessageQuery,
-  state?: SequenceRange,
+  state?: StreamSummary,
 ) {
   if (!mayCloseLeaf(api, query, state)) return requestMessage(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
@@ -46,7 +46,7 @@ export async function getAvailableMessage(
   api: JetStreamApi,
   stream: string,
   query: MessageQuery,
-  state?: SequenceRange,
+  state?: StreamSummary,
   onDirect?: () => void,
 ) {
   // The error is the same while the stream elects a leader, so it must come again after that.
@@ -54,7 +54,7 @@ export async function getAvailableMessage(
   const givesUp = async (subject: string) => {
     if (!subject.startsWith('STREAM.MSG.GET.')) return false
     if (isWorking) return true
-    const now = await api.ifPermitted((api) => streamState(api, stream)).catch(() => undefined)
+    const now = await api.ifPermitted((api) => stateFromLeader(api, stream)).catch(() => undefined)
     isWorking = Boolean(now?.leader && now.allowsDirect)
     return false
   }
@@ -102,7 +102,7 @@ export async function getFromReplica(
   api: JetStreamApi,
   stream: string,
   query: MessageQuery,
-  state?: SequenceRange,
+  state?: StreamSummary,
 ) {
   if (!mayCloseLeaf(api, query, state)) return getDirect(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
@@ -133,7 +133,7 @@ export async function hasMessage(
   seq: Integer,
 ): Promise<boolean> {
   const {name} = info.config
-  const range = toSequenceRange(info)
+  const range = toStreamSummary(info)
   if (
     !mayCrossLeaf(api, range) ||
     !canListDeleted(api, info.state.num_deleted ?? 0, range.lastSequence)

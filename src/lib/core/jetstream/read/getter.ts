@@ -14,9 +14,9 @@ import {type DirectMessage, storedToFrame} from './direct-message.ts'
 import {
   askAvailable,
   askOnlyLeader,
+  type GetTarget,
   ignoreUnavailable,
   isDeniedOrAbsent,
-  type StreamSource,
   sendDirect,
 } from './get-source.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
@@ -39,7 +39,7 @@ type SentGets = {
 export class Getter {
   /** Whether a response came from a replica or mirror, which can lack the newest messages. */
   mayBeBehind = false
-  private readonly source: StreamSource
+  private readonly source: GetTarget
   private readonly needsCurrent: boolean
   private readonly acceptsAnyReplica: boolean
   private readonly check: DirectCheck
@@ -52,7 +52,7 @@ export class Getter {
    * @param options.needsCurrent leave out step 3, and wait for a meta leader
    * @param options.acceptsAnyReplica begin as with --minimal-requests
    */
-  constructor(source: StreamSource, {needsCurrent = false, acceptsAnyReplica = false} = {}) {
+  constructor(source: GetTarget, {needsCurrent = false, acceptsAnyReplica = false} = {}) {
     this.acceptsAnyReplica = acceptsAnyReplica || source.api.isMinimal
     this.needsCurrent = needsCurrent
     this.source = source
@@ -137,7 +137,7 @@ function toFetched(stored: StoredMessage | undefined): Fetched | undefined {
 }
 
 /** Returns undefined if this user may not get messages in any way. */
-export async function openGetter(source: StreamSource): Promise<Getter | undefined> {
+export async function openGetter(source: GetTarget): Promise<Getter | undefined> {
   const getter = new Getter(source)
   try {
     await getter.get({seq: 1, next_by_subj: '>'})

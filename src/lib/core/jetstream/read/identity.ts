@@ -7,7 +7,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {type SequenceRange, streamState} from '../api/stream-state.ts'
+import {type StreamSummary, stateFromLeader} from '../api/stream-state.ts'
 import {Getter} from './getter.ts'
 
 /** How long a new leader may take to apply the messages that the old one has stored. */
@@ -29,13 +29,13 @@ type SeenMessage = {sequence: Integer; time: number}
  */
 export class StreamIdentity {
   /** The state at the last check. */
-  state: SequenceRange
+  state: StreamSummary
   private readonly stream: string
   /** The last message of that state, or a newer one that was read since. */
   private newest: SeenMessage
   private canGet = true
 
-  constructor(stream: string, state: SequenceRange) {
+  constructor(stream: string, state: StreamSummary) {
     this.stream = stream
     this.state = state
     this.newest = toLastMessage(state)
@@ -53,7 +53,7 @@ export class StreamIdentity {
    */
   async check(api: JetStreamApi, comparesMessages: boolean): Promise<void> {
     const {stream, newest, state: before} = this
-    const state = await poll(() => streamState(api, stream), {
+    const state = await poll(() => stateFromLeader(api, stream), {
       ...CATCH_UP,
       until: (now) =>
         now.lastSequence >= newest.sequence || now.replicas === 1 || isRecreated(before, now),
@@ -77,7 +77,7 @@ export class StreamIdentity {
   private async isReplaced(
     api: JetStreamApi,
     known: SeenMessage,
-    state: SequenceRange,
+    state: StreamSummary,
     comparesMessages: boolean,
   ) {
     const {sequence, time} = known
@@ -94,7 +94,7 @@ export class StreamIdentity {
     return isLater(stored ? Date.parse(stored.time) : state.firstTime)
   }
 
-  private async get(api: JetStreamApi, state: SequenceRange, seq: Integer) {
+  private async get(api: JetStreamApi, state: StreamSummary, seq: Integer) {
     try {
       return this.canGet
         ? await new Getter({api, stream: this.stream, state}).get({seq})
@@ -107,7 +107,7 @@ export class StreamIdentity {
   }
 }
 
-const toLastMessage = (state: SequenceRange): SeenMessage => ({
+const toLastMessage = (state: StreamSummary): SeenMessage => ({
   sequence: state.lastSequence,
   time: state.lastTime,
 })
@@ -116,5 +116,5 @@ const toLastMessage = (state: SequenceRange): SeenMessage => ({
  * Another creation time alone proves nothing: after an update and a restart, server 2.10 reports
  * the time of the restart before.
  */
-const isRecreated = (before: SequenceRange, now: SequenceRange): boolean =>
+const isRecreated = (before: StreamSummary, now: StreamSummary): boolean =>
   now.created !== before.created && Date.parse(now.created) >= before.time

@@ -1,9 +1,9 @@
-import {greatest, half, type Integer, minus, plus, times} from '#core/base/integers.ts'
+import {half, type Integer, maxInteger, minus, plus, times} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {hasWildcard, overlap} from '#core/message/subject.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {hasNoGaps, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
+import {hasNoGaps, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
 import {chooseGetter, replaceConsumer} from './method.ts'
@@ -19,7 +19,7 @@ export async function startOfLast(
   stream: string,
   subjects: string[],
   last: number,
-  state: SequenceRange,
+  state: StreamSummary,
 ): Promise<Integer> {
   if (last === 0 || (hasNoGaps(state) && subjects.length === 0)) return before(state, last)
 
@@ -44,14 +44,14 @@ export async function startOfLast(
  * Whether the last sequence may be that of a deleted message. Servers then find no last message,
  * or an earlier one.
  */
-export const mayEndWithGap = (state: SequenceRange): boolean =>
+export const mayEndWithGap = (state: StreamSummary): boolean =>
   state.messages > 0 && !hasNoGaps(state)
 
 /** The sequence of the newest message on the subjects, found with gets; undefined if there is none. */
 export async function getNewestSequence(
   getter: Getter,
   subjects: string[],
-  state: SequenceRange | undefined,
+  state: StreamSummary | undefined,
 ): Promise<Integer | undefined> {
   if (state && mayEndWithGap(state) && !(await getter.get({seq: state.lastSequence}))) {
     return walkBack(getter, subjects, 1, state)
@@ -59,14 +59,14 @@ export async function getNewestSequence(
 
   const filters = subjects.length > 0 ? subjects : ['>']
   const newest = await Promise.all(filters.map((subject) => getter.get({last_by_subj: subject})))
-  return newest.map((message) => message?.delivered.sequence ?? 0).reduce(greatest) || undefined
+  return newest.map((message) => message?.delivered.sequence ?? 0).reduce(maxInteger) || undefined
 }
 
 /** The same with consumers. Without such a message, this is the next sequence. */
 export async function searchNewestSequence(
   api: JetStreamApi,
   {stream, subjects}: Source,
-  state: SequenceRange,
+  state: StreamSummary,
 ): Promise<Integer> {
   const source = {stream, subjects}
   const isEmpty = subjects.length > 0 && (await count(api, source, 1, state)) === 0
@@ -83,7 +83,7 @@ type Source = {stream: string; subjects: string[]}
 export function isFilteredHere(
   api: JetStreamApi,
   {stream, subjects}: Source,
-  state?: SequenceRange,
+  state?: StreamSummary,
 ) {
   if (subjects.length <= 1 || !state) return false
   if (streamServerHas(api, state, 'matchesSeveralFilters')) return false
@@ -102,7 +102,7 @@ const hasOverlap = (subjects: string[]): boolean =>
   subjects.some((one, i) => subjects.slice(0, i).some((other) => overlap(one, other)))
 
 /** The number of messages from a sequence on. */
-function count(api: JetStreamApi, source: Source, sequence: Integer, state: SequenceRange) {
+function count(api: JetStreamApi, source: Source, sequence: Integer, state: StreamSummary) {
   return isFilteredHere(api, source, state)
     ? countEachSubject(api, source, {sequence})
     : countPending(api, source, {sequence})
@@ -122,8 +122,8 @@ export async function countEachSubject(
 }
 
 /** The sequence `distance` before the end, or the first one. */
-const before = ({firstSequence, lastSequence}: SequenceRange, distance: Integer) =>
-  greatest(firstSequence, minus(plus(lastSequence, 1), distance))
+const before = ({firstSequence, lastSequence}: StreamSummary, distance: Integer) =>
+  maxInteger(firstSequence, minus(plus(lastSequence, 1), distance))
 
 /**
  * `startOfLast`, using the number of pending messages of consumers that start at different
@@ -133,7 +133,7 @@ async function search(
   api: JetStreamApi,
   source: Source,
   last: number,
-  state: SequenceRange,
+  state: StreamSummary,
 ): Promise<Integer> {
   const end = plus(state.lastSequence, 1)
   // The difference does not contain messages that are stored during the search.
@@ -167,13 +167,13 @@ async function walkBack(
   getter: Getter,
   subjects: string[],
   wanted: number,
-  state: SequenceRange,
+  state: StreamSummary,
 ): Promise<Integer> {
   let missing = wanted
   let last = state.lastSequence
   for (let distance: Integer = wanted; ; distance = times(distance, 2)) {
     const first = before(state, distance)
-    const range = {subjects, first: greatest(1, first), last, stream: state}
+    const range = {subjects, first: maxInteger(1, first), last, stream: state}
     const sequences: Integer[] = []
     for await (const batch of getBatches(getter, range)) {
       sequences.push(...batch.map(({delivered}) => delivered.sequence))

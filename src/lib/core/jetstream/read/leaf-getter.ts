@@ -9,7 +9,12 @@ import {
   mayCrossLeaf,
   toLargeResponseError,
 } from '../api/response-size.ts'
-import {isBucket, type SequenceRange, streamState, toSequenceRange} from '../api/stream-state.ts'
+import {
+  isBucket,
+  type StreamSummary,
+  stateFromLeader,
+  toStreamSummary,
+} from '../api/stream-state.ts'
 import {streamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
@@ -35,7 +40,7 @@ const FEW_MESSAGES = 4
 
 /** What a command knows about a stream. */
 type Known = {
-  state?: Promise<SequenceRange | undefined>
+  state?: Promise<StreamSummary | undefined>
   needlessConsumers: number
   oneAtATime: Limiter
 }
@@ -52,11 +57,11 @@ export class LeafGetter {
   private readonly api: JetStreamApi
   private readonly stream: string
   private readonly known: Known
-  private state: SequenceRange | undefined
+  private state: StreamSummary | undefined
   /** Otherwise, messages may have been stored since. */
   private isStateNew = false
 
-  constructor(api: JetStreamApi, stream: string, state?: SequenceRange) {
+  constructor(api: JetStreamApi, stream: string, state?: StreamSummary) {
     this.api = api
     this.stream = stream
     this.state = state
@@ -96,11 +101,11 @@ export class LeafGetter {
   }
 
   /** Undefined if the user may not ask for it, or it is not imported. */
-  private async readState(): Promise<SequenceRange | undefined> {
+  private async readState(): Promise<StreamSummary | undefined> {
     const {api, stream, known} = this
     this.isStateNew = known.state === undefined
     known.state ??= api.unaborted.safetyCheck((api) =>
-      streamInfo(api, stream).then(toSequenceRange),
+      streamInfo(api, stream).then(toStreamSummary),
     )
     try {
       return await known.state
@@ -234,7 +239,7 @@ export class LeafGetter {
 
   private async isLeaderless(): Promise<boolean> {
     try {
-      await streamState(this.api.asOptional, this.stream)
+      await stateFromLeader(this.api.asOptional, this.stream)
       return false
     } catch (error) {
       return isTemporary(error) || describeError(error).exitCode === ExitCode.Timeout

@@ -3,8 +3,8 @@ import {getSeries, serverHas} from '#core/base/server-versions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
-import {currentState, isBucket, type SequenceRange, streamServerHas} from '../api/stream-state.ts'
-import type {StreamSource} from './get-source.ts'
+import {currentState, isBucket, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
+import type {GetTarget} from './get-source.ts'
 import {type Getter, openGetter} from './getter.ts'
 import type {Slice} from './slice.ts'
 import {allowsNoConsumer} from './temporary.ts'
@@ -13,13 +13,13 @@ import {allowsNoConsumer} from './temporary.ts'
 export const stateIfPermitted = (
   api: JetStreamApi,
   stream: string,
-): Promise<SequenceRange | undefined> => api.ifPermitted((api) => currentState(api, stream))
+): Promise<StreamSummary | undefined> => api.ifPermitted((api) => currentState(api, stream))
 
 /** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
 type Method = {getter?: Getter; untilDrained?: boolean}
 
 export async function chooseMethod(
-  source: StreamSource,
+  source: GetTarget,
   {end, retention: given}: Slice,
   reporter: Reporter,
 ): Promise<Method> {
@@ -50,7 +50,7 @@ export async function chooseMethod(
  * @throws CliError (4) if the user may not get messages, and a consumer would delete dead ones
  */
 export async function chooseGetter(
-  source: StreamSource,
+  source: GetTarget,
   retention: string,
   reporter: Reporter,
 ): Promise<Getter | undefined> {
@@ -94,7 +94,7 @@ export async function chooseGetter(
  * @param error why the consumer failed
  * @throws that error, if it has another cause or the user may not get messages either
  */
-export async function replaceConsumer(source: StreamSource, error: unknown): Promise<Getter> {
+export async function replaceConsumer(source: GetTarget, error: unknown): Promise<Getter> {
   const isRefused = allowsNoConsumer(error) || source.api.isDeniedOrNotImported(error)
   const getter = isRefused ? await openGetter(source) : undefined
   if (!getter) throw error
@@ -109,7 +109,7 @@ export async function replaceConsumer(source: StreamSource, error: unknown): Pro
  */
 export async function keepsDeadMessages(
   api: JetStreamApi,
-  state?: SequenceRange,
+  state?: StreamSummary,
 ): Promise<boolean> {
   if (state && streamServerHas(api, state, 'keepsDeadMessages')) return true
 

@@ -1,4 +1,4 @@
-import {greatest, plus} from '#core/base/integers.ts'
+import {maxInteger, plus} from '#core/base/integers.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {currentEnd} from '../api/stream-state.ts'
@@ -72,7 +72,7 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
   await read({lastPerSubject: true}, end)
   for (let round = 0; ; round++) {
     const {position} = session
-    const sequence = plus(greatest(position, end === 'pending' ? 0 : end), 1)
+    const sequence = plus(maxInteger(position, end === 'pending' ? 0 : end), 1)
     await Promise.all([session.retry(() => session.checkStream()), session.removeConsumers()])
     end = getEnd()
     if (getLastSequence(end) < sequence) return true

@@ -7,7 +7,7 @@ import {
 } from '@nats-io/nats-core'
 import {CliError} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {expectRefusal} from '#core/wire/connection.ts'
 import {inboxPrefix, isConnected} from '#core/wire/internals.ts'
@@ -15,7 +15,7 @@ import {getLink, type Link} from '#core/wire/link.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
-import {Wait} from '#core/wire/wait.ts'
+import {ResponseWait} from '#core/wire/wait.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {INTEREST} from '../api/interest.ts'
 import {Delivery} from './protocol/delivery.ts'
@@ -118,7 +118,7 @@ export class OrderedConsumer {
 
   /** Number of heartbeat intervals since the last response. */
   private silent = 0
-  private readonly silence: Wait
+  private readonly silence: ResponseWait
   /** Number of heartbeats since the last message, while the consumer has more. */
   private stalled = 0
 
@@ -139,7 +139,7 @@ export class OrderedConsumer {
     const {connection} = api
     this.link = getLink(connection)
     this.limitsBytes = allowsByteLimit(deliverPolicy(options.start))
-    this.silence = new Wait(connection)
+    this.silence = new ResponseWait(connection)
     this.inbox = createInbox(inboxPrefix(connection))
 
     // Each request has its own reply subject.
@@ -211,13 +211,13 @@ export class OrderedConsumer {
     if (!isConnected(api.connection)) return false
 
     // The response to the creation may be late, or lost.
-    const response = await within(RELEASE_MS, Promise.allSettled([created]))
+    const response = await waitAtMost(RELEASE_MS, Promise.allSettled([created]))
     const [outcome] = response ?? []
     if (outcome?.status === 'rejected' && isAnswer(outcome.reason)) return true
     const {stream} = outcome?.status === 'fulfilled' ? outcome.value : options
     // Its messages that are still on their way are no reason to wait.
     const limit = REMOVE_MS + this.link.roundTrip
-    return (await within(limit, removeConsumer(api, stream, name))) === true
+    return (await waitAtMost(limit, removeConsumer(api, stream, name))) === true
   }
 
   /**

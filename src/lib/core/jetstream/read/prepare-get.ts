@@ -1,6 +1,6 @@
-import {type Integer, plus, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {toSequenceRange} from '../api/stream-state.ts'
+import {toStreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
 import {mayCloseLeaf} from './get.ts'
 import {askAvailable, isDeniedOrAbsent, sendDirect} from './get-source.ts'
@@ -31,7 +31,7 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   leader?.catch(() => {})
 
   const info = await reading
-  const state = info && toSequenceRange(info)
+  const state = info && toStreamSummary(info)
 
   const get = async () => {
     // Without a leader, a replica can respond with its own state.
@@ -53,5 +53,5 @@ export const infoWithSubject = async (api: JetStreamApi, stream: string, subject
 
 export const countSubject = ({state}: StreamInfo): Integer =>
   Object.values(state.subjects ?? {})
-    .map(readInteger)
+    .map(integerOrZero)
     .reduce(plus, 0)

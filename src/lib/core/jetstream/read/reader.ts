@@ -1,4 +1,4 @@
-import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -69,7 +69,7 @@ export async function readInSession(
   const {start} = slice
   const last = state?.lastSequence
   const skipTo = (sequence: Integer) => {
-    session.position = greatest(session.position, sequence)
+    session.position = maxInteger(session.position, sequence)
   }
 
   if ('sequence' in start) skipTo(minus(start.sequence, 1))

@@ -11,7 +11,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {ELECTION_MS, isNotFound, type JetStreamApi} from '../api/api.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
 import {LargeResponseError} from '../api/response-size.ts'
-import {isLeaderlessState, NoLeaderError, type SequenceRange} from '../api/stream-state.ts'
+import {isLeaderlessState, NoLeaderError, type StreamSummary} from '../api/stream-state.ts'
 import {StreamIdentity, StreamReplacedError} from './identity.ts'
 import {stateIfPermitted} from './method.ts'
 import type {OrderedConsumer} from './ordered.ts'
@@ -106,7 +106,7 @@ export class ReadSession {
   }
 
   /** The state at the last check; undefined if the user may not ask for it. */
-  get state(): SequenceRange | undefined {
+  get state(): StreamSummary | undefined {
     return this.identity?.state
   }
 

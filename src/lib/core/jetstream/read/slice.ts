@@ -1,8 +1,8 @@
-import {greatest, type Integer, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, plus} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
-import {isAfterLast, type SequenceRange, streamState} from '../api/stream-state.ts'
-import type {StreamSource} from './get-source.ts'
+import {isAfterLast, type StreamSummary, stateFromLeader} from '../api/stream-state.ts'
+import type {GetTarget} from './get-source.ts'
 import {Getter} from './getter.ts'
 import type {Start} from './position.ts'
 
@@ -24,7 +24,7 @@ export type Slice = {
   /** Ends with the last message stored before this time, in milliseconds since the epoch. */
   until?: number
   /** The state from which the start and the end were worked out. This also saves a request. */
-  state?: SequenceRange
+  state?: StreamSummary
   /** For benchmarks: with the retention policy, the stream is neither looked up nor checked. */
   retention?: string
 }
@@ -52,7 +52,7 @@ export const getLastSequence = (end: Slice['end']): Integer =>
  * @throws a refusal if this user can only ask a replica that may be behind
  */
 export async function reachedEnd(
-  {api, stream, state}: StreamSource,
+  {api, stream, state}: GetTarget,
   slice: Slice,
   position: Integer,
 ): Promise<boolean> {
@@ -60,13 +60,13 @@ export async function reachedEnd(
   const getter = new Getter({api, stream, state}, {needsCurrent: true})
   const subjects = slice.subjects.length > 0 ? slice.subjects : ['>']
   if (position === 0 && 'time' in start) {
-    if (isAfterLast(start.time, await streamState(api, stream))) return true
+    if (isAfterLast(start.time, await stateFromLeader(api, stream))) return true
     const newest = await Promise.all(subjects.map((subject) => getter.get({last_by_subj: subject})))
     return newest.every((message) => !message || message.delivered.time < start.time)
   }
 
   const seq =
-    position > 0 ? plus(position, 1) : greatest(1, 'sequence' in start ? start.sequence : 1)
+    position > 0 ? plus(position, 1) : maxInteger(1, 'sequence' in start ? start.sequence : 1)
   const next = await Promise.all(
     subjects.map((subject) => getter.get({seq, next_by_subj: subject})),
   )

@@ -3,12 +3,12 @@ import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
-import {toSequenceRange, waitForLeader} from '../api/stream-state.ts'
+import {toStreamSummary, waitForLeader} from '../api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {
-  type ListedStream,
   requestAllSubjects,
   requestSubjects,
+  type StreamNameOrInfo,
   type Subject,
   sumMessages,
 } from '../api/subject-list.ts'
@@ -26,7 +26,7 @@ const MAX_READ = {messages: 1_000_000, bytes: 1024 ** 3}
 /** The same for work queues and interest streams, which need a request for each message. */
 const MAX_FETCHED = {messages: 100_000, bytes: 64 * 1024 ** 2}
 
-const isLocal = (api: JetStreamApi, info: StreamInfo) => !mayCrossLeaf(api, toSequenceRange(info))
+const isLocal = (api: JetStreamApi, info: StreamInfo) => !mayCrossLeaf(api, toStreamSummary(info))
 
 /** For checks. Returns undefined if counting would cost too much, or is not permitted. */
 export async function listSubjectsIfCheap(
@@ -45,7 +45,7 @@ export async function listSubjectsIfCheap(
 /** The server's list; undefined if it may disconnect a leaf node. */
 export async function listSubjectsIfSafe(
   api: JetStreamApi,
-  stream: ListedStream,
+  stream: StreamNameOrInfo,
   filter: string,
 ): Promise<Subject[] | undefined> {
   const info = await toInfo(api, stream)
@@ -60,7 +60,7 @@ export async function listSubjectsIfSafe(
  */
 export async function listSubjects(
   api: JetStreamApi,
-  stream: ListedStream,
+  stream: StreamNameOrInfo,
   filter = '>',
 ): Promise<Subject[]> {
   const info = await waitForLeader(api, await toInfo(api, stream))
@@ -71,7 +71,7 @@ export async function listSubjects(
   return read ?? requestAllSubjects(api, info, filter)
 }
 
-const toInfo = async (api: JetStreamApi, stream: ListedStream): Promise<StreamInfo> =>
+const toInfo = async (api: JetStreamApi, stream: StreamNameOrInfo): Promise<StreamInfo> =>
   typeof stream === 'string' ? streamInfo(api, stream) : stream
 
 /**
@@ -80,7 +80,7 @@ const toInfo = async (api: JetStreamApi, stream: ListedStream): Promise<StreamIn
  */
 export async function countMessages(
   api: JetStreamApi,
-  stream: ListedStream,
+  stream: StreamNameOrInfo,
   filter: string,
   reporter: Reporter,
 ): Promise<Integer> {
@@ -126,7 +126,7 @@ export async function countSubjectsInHeaders(
   start: Start = {sequence: 1},
 ): Promise<Subject[] | undefined> {
   const {name: stream, retention} = info.config
-  const state = toSequenceRange(info)
+  const state = toStreamSummary(info)
   // Without gets, the reader would use a consumer, which can delete messages of these streams.
   if (retention !== 'limits' && !(await openGetter({api, stream, state}))) return undefined
 

@@ -1,6 +1,6 @@
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {isDenied} from '#core/base/errors.ts'
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {ApiError, hasErrorCode, type JetStreamApi} from '../api/api.ts'
 import {Announcement} from '../api/destructive/announcement.ts'
@@ -131,8 +131,8 @@ async function requestConsumer(
   return {
     name,
     stream: nameForSubjects(api, stream, info.stream_name),
-    pending: Number(readInteger(info.num_pending)),
-    after: readInteger(info.delivered?.stream_seq),
+    pending: Number(integerOrZero(info.num_pending)),
+    after: integerOrZero(info.delivered?.stream_seq),
     isUnused: !info.delivered?.consumer_seq,
     bound: info.push_bound === true,
     maxBatch: Number(info.config.max_batch || Infinity),

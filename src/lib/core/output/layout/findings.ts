@@ -1,4 +1,4 @@
-import {counted, number} from '../human.ts'
+import {counted, formatNumber} from '../human.ts'
 import {paragraph} from '../paragraph.ts'
 import {join, styled, styles, type Text} from '../sanitize.ts'
 
@@ -115,7 +115,7 @@ export async function renderFindings(
   if (isWell) return join([...parts, styled`${green('All is well')}: ${scope}`], '\n')
 
   // A cause counts once, with all that follows from it.
-  const criticalCount = number(critical.length + (cause ? 1 : 0))
+  const criticalCount = formatNumber(critical.length + (cause ? 1 : 0))
   const sum = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
   return join([...parts, isComplete ? sum : `${sum}; the rest was not checked`], '\n')
 }
@@ -147,7 +147,7 @@ function describeFirst(findings: Finding[], checks: {[name: string]: CheckText})
 function renderUnchecked(unchecked: string[]): Text {
   const lines = unchecked.slice(0, MAX_UNCHECKED_SHOWN)
   const more = unchecked.length - lines.length
-  if (more > 0) lines.push(`and ${number(more)} more`)
+  if (more > 0) lines.push(`and ${formatNumber(more)} more`)
   return join(['NOT CHECKED', ...lines.map(renderLine), ''], '\n')
 }
 
@@ -181,7 +181,7 @@ function formatLines(findings: Note[], advice?: string): string[] {
   if (next) {
     const last = items.at(-1)?.command
     items.push({
-      text: `and ${number(findings.length - MAX_SHOWN)} more`,
+      text: `and ${formatNumber(findings.length - MAX_SHOWN)} more`,
       command: next.command === last ? last : undefined,
       ways: [],
     })

@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 
 /** A list or text with several lines is shown below its label; rows with undefined are omitted. */
 export type Row = [label: string, value: string | number | boolean | string[] | undefined]
@@ -22,7 +22,7 @@ export function renderRecord(headline: string, sections: Section[]): string {
     return rows.length > 0 || isHeading ? [{...section, rows}] : []
   })
 
-  const width = largest(
+  const width = maxOfList(
     kept.flatMap(({rows}) => rows.map((row) => row?.[0].length ?? 0)),
     0,
   )

@@ -1,4 +1,4 @@
-import {largest, smallest} from '#core/base/integers.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {pad, textWidth} from '../layout/width.ts'
 import {perScreen, type Span} from '../sanitize.ts'
 
@@ -22,7 +22,7 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
     ...Array(Math.max(0, points - values.length)).fill(0),
     ...values.slice(-points),
   ] as number[]
-  const top = niceTop(largest(series))
+  const top = niceTop(maxOfList(series))
   const rows = Math.max(2, height - 2)
   const level = series.map((value) => Math.round((value / top) * rows))
 
@@ -90,10 +90,10 @@ export type Bar = {name: string; value: number; text: string}
 export const renderLogBars = (bars: Bar[], format: (value: number) => string): Span =>
   perScreen(({columns}) => {
     const values = bars.map(({value}) => value).filter((value) => value > 0)
-    const from = Math.floor(Math.log10(smallest(values)) - 1e-9)
-    const to = Math.max(from + 1, Math.ceil(Math.log10(largest(values)) - 1e-9))
-    const name = largest(bars.map((bar) => textWidth(bar.name)))
-    const text = largest(bars.map((bar) => textWidth(bar.text)))
+    const from = Math.floor(Math.log10(minOfList(values)) - 1e-9)
+    const to = Math.max(from + 1, Math.ceil(Math.log10(maxOfList(values)) - 1e-9))
+    const name = maxOfList(bars.map((bar) => textWidth(bar.name)))
+    const text = maxOfList(bars.map((bar) => textWidth(bar.text)))
     const indent = 2 + name + 2 + text + 2
     const width = Math.max(
       8,

@@ -1,5 +1,5 @@
-import {largest} from '#core/base/integers.ts'
-import {counted, duration, goDuration, bytes as humanBytes, number} from '../human.ts'
+import {maxOfList} from '#core/base/integers.ts'
+import {counted, duration, formatNumber, goDuration, bytes as humanBytes} from '../human.ts'
 import {type Styles, styled, styles} from '../sanitize.ts'
 import {clearProgress, showProgress} from '../stdout.ts'
 import {isErrorTerminal, screen} from '../terminal.ts'
@@ -52,7 +52,7 @@ export class Progress {
   }
 
   private amount(value: number): string {
-    return this.unit === 'bytes' ? humanBytes(value) : number(value)
+    return this.unit === 'bytes' ? humanBytes(value) : formatNumber(value)
   }
 
   bar(): string {
@@ -79,7 +79,7 @@ const LEVELS = '▁▂▃▄▅▆▇█'
 
 /** Draws each value as a bar of 1/8 to 8/8, relative to the largest. */
 export function sparkline(values: number[]): string {
-  const top = Math.max(1e-9, largest(values))
+  const top = Math.max(1e-9, maxOfList(values))
   return values.map((value) => LEVELS[Math.min(7, Math.floor((8 * value) / top))]).join('')
 }
 
@@ -158,7 +158,7 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
         .padStart(3)}%`
     : counted(done, 'message')
 
-  const rate = `${number(Math.round(now))} msgs/s`.padStart(16)
+  const rate = `${formatNumber(Math.round(now))} msgs/s`.padStart(16)
   const end = isBounded ? formatTimeLeft(left) : `  ${passed}`
 
   const plot = sparkline(speeds.slice(-MAX_VALUES))

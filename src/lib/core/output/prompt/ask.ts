@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {number} from '../human.ts'
+import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
 import {writeError} from '../stdout.ts'
 import type {PromptOutput} from './prompt-output.ts'
@@ -158,7 +158,7 @@ export async function pickName(
     const pageSize = Math.max(1, (context.output.rows || 24) - ROWS_BESIDE_LIST)
     const keysHelpTip = () => {
       const hidden = matches.length - pageSize
-      const more = hidden > 0 ? `${number(hidden)} more • ` : ''
+      const more = hidden > 0 ? `${formatNumber(hidden)} more • ` : ''
       return `${more}type to filter • ↑↓ navigate • ⏎ select`
     }
     const theme = {style: {keysHelpTip}}

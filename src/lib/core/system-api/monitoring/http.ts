@@ -4,7 +4,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {setDeadline} from '#core/base/timer.ts'
 import {explainInvalidCertificate} from '#core/connection/tls/invalid-certificate.ts'
 import {type OpenTls, withTlsOptions} from '#core/connection/tls/tls.ts'
-import {bytes, waitedTime} from '#core/output/human.ts'
+import {bytes, formatWaitedTime} from '#core/output/human.ts'
 import {withoutInsecureVariable} from '#core/wire/insecure-variable.ts'
 import {isIpAddress, type TlsOptions} from '#core/wire/server.ts'
 
@@ -46,7 +46,7 @@ export async function getPage(
   } catch (error) {
     if (error instanceof AddressError) throw error
     if (late.signal.aborted) {
-      throw new AddressError(`it did not answer within ${waitedTime(timeout, started)}`, {
+      throw new AddressError(`it did not answer within ${formatWaitedTime(timeout, started)}`, {
         exitCode: ExitCode.Timeout,
       })
     }

@@ -1,15 +1,15 @@
 import {allInOrder} from '#core/base/concurrent.ts'
 import {isObject, type Json, toJson} from '#core/base/json.ts'
-import type {Answer, ServerInfo} from '../answer.ts'
+import type {ServerInfo, ServerResponse} from '../answer.ts'
 import {toStatistics} from '../archived-answers.ts'
-import {conform, texts} from '../conform.ts'
+import {fitToModel, textFields} from '../conform.ts'
 import {type PageOptions, planNextPage} from '../paging.ts'
-import type {EndpointKind, Question} from '../servers.ts'
+import type {EndpointKind, ServerQuestion} from '../servers.ts'
 import {AddressError, type HttpOptions} from './http.ts'
 import {type Page, readPage} from './pages.ts'
 
 const VARIABLES = {
-  ...texts('server_name', 'server_id', 'host', 'version', 'now'),
+  ...textFields('server_name', 'server_id', 'host', 'version', 'now'),
   cluster: {name: ''},
   gateway: {name: ''},
   jetstream: {config: {domain: ''}},
@@ -48,7 +48,7 @@ export class MonitoringPort {
    *
    * @throws AddressError
    */
-  async *ask(question: Question): AsyncIterable<Answer> {
+  async *ask(question: ServerQuestion): AsyncIterable<ServerResponse> {
     const {kind, options = {}} = question
     if (kind === 'VARZ') {
       yield this.toAnswer(this.variables)
@@ -78,7 +78,7 @@ export class MonitoringPort {
   /** @throws AddressError */
   readLinks(): Promise<Links> {
     const {data: variables} = this.variables
-    const {gateway} = conform(variables, VARIABLES)
+    const {gateway} = fitToModel(variables, VARIABLES)
     const readIf = async (isUsed: unknown, kind: EndpointKind) =>
       isUsed ? (await this.read(kind, {})).data : {}
 
@@ -98,8 +98,8 @@ export class MonitoringPort {
     return page
   }
 
-  private toAnswer({data, rtt}: Page): Answer {
-    const server = {...this.server, time: conform(data.now, this.server.time)}
+  private toAnswer({data, rtt}: Page): ServerResponse {
+    const server = {...this.server, time: fitToModel(data.now, this.server.time)}
     return {
       server,
       data,
@@ -121,7 +121,7 @@ const withoutEmpty = ({cluster, domain, tags, ...server}: ServerInfo) => ({
 })
 
 function toServerInfo(data: Json): ServerInfo {
-  const variables = conform(data, VARIABLES)
+  const variables = fitToModel(data, VARIABLES)
   const {metadata, feature_flags} = data as Partial<ServerInfo>
   return {
     name: variables.server_name,

@@ -5,13 +5,13 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {openTls} from '#core/connection/tls/tls.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import type {Answer, AnswerFault, ServerInfo} from '../answer.ts'
+import type {AnswerFault, ServerInfo, ServerResponse} from '../answer.ts'
 import {
   describeFaults,
   describeSelection,
   isSelected,
-  type Question,
   type RequestOutcome,
+  type ServerQuestion,
   type Servers,
   withAccountId,
 } from '../servers.ts'
@@ -46,7 +46,10 @@ export class MonitoredServers implements Servers {
     return new MonitoredServers(addresses, {timeout: settings.timeout.value, tls})
   }
 
-  async ask(given: Question, read: (answer: Answer) => void): Promise<RequestOutcome> {
+  async ask(
+    given: ServerQuestion,
+    read: (answer: ServerResponse) => void,
+  ): Promise<RequestOutcome> {
     // `toPath` throws if monitoring ports have no such page, so no port is contacted in vain.
     if (given.kind !== 'STATSZ') toPath(given.kind, given.options)
 
@@ -66,8 +69,8 @@ type Failure = AnswerFault & {exitCode: number}
 class Round {
   /** Servers that have answered /varz, selected or not, by id. */
   readonly identified = new Map<string, {server: ServerInfo; address: URL}>()
-  private readonly question: Question
-  private readonly read: (answer: Answer) => void
+  private readonly question: ServerQuestion
+  private readonly read: (answer: ServerResponse) => void
   private readonly http: HttpOptions
   private readonly over = new AbortController()
   /** The request ends when so many servers have answered. */
@@ -81,8 +84,8 @@ class Round {
   private readonly failed: Failure[] = []
 
   constructor(
-    question: Question,
-    read: (answer: Answer) => void,
+    question: ServerQuestion,
+    read: (answer: ServerResponse) => void,
     http: Omit<HttpOptions, 'signal'>,
   ) {
     this.question = question

@@ -1,6 +1,6 @@
 import {counted} from '#core/output/human.ts'
 import type {ServerInfo} from '../answer.ts'
-import {conform, conformEach} from '../conform.ts'
+import {fitEachToModel, fitToModel} from '../conform.ts'
 import type {Links} from './port.ts'
 
 const VARIABLES = {jetstream: {meta: {leader: '', replicas: [{name: ''}]}}}
@@ -16,7 +16,7 @@ const GATEWAY = {connection: {name: ''}}
 export function findUnchecked(links: Links[], answered: ServerInfo[], cluster?: string): string[] {
   const known = new Set(['', ...answered.flatMap(({id, name}) => [id, name])])
   const routes = links
-    .flatMap(({routes}) => conform(routes.routes, ROUTES))
+    .flatMap(({routes}) => fitToModel(routes.routes, ROUTES))
     .filter(({remote_id: id}) => !known.has(id))
 
   // The meta group may span several clusters.
@@ -37,13 +37,13 @@ export function findUnchecked(links: Links[], answered: ServerInfo[], cluster?: 
 }
 
 function listMetaMembers({variables}: Links): string[] {
-  const {leader, replicas} = conform(variables, VARIABLES).jetstream.meta
+  const {leader, replicas} = fitToModel(variables, VARIABLES).jetstream.meta
   return [leader, ...replicas.map(({name}) => name)]
 }
 
 function listGateways({gateways}: Links): {name: string; id: string}[] {
-  const outbound = Object.entries(conformEach(gateways.outbound_gateways, GATEWAY))
-  const inbound = Object.entries(conformEach(gateways.inbound_gateways, [GATEWAY]))
+  const outbound = Object.entries(fitEachToModel(gateways.outbound_gateways, GATEWAY))
+  const inbound = Object.entries(fitEachToModel(gateways.inbound_gateways, [GATEWAY]))
   return [...outbound, ...inbound].flatMap(([name, remotes]) =>
     [remotes].flat().map(({connection}) => ({name, id: connection.name})),
   )

@@ -5,12 +5,12 @@ import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '#core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '#core/jetstream/config/exclusions.ts'
-import {differences, type Fields, isZero} from '#core/jetstream/config/fields.ts'
+import {type Fields, isZero, listDifferences} from '#core/jetstream/config/fields.ts'
 import {ownMetadata, SET, serverMetadata} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownFields} from '#core/jetstream/config/newer.ts'
 import {
   changeStream,
-  defaultWindow,
+  defaultDuplicateWindow,
   deriveStream,
   getsFirstWindow,
 } from '#core/jetstream/config/stream-fields.ts'
@@ -68,7 +68,7 @@ function changedStream(
   // The default of the server is to detect no duplicates.
   const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
   if (isOpen && ('duplicate_window' in changes || getsFirstWindow(config, before))) {
-    config.duplicate_window = defaultWindow(config)
+    config.duplicate_window = defaultDuplicateWindow(config)
   }
 
   return deriveStream(config, before)
@@ -80,7 +80,7 @@ function changedStream(
  */
 function withEqual(before: Json, config: Json, fields: Fields): Json {
   const known = (one: Json) => withoutUnknownFields(one, fields)
-  const differing = differences(known(before), known(config), fields).map(
+  const differing = listDifferences(known(before), known(config), fields).map(
     ({field}) => field.split('.', 1)[0],
   )
   const kept = Object.entries(before).filter(([name]) => !differing.includes(name))

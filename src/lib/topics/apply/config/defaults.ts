@@ -2,7 +2,7 @@ import type {Json} from '#core/base/json.ts'
 import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '#core/jetstream/config/fields.ts'
-import {newStream, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {newConsumer} from '#topics/consumer/config/build.ts'
 import {newKvConfig} from '#topics/kv/config.ts'
 import {newObjectConfig} from '#topics/object/config.ts'
@@ -38,7 +38,7 @@ export function newConfig(
     return config
   }
 
-  return isValid && store !== undefined ? newObjectConfig(store, {}) : newStream(stream)
+  return isValid && store !== undefined ? newObjectConfig(store, {}) : defaultStreamConfig(stream)
 }
 
 /**

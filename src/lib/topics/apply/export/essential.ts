@@ -1,7 +1,7 @@
 import {isObject, type Json} from '#core/base/json.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
-import {differences, isZero, sameValue, unsetValue} from '#core/jetstream/config/fields.ts'
+import {isZero, listDifferences, sameValue, unsetValue} from '#core/jetstream/config/fields.ts'
 import {ownMetadata, SET} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownSettings} from '#core/jetstream/config/newer.ts'
 import {emptyValue} from '#core/jetstream/config/yaml.ts'
@@ -44,7 +44,7 @@ export function essential(asset: Asset, config: Json, options: Options = {}): Js
   const given = Object.fromEntries(needed.map((name) => [name, present(name)]))
 
   // The defaults of some fields depend on others.
-  for (const {field} of differences(
+  for (const {field} of listDifferences(
     configure(asset, undefined, {...implied, ...given}, stream),
     whole,
     fields,
@@ -68,7 +68,7 @@ export function essential(asset: Asset, config: Json, options: Options = {}): Js
 export function describeUnknown({config, consumers}: StoredAsset): string[] {
   const describe = (asset: Asset, whole: Json) => {
     const known = withoutUnknownSettings(whole, getAssetFields(asset))
-    const names = differences(whole, known)
+    const names = listDifferences(whole, known)
       .map(({field}) => field)
       .join(', ')
     if (!names) return []

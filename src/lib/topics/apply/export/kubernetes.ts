@@ -4,7 +4,7 @@ import {formatNanoseconds, GO_UNITS} from '#core/base/units.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {type FieldKind, type Fields, isZero} from '#core/jetstream/config/fields.ts'
-import {newStream} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {
@@ -67,7 +67,7 @@ export function toManifests(
 
     const described = [
       describeBucket(config, names) ??
-        describe('Stream', {stream}, config, {name, fresh: newStream(stream)}),
+        describe('Stream', {stream}, config, {name, fresh: defaultStreamConfig(stream)}),
       ...consumers.map((one) =>
         describe('Consumer', {stream, consumer: one.name}, one.config, {
           name: inner.get(one.name)!,

@@ -12,7 +12,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {isConsumerOfCopy, isMqttStream} from '#core/jetstream/api/name.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {listAtLeast} from '#core/jetstream/bucket/named-streams.ts'
@@ -59,10 +59,10 @@ export async function readStored(
 
   const isChosen = (stream: string) =>
     names.length > 0 ? forms(stream).some((form) => names.includes(form)) : !isMqttStream(stream)
-  const lost = unreachable(listing).filter(([stream]) => isChosen(stream))
+  const lost = listUnreachable(listing).filter(([stream]) => isChosen(stream))
   const all = [
     ...listing.items.map(({config}) => config.name),
-    ...unreachable(listing).map(([stream]) => stream),
+    ...listUnreachable(listing).map(([stream]) => stream),
   ]
   const known = new Set(all.flatMap(forms))
   const unknown = names.find((name) => !known.has(name))

@@ -1,12 +1,12 @@
 import {isDeepStrictEqual} from 'node:util'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
-import {greatest, type Integer, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {ApiError, ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerConfig, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {deleteConsumer, deleteStream} from '#core/jetstream/api/destructive/requests.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {
   type StreamConfig,
@@ -115,7 +115,7 @@ async function collectConsumers(
   changes: ConsumerChange[],
 ): Promise<Pair[]> {
   const listing = await listReachableConsumers(api, stream)
-  const [missing] = unreachable(listing)
+  const [missing] = listUnreachable(listing)
   if (missing) throw new CliError(`not deleted, because its consumer ${missing.join(' ')}`)
 
   const changed = changes.find(({consumer, before}) => {
@@ -151,7 +151,8 @@ async function createOrFind(
   next: Integer,
   announcement: Announcement,
 ): Promise<void> {
-  const first = next > 1 && !config.mirror ? {first_seq: greatest(next, config.first_seq ?? 0)} : {}
+  const first =
+    next > 1 && !config.mirror ? {first_seq: maxInteger(next, config.first_seq ?? 0)} : {}
   const initial = {...config, ...first, sealed: false}
   const deadline = createDeadline(api)
   const create = () => createStream(api, {config: initial}, announcement)

@@ -1,5 +1,5 @@
 import {CliError, describeError} from '#core/base/errors.ts'
-import {greatest, minus} from '#core/base/integers.ts'
+import {maxInteger, minus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -73,7 +73,7 @@ export function toRehearsed(before: StreamConfig, after: StreamConfig): StreamCo
 
 const shrink = (config: StreamConfig, before: StreamConfig): StreamConfig => ({
   ...config,
-  max_bytes: greatest(minus(config.max_bytes!, before.max_bytes!), 1),
+  max_bytes: maxInteger(minus(config.max_bytes!, before.max_bytes!), 1),
 })
 
 const sharesSpace = (before: StreamConfig, after: StreamConfig): boolean =>

@@ -1,4 +1,4 @@
-import {least} from '#core/base/integers.ts'
+import {minInteger} from '#core/base/integers.ts'
 import {DEFAULT_MAX_BYTES} from '#core/jetstream/api/account-limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
@@ -44,7 +44,7 @@ export async function completeStreams(
     // would always find a change.
     const own = before?.max_bytes ?? 0
     if (own > 0 && chosen.max_bytes && (isUnlimited || chosen.max_bytes < DEFAULT_MAX_BYTES)) {
-      chosen.max_bytes = isUnlimited ? own : least(own, DEFAULT_MAX_BYTES)
+      chosen.max_bytes = isUnlimited ? own : minInteger(own, DEFAULT_MAX_BYTES)
     }
     completed.set(name, {...stream, config: {...given, ...chosen}})
   }

@@ -1,11 +1,11 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {frameEntry} from '#topics/kv/entry.ts'
@@ -104,7 +104,7 @@ async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
   const withdraw = (key: string) => found.delete(key)
   const scan = (selected: string[]) =>
     scanKeys(bucket, {message}, {keys: selected, withdraw, reporter})
-  if (readInteger(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
+  if (integerOrZero(bucket.info?.state.num_subjects) <= MANY_OTHERS * keys.size) {
     await scan([])
     return found
   }
@@ -126,7 +126,7 @@ function findKeyProblem(
   if (mirror) return 'the bucket is a mirror; set the key in its origin'
   const size = data.length + encodeHeaders([revisionHeader(revision)])!.length
   const takes = (who: string, limit: Integer) =>
-    `it is ${number(size)} bytes with its headers, but ${who} allows at most ${number(limit)}`
+    `it is ${formatNumber(size)} bytes with its headers, but ${who} allows at most ${formatNumber(limit)}`
   if (bucketLimit > 0 && size > bucketLimit) return takes('the bucket', bucketLimit)
   const serverLimit = getServerInfo(connection).max_payload
   return size > serverLimit ? takes('the server', serverLimit) : undefined

@@ -11,7 +11,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destructive/operation.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {SET} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
@@ -38,7 +38,7 @@ export async function findObsolete(
 ): Promise<Change[]> {
   const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
   const all = await listReachableStreams(api)
-  checkReached(unreachable(all), 'streams')
+  checkReached(listUnreachable(all), 'streams')
   const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))
   const found: Change[] = []
   let kept = changes.filter(({action}) => action === 'create').length

@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {serverHas} from '#core/base/server-versions.ts'
-import {hasNoGaps, toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {hasNoGaps, toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 
 /**
@@ -18,7 +18,7 @@ export function checkStartTime(
 ): void {
   if (serverHas(version, 'searchesByTime') || stream.config.storage !== 'memory') return
 
-  const state = toSequenceRange(stream)
+  const state = toStreamSummary(stream)
   const needsSearch = state.messages > 0 && Date.parse(String(time)) > state.firstTime
   if (!needsSearch || hasNoGaps(state)) return
 

@@ -1,4 +1,4 @@
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {joinWithAnd, quote, quoteForShell} from '#core/base/text.ts'
 import type {YamlEntry, YamlValue} from '#core/documents/yaml.ts'
 import {KV, OBJECT} from '#core/jetstream/bucket/kind.ts'
@@ -89,7 +89,7 @@ function checkTopLevel(
   const own = new Map([...entries].filter(([key]) => !key.startsWith('x-')))
   if (
     own.size > 0 &&
-    ![...own.keys()].some((key) => streamKeys.includes(key) || nearest(key, known))
+    ![...own.keys()].some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
   ) {
     document.fault(
       root.at,

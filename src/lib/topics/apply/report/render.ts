@@ -4,10 +4,10 @@ import type {Connections} from '#core/connection/connections.ts'
 import {describeLoss} from '#core/jetstream/api/destructive/operation.ts'
 import {
   type Difference,
-  differences,
   type FieldKind,
   type Fields,
   findFieldKind,
+  listDifferences,
   unsetValue,
 } from '#core/jetstream/config/fields.ts'
 import {SET} from '#core/jetstream/config/metadata.ts'
@@ -139,7 +139,7 @@ function renderSettings(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
   const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]
-  return differences(newConfig(change, after), after, getAssetFields(change))
+  return listDifferences(newConfig(change, after), after, getAssetFields(change))
     .filter(({field}) => !hidden.includes(field))
     .map(
       ({field, new: value}) =>

@@ -8,11 +8,11 @@ import {
   type FlagValues,
   limit,
   mayBeEmpty,
+  numberFlag,
   sizeLimit,
   textFlag,
-  valueFlag,
 } from '#core/flags/flags.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {tagFlag, withTags} from '../flags.ts'
 import type {AccountClaims, AccountLimits, Claims, JetStreamLimits} from '../jwt/claims.ts'
@@ -32,7 +32,7 @@ const JETSTREAM = {
   'js-stream-size-required': 'max_bytes_required',
 } as const satisfies {[flag: string]: keyof JetStreamLimits}
 
-export const tierFlag = valueFlag('REPLICAS', 'a number of replicas from 1 to 5', (given) =>
+export const tierFlag = numberFlag('REPLICAS', 'a number of replicas from 1 to 5', (given) =>
   /^R?[1-5]$/i.test(given) ? Number(given.at(-1)) : undefined,
 )
 
@@ -184,7 +184,7 @@ export function checkNumbers(
       limits[kind] === -1 ? 0 : all.length - Number(limits[kind] ?? 0)
     if (excess(nats) > Math.max(excess(claims.nats), 0)) {
       throw new UsageError(
-        `account ${name} would have ${number(nats[kind]!.length)} ${kind}, but its limit is ${number(nats.limits?.[kind] ?? 0)}`,
+        `account ${name} would have ${formatNumber(nats[kind]!.length)} ${kind}, but its limit is ${formatNumber(nats.limits?.[kind] ?? 0)}`,
         `remove some, or set a higher limit: ${shellLine`nats auth account edit ${name} --${kind} N`}`,
       )
     }
@@ -233,7 +233,7 @@ export function describeTighterLimits(before: AccountLimits = {}, after: Account
 }
 
 /** Servers read a missing limit as 0. */
-export const shownLimit = (value: Integer = 0, show: (value: Integer) => string = number) =>
+export const shownLimit = (value: Integer = 0, show: (value: Integer) => string = formatNumber) =>
   value === -1 ? 'unlimited' : show(value)
 
 export function limitSections({limits = {}, cluster_traffic}: AccountClaims): Section[] {

@@ -3,7 +3,7 @@ import {didYouMean} from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
 import {Args} from '#core/flags/flags.ts'
 import {subjectMapping} from '#core/message/subject-mapping.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {askText} from '#core/output/prompt/ask.ts'
 import {insertHashes} from '../jwt/account-hash.ts'
@@ -100,7 +100,7 @@ export function withMapping(mappings: Mappings, source: string, added: Mapping[]
     const sum = sumWeights(all.filter((mapping) => (mapping.cluster ?? '') === cluster))
     if (sum > 100) {
       throw new UsageError(
-        `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would add up to ${number(sum)}, but the maximum is 100`,
+        `the weights for ${quote(source)}${cluster && ` in cluster ${cluster}`} would add up to ${formatNumber(sum)}, but the maximum is 100`,
         'lower the weight, or find other mappings with `nats auth account mappings ls` and remove them with `nats auth account mappings rm`',
       )
     }

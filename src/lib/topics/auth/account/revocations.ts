@@ -1,7 +1,7 @@
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {parseDuration, parseTime} from '#core/base/units.ts'
-import {type FlagValues, repeatable, valueFlag} from '#core/flags/flags.ts'
+import {type FlagValues, numberFlag, repeatable} from '#core/flags/flags.ts'
 import {dateTime} from '#core/output/human.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {findUserKey} from '../store/select.ts'
@@ -19,7 +19,7 @@ function parsePast(text: string): number | undefined {
   return time === undefined || time > Date.now() ? undefined : Math.floor(time / 1000)
 }
 
-const pastTime = valueFlag('TIME', 'a time in the past; give a time, or how long ago', parsePast)
+const pastTime = numberFlag('TIME', 'a time in the past; give a time, or how long ago', parsePast)
 
 export const revocationFlags = {
   revoke: repeatable('USER', "Revoke the credentials of a user, by name or key, or '*' for all"),

@@ -2,17 +2,17 @@ import {isIP} from 'node:net'
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {
-  count,
+  countFlag,
   durationNsFlag,
   Flags,
   type FlagValues,
   limit,
-  optionalTextFlag,
   repeatable,
   sizeLimit,
+  textOrNoneFlag,
 } from '#core/flags/flags.ts'
 import {checkSubject} from '#core/message/subject.ts'
-import {span} from '#core/output/human.ts'
+import {nanoDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import type {Permissions, Role, Rules, UserLimits} from '../jwt/claims.ts'
 import {PERMISSION_GROUP, shownLimit} from './limits.ts'
@@ -41,7 +41,7 @@ export const permissionFlags = {
     allowNo: true,
     summary: 'Allow replies to received requests; other subjects then need --pub-allow',
   }),
-  'max-responses': count({summary: 'Allow this many replies to each request (default 1)'}),
+  'max-responses': countFlag({summary: 'Allow this many replies to each request (default 1)'}),
   'response-ttl': durationNsFlag({summary: 'Allow replies for this long (default 2m)'}),
 }
 
@@ -83,7 +83,7 @@ export const userFlags = {
     parse: async (text) => parseHours(text),
     summary: 'Allowed time of day, such as 08:00-17:30 (repeatable)',
   })(),
-  locale: optionalTextFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
+  locale: textOrNoneFlag('ZONE', 'Time zone of --hours, such as Europe/Berlin'),
 }
 export type UserFlags = FlagValues<typeof userFlags>
 
@@ -297,7 +297,7 @@ export function subjectSections(
   ]
   const replies: Row[] = [
     ['Most', String(resp?.max)],
-    ['Within', resp?.ttl ? span(resp.ttl) : undefined],
+    ['Within', resp?.ttl ? nanoDuration(resp.ttl) : undefined],
   ]
 
   return [

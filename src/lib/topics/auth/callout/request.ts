@@ -5,7 +5,7 @@ import {textFlag} from '#core/flags/flags.ts'
 import {readKey} from '../files.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {kindOfKey, requireSeed} from '../jwt/nkeys.ts'
-import {findKey, ignoreBroken, listAccounts, operators} from '../store/store.ts'
+import {findKey, ignoreBroken, listAccounts, listOperators} from '../store/store.ts'
 import type {CalloutRequest} from './response.ts'
 
 export const xkeyFlag = textFlag(
@@ -16,7 +16,7 @@ export const xkeyFlag = textFlag(
 /** The keys that can decrypt requests. */
 export async function loadXkeys(file: string | undefined): Promise<KeyPair[]> {
   if (file === undefined) {
-    return operators(ignoreBroken)
+    return listOperators(ignoreBroken)
       .flatMap((operator) => listAccounts(operator, ignoreBroken))
       .flatMap(({claims}) => claims.nats.authorization?.xkey ?? [])
       .flatMap((xkey) => findKey(xkey) ?? [])

@@ -4,7 +4,7 @@ import {describeError} from '#core/base/errors.ts'
 import {tryJson} from '#core/base/json.ts'
 import {delay} from '#core/base/timer.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import type {AuthorizationResponseClaims} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {findClaimsOrigin} from '../show/explain.ts'
@@ -112,7 +112,7 @@ export class LoginWatcher {
   }
 
   onRefusal(message: Msg): void {
-    const {server, client, reason} = conform(tryJson(message.string()), REFUSAL)
+    const {server, client, reason} = fitToModel(tryJson(message.string()), REFUSAL)
     const key = `${server.id} ${client.id}`
     const one = this.pending.get(key)
     const given = reason === '' && one?.login.verdict === 'admitted' ? NOT_ACCEPTED : reason

@@ -2,7 +2,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError} from '#core/base/errors.ts'
 import {isObject, type Json, toJson} from '#core/base/json.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import type {Type} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
 import {extractKey, fromBase64, getSeed, seal, unseal} from '../jwt/nkeys.ts'
@@ -73,7 +73,7 @@ export function readBackup(bytes: Uint8Array, file: string, key?: KeyPair): Whol
     return {name, jwt: readJwt(token, `${file}: ${type} ${name}`, type).jwt, entity}
   }
 
-  const {name, jwt, entity: operator} = check(parseDocument(file, text), 'operator')
+  const {name, jwt, entity: operator} = check(parseJsonDocument(file, text), 'operator')
   const accounts = list(operator.accounts).map((stored) => {
     const {name, jwt, entity: account} = check(stored, 'account')
     return {name, jwt, users: list(account.users).map((user) => check(user, 'user'))}

@@ -6,7 +6,7 @@ import {copyDeeply} from '#core/base/objects.ts'
 import {quote} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
 import {nscFolder} from '#core/connection/credential-stores/nsc-folders.ts'
-import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {readIfExists, writePrivateFile} from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
@@ -87,7 +87,7 @@ export function resigned<C>(
 
   // First the keys: if saving one fails, the JWT must not trust a key whose seed is lost.
   for (const key of keys) saveKey(key)
-  writeOwnFile(saved.file, jwt)
+  writePrivateFile(saved.file, jwt)
   return {...saved, ...readJwt<C>(jwt, saved.file)}
 }
 
@@ -115,15 +115,15 @@ export async function addOperator(
     for (const key of keys) saveKey(key)
     for (const account of accounts) {
       const folder = accountFolder(name, account.name)
-      writeOwnFile(join(folder, `${account.name}.jwt`), account.jwt)
+      writePrivateFile(join(folder, `${account.name}.jwt`), account.jwt)
       for (const user of account.users) {
-        writeOwnFile(join(folder, 'users', `${user.name}.jwt`), user.jwt)
+        writePrivateFile(join(folder, 'users', `${user.name}.jwt`), user.jwt)
       }
     }
 
     const about = {managed: false, name, kind: 'operator', version: '1'}
-    writeOwnFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
-    writeOwnFile(file, jwt)
+    writePrivateFile(join(operatorFolder(name), '.nsc'), JSON.stringify(about))
+    writePrivateFile(file, jwt)
     warnAboutNewOperator(name, reporter)
     return {name, file, ...readJwt<OperatorClaims>(jwt, file, 'operator')}
   })
@@ -229,7 +229,7 @@ export async function createAccount(
     const keys = [key, ...addRequiredKey(operator, nats)]
     const jwt = signJwt({...claims, name, iss: '', sub: key.getPublicKey(), nats}, signing)
     for (const one of keys) saveKey(one)
-    writeOwnFile(file, jwt)
+    writePrivateFile(file, jwt)
     return {name, file, ...readJwt<AccountClaims>(jwt, file), operator}
   })
 }
@@ -292,7 +292,7 @@ export async function reissueAccount(account: Account, earliest: number): Promis
     }
 
     const jwt = signJwt(account.claims, findAccountSigner(account), earliest)
-    writeOwnFile(account.file, jwt)
+    writePrivateFile(account.file, jwt)
     const after = {...account, ...readJwt<AccountClaims>(jwt, account.file)}
     recordEdit(account, after)
     return after

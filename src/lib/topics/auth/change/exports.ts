@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
-import {Args, count, Flags, type FlagValues, mayBeEmpty} from '#core/flags/flags.ts'
+import {Args, countFlag, Flags, type FlagValues, mayBeEmpty} from '#core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -21,7 +21,7 @@ export const exportFlags = {
     summary: 'Description of the export',
   }),
   url: Flags.string({...mayBeEmpty, helpValue: 'URL', summary: 'Web page with more information'}),
-  'token-position': count({
+  'token-position': countFlag({
     helpValue: 'N',
     summary:
       "Position of the token with the importing account's public key: 2 for the second; 0 for none",

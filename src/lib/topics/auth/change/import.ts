@@ -2,7 +2,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
-import {writeOwnFile} from '#core/os/files.ts'
+import {writePrivateFile} from '#core/os/files.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains} from '../access/effect.ts'
 import {describeDifferences} from '../differences.ts'
@@ -107,5 +107,5 @@ export const saveImport = (
 ): Promise<void> =>
   changing(operator, () => {
     for (const key of keys) saveKey(key)
-    writeOwnFile(file, jwt)
+    writePrivateFile(file, jwt)
   })

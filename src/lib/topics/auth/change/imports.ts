@@ -1,6 +1,6 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {Flags, type FlagValues, optionalTextFlag} from '#core/flags/flags.ts'
+import {Flags, type FlagValues, textOrNoneFlag} from '#core/flags/flags.ts'
 import {checkSubject, covers, overlap} from '#core/message/subject.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {insertHashes} from '../jwt/account-hash.ts'
@@ -11,7 +11,7 @@ import {type Account, findPlainSigner, ignoreBroken, listAccounts} from '../stor
 import {kindName, localSubject} from './exports.ts'
 
 export const importFlags = {
-  local: optionalTextFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
+  local: textOrNoneFlag('SUBJECT', 'Subject in the importing account (default: the same)'),
   share: Flags.boolean({
     allowNo: true,
     summary: 'Share connection details with the service, for latency measurements',

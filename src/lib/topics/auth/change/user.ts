@@ -3,7 +3,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
-import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {readIfExists, writePrivateFile} from '#core/os/files.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
@@ -67,7 +67,7 @@ export async function createUser(
       signing,
     )
     saveKey(key)
-    writeOwnFile(file, jwt)
+    writePrivateFile(file, jwt)
 
     const user = {name, file, ...readJwt<UserLimits>(jwt, file), account}
     announceEdit(reporter, compareAccess({after: user}))
@@ -113,7 +113,7 @@ export async function changeUser(
 
     const creds = credsFile(account.operator.name, account.name, user.name)
     const key = readIfExists(creds) === undefined ? undefined : findKey(changed.claims.sub)
-    if (key) writeOwnFile(creds, credentials(changed.jwt, key))
+    if (key) writePrivateFile(creds, credentials(changed.jwt, key))
 
     const after = {...changed, account}
     announceEdit(

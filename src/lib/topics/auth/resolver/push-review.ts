@@ -2,7 +2,7 @@ import {isDenied} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {QuestionKind} from '#core/output/prompt/questions.ts'
 import {toWarning} from '#core/output/reporter.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 import {compareAccess} from '../access/compare.ts'
 import {describeGains, without} from '../access/effect.ts'
@@ -88,7 +88,9 @@ export async function findTrustedKeys(servers: Servers): Promise<TrustedKeys | u
 
   const trusted: TrustedKeys = new Map()
   for (const {server, data} of outcome.answers) {
-    const operators = conform(data.trusted_operators_claim, [{sub: '', nats: {signing_keys: ['']}}])
+    const operators = fitToModel(data.trusted_operators_claim, [
+      {sub: '', nats: {signing_keys: ['']}},
+    ])
     const keys = operators.flatMap(({sub, nats}) => [sub, ...nats.signing_keys])
     if (keys.length > 0) trusted.set(server.name, keys)
   }

@@ -1,11 +1,11 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {IncompleteAnswer, MIN_SILENCE_MS, Requester} from '#core/message/requester.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {collectAnswers, noSystemAccount, type Servers} from '#core/system-api/servers.ts'
 import type {AccountClaims, Claims} from '../jwt/claims.ts'
 import {readJwt, signJwt} from '../jwt/jwt.ts'
@@ -86,7 +86,7 @@ const UNSTORED =
   'it only caches accounts, and no server stores them; one needs resolver: {type: full}'
 
 function readUpdate(text: string): Update {
-  const {server, data, error} = conform(tryJson(text), {
+  const {server, data, error} = fitToModel(tryJson(text), {
     server: {name: ''},
     data: {code: 0, message: ''},
     error: {description: ''},
@@ -148,7 +148,7 @@ export async function findLatestIssue(audience: Audience, key: string): Promise<
     if (!isDenied(error)) throw error
   })
   const readTime = (jwt: string) => Number(readJwt(jwt, `account ${key}`).claims.iat ?? 0)
-  return largest((responses ?? []).filter(Boolean).map(readTime), 0)
+  return maxOfList((responses ?? []).filter(Boolean).map(readTime), 0)
 }
 
 /** Finds an account on the servers by name or public key. */

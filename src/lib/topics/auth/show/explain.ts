@@ -18,9 +18,9 @@ import {
   isRevoked,
   isScoped,
   listAccounts,
+  listOperators,
   listRoles,
   listUserSigners,
-  operators,
 } from '../store/store.ts'
 import {warnAboutCopies} from '../store/two-stores.ts'
 import {appliedSections, calloutRow, renderAccountClaims, shownTime} from './render.ts'
@@ -30,7 +30,7 @@ type Signer = {operator?: string; account?: string; role?: string}
 
 /** Searches the store for the key that signed a JWT. */
 function findSigner({iss, nats}: Claims): {account?: Account; role?: Role; signer: Signer} {
-  for (const operator of operators(ignoreBroken)) {
+  for (const operator of listOperators(ignoreBroken)) {
     if ([operator.claims.sub, ...(operator.claims.nats.signing_keys ?? [])].includes(iss)) {
       return {signer: {operator: operator.name}}
     }

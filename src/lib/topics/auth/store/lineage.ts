@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {join} from 'node:path'
 import {nscFolder} from '#core/connection/credential-stores/nsc-folders.ts'
-import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {readIfExists, writePrivateFile} from '#core/os/files.ts'
 import type {Account} from './store.ts'
 
 /*
@@ -26,7 +26,7 @@ function readLineage(account: Account): string[] {
 export function recordEdit(before: Account, after: Account): void {
   if (before.jwt === after.jwt) return
   const versions = [...readLineage(before).slice(0, -1), hash(before.jwt), hash(after.jwt)]
-  writeOwnFile(lineageFile(after), versions.slice(-MAX_VERSIONS).join('\n'))
+  writePrivateFile(lineageFile(after), versions.slice(-MAX_VERSIONS).join('\n'))
 }
 
 /** Whether the stored version of an account was written by an edit on this machine. */

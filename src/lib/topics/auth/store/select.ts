@@ -4,7 +4,7 @@ import {didYouMean} from '#core/base/flag-words.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {Args, textFlag} from '#core/flags/flags.ts'
-import {readIfExists, writeOwnFile} from '#core/os/files.ts'
+import {readIfExists, writePrivateFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -14,9 +14,9 @@ import {kindOfKey} from '../jwt/nkeys.ts'
 import {
   type Account,
   listAccounts,
+  listOperators,
   listUsers,
   type Operator,
-  operators,
   type User,
 } from './store.ts'
 import {warnAboutCopies} from './two-stores.ts'
@@ -52,7 +52,7 @@ export function selectedOperator(): string | undefined {
 }
 
 export const selectOperator = (name: string): void =>
-  writeOwnFile(configFile(), toJson({...readConfig(), select_operator: name}))
+  writePrivateFile(configFile(), toJson({...readConfig(), select_operator: name}))
 
 type Named = {name: string; claims: {sub: string}}
 
@@ -121,7 +121,7 @@ export async function chooseOperator(reporter: Reporter, name?: string): Promise
 }
 
 async function findOperator(name?: string): Promise<Operator> {
-  const all = operators()
+  const all = listOperators()
   const hint = 'create one: nats auth init NAME, or nats auth operator add NAME'
   const wanted = name ?? selectedOperator()
   if (wanted !== undefined && (name !== undefined || all.length > 0)) {

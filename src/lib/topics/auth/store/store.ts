@@ -2,7 +2,7 @@ import {existsSync, readdirSync} from 'node:fs'
 import {join} from 'node:path'
 import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {
   listKeyFolders,
@@ -10,7 +10,7 @@ import {
   locate,
   locateSeed,
 } from '#core/connection/credential-stores/nsc-folders.ts'
-import {isMissing, readIfExists, replaceFile, writeOwnFile} from '#core/os/files.ts'
+import {isMissing, readIfExists, replaceFile, writePrivateFile} from '#core/os/files.ts'
 import type {
   AccountClaims,
   Claims,
@@ -59,7 +59,7 @@ const fail: OnBroken = (error) => {
   throw error
 }
 
-export const operators = (onBroken = fail): Operator[] =>
+export const listOperators = (onBroken = fail): Operator[] =>
   readAll(listStoreFolders(), '', onBroken, readOperator)
 
 export const listAccounts = (operator: Operator, onBroken = fail): Account[] =>
@@ -135,7 +135,7 @@ export function findKey(publicKey: string): KeyPair | undefined {
 }
 
 export function saveKey(key: KeyPair): void {
-  writeOwnFile(keyFile(key.getPublicKey()), getSeed(key))
+  writePrivateFile(keyFile(key.getPublicKey()), getSeed(key))
   const ignore = join(keysFolder(), '.gitignore')
   if (!existsSync(ignore)) replaceFile(ignore, '**/*.nk\n**/*.creds\n')
 }
@@ -211,7 +211,7 @@ export const isScoped = ({nats}: User['claims']): boolean =>
 
 /** The time (s) until which an account or export revokes the JWTs for a key; -1 if they are not. */
 export const revokedUntil = ({nats}: {nats: {revocations?: Revocations}}, user: string): number =>
-  largest(
+  maxOfList(
     [user, '*'].map((key) => Number(nats.revocations?.[key] ?? -1)),
     -1,
   )

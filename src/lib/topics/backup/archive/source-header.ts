@@ -4,7 +4,7 @@
 //
 // Since 2.15, IDENTITY is a hash of the origin's time of creation. A restored origin has a new one,
 // and is then copied from its start (`trySetupSourceConsumer` in the server's stream.go).
-import {type Integer, least, parseInteger} from '#core/base/integers.ts'
+import {type Integer, minInteger, parseInteger} from '#core/base/integers.ts'
 import type {StreamInfo, StreamSource} from '#core/jetstream/api/streams.ts'
 import {toServerHash} from '#core/jetstream/cluster/hash.ts'
 import {listTransforms} from '#core/jetstream/loss/routes.ts'
@@ -51,7 +51,7 @@ export function changeSourceHeader(headers: Buffer, changes: Map<string, HeaderC
     const change = changes.get(key)
     if (!change || (identity && identity !== change.saved)) return line
 
-    const start = `\nNats-Stream-Source: ${name} ${least(sequence, change.end)} ${filters}${subject}`
+    const start = `\nNats-Stream-Source: ${name} ${minInteger(sequence, change.end)} ${filters}${subject}`
     return identity ? `${start} ${change.identity}` : start
   })
   return Buffer.from(text, 'latin1')

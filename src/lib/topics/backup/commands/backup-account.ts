@@ -4,10 +4,10 @@ import {type Integer, plus} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, Flags, force} from '#core/flags/flags.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {fileKey} from '#core/os/platform.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {type Print, startBackups} from '../concurrent.ts'
 import {asError, eachStream, type FailedStream, listFailures} from '../each.ts'
@@ -42,7 +42,7 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const {check, consumers, 'critical-warnings': critical} = flags
     const api = await this.jetstream()
     const listing = await listReachableStreams(api)
-    const lost = unreachable(listing)
+    const lost = listUnreachable(listing)
     const items = listing.items.filter(isOnline)
     const failed: FailedStream[] = lost.map(([stream, reason]) => ({
       stream,
@@ -104,9 +104,11 @@ export abstract class BackupAccountCommand extends NatsCommand {
     const total = (of: (info: StreamInfo) => Integer) =>
       items.reduce((sum, info) => plus(sum, of(info)), 0 as Integer)
     this.changes.showOnStdout(`Performing backup of all streams to ${target}\n`)
-    this.changes.showOnStdout(`    Streams: ${number(items.length)}`)
+    this.changes.showOnStdout(`    Streams: ${formatNumber(items.length)}`)
     this.changes.showOnStdout(`       Size: ${bytes(total(({state}) => state.bytes))}`)
-    this.changes.showOnStdout(`  Consumers: ${number(total(({state}) => state.consumer_count))}\n`)
+    this.changes.showOnStdout(
+      `  Consumers: ${formatNumber(total(({state}) => state.consumer_count))}\n`,
+    )
   }
 
   /** A restore takes every subfolder for a backup, such as that of a deleted stream. */

@@ -1,12 +1,12 @@
 import {join} from 'node:path'
 import {
   Args,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   ignoredAll,
-  optionalTextFlag,
   repeatable,
   textFlag,
+  textOrNoneFlag,
 } from '#core/flags/flags.ts'
 import {readConfigFile} from '#core/jetstream/change/edit.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
@@ -35,8 +35,8 @@ export abstract class RestoreStreamCommand extends RestoreCommand {
     name: textFlag('NAME', 'Restore under this name (needs a backup from nats-server 2.15)'),
     subjects: repeatable('SUBJECTS', 'Subjects of the restored stream, separated by commas'),
     config: textFlag('FILE', 'Use the configuration in this JSON file instead of the saved one'),
-    cluster: optionalTextFlag('CLUSTER', 'Place the stream in this cluster'),
-    tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyIsNone),
+    cluster: textOrNoneFlag('CLUSTER', 'Place the stream in this cluster'),
+    tag: repeatable('TAG', 'Place the stream on servers with this tag', emptyMeansNotGiven),
     ...restoreFlags,
   }
 

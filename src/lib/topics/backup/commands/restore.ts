@@ -4,7 +4,7 @@
 
 import {NatsCommand} from '#core/command.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
-import {count, Flags, lossFlags} from '#core/flags/flags.ts'
+import {countFlag, Flags, lossFlags} from '#core/flags/flags.ts'
 import {
   type Announcement,
   type LossFlags,
@@ -17,7 +17,7 @@ import {type RestorePlan, renderRestorePlan} from '../plan/plan.ts'
 import {adviseOneReplica, type OtherStreams} from '../plan/replicas.ts'
 
 export const restoreFlags = {
-  replicas: count({summary: 'Number of replicas, overriding the backup'}),
+  replicas: countFlag({summary: 'Number of replicas, overriding the backup'}),
   consumers: Flags.boolean({allowNo: true, default: true, summary: 'Restore the consumers'}),
   ...lossFlags,
 }

@@ -1,4 +1,4 @@
-import {greatest, type Integer} from '#core/base/integers.ts'
+import {type Integer, maxInteger} from '#core/base/integers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage} from '../archive/format.ts'
 import {readArchive} from '../archive/reader.ts'
@@ -139,7 +139,7 @@ class EditedCopy {
     const subject = getExactSubject(message)
     this.sourceMessages++
     this.sourceSubjects.add(subject)
-    this.lastSequence = greatest(this.lastSequence, message.sequence)
+    this.lastSequence = maxInteger(this.lastSequence, message.sequence)
     if (!this.selection.keeps(message)) return
 
     let copy = this.target.obfuscator?.hideMessage(message) ?? message

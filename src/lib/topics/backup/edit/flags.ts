@@ -1,10 +1,17 @@
-import {count, Flags, type FlagValues, repeatable, sequence, textFlag} from '#core/flags/flags.ts'
+import {
+  countFlag,
+  Flags,
+  type FlagValues,
+  repeatable,
+  sequenceFlag,
+  textFlag,
+} from '#core/flags/flags.ts'
 
 const A_TIME = 'an RFC 3339 time, or a duration back from now'
 
 export const editFlags = {
-  'first-seq': sequence({summary: 'Keep messages from this sequence on'}),
-  'last-seq': sequence({summary: 'Keep messages up to and including this sequence'}),
+  'first-seq': sequenceFlag({summary: 'Keep messages from this sequence on'}),
+  'last-seq': sequenceFlag({summary: 'Keep messages up to and including this sequence'}),
   after: textFlag('TIME', `Keep messages from this time on: ${A_TIME}`),
   before: textFlag('TIME', `Keep messages before this time: ${A_TIME}`),
   subject: repeatable('SUBJECT', 'Keep messages on this subject, which may have wildcards', {
@@ -15,7 +22,9 @@ export const editFlags = {
   'exclude-header': repeatable('NAME[:VALUE]', 'Drop messages with this header'),
   'payload-match': repeatable('REGEX', 'Keep messages whose body matches this regular expression'),
   'exclude-payload-match': repeatable('REGEX', 'Drop messages whose body matches'),
-  'last-per-subject': count({summary: 'Keep only the newest matching messages of each subject'}),
+  'last-per-subject': countFlag({
+    summary: 'Keep only the newest matching messages of each subject',
+  }),
   'kv-compact': Flags.boolean({
     summary: 'Keep only the newest revision of each key of a bucket, and no deleted keys',
   }),

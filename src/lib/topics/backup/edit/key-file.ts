@@ -3,7 +3,7 @@ import {basename, join, resolve} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {readNamedFile} from '#core/os/files.ts'
 import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
@@ -27,7 +27,7 @@ export function readKeyFile(path: string): ObfuscationKeys {
   const refuse = (problem: string) =>
     new CliError(`${quote(path)} is not a key file: ${problem}`, {hint})
 
-  const json = parseDocument(quote(path), text, hint)
+  const json = parseJsonDocument(quote(path), text, hint)
   if (!isObject(json) || json.version !== 1) throw refuse('its format version must be 1')
 
   const secret = Buffer.from(typeof json.secret === 'string' ? json.secret : '', 'base64')

@@ -1,5 +1,5 @@
 import type {StreamState} from '#core/jetstream/api/streams.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import type {DropCounts} from './selection.ts'
 
@@ -26,17 +26,17 @@ export type EditReport = {
   obfuscation?: {tokens: number; bodies_padded: number; key_file?: string}
 }
 
-const formatUnlessZero = (count: number) => (count > 0 ? number(count) : undefined)
+const formatUnlessZero = (count: number) => (count > 0 ? formatNumber(count) : undefined)
 
 export function renderEditReport(report: EditReport): string {
   const {dropped, subject_state: state, restored, obfuscation} = report
   const rows: Row[] = [
     ['Stream', report.stream],
     ['Target', report.target],
-    ['Source Messages', number(report.source_messages)],
-    ['Source Subjects', number(report.source_subjects)],
-    ['Messages Kept', number(report.messages_kept)],
-    ['Subjects Kept', number(report.subjects_kept)],
+    ['Source Messages', formatNumber(report.source_messages)],
+    ['Source Subjects', formatNumber(report.source_subjects)],
+    ['Messages Kept', formatNumber(report.messages_kept)],
+    ['Subjects Kept', formatNumber(report.subjects_kept)],
     ['Dropped by Sequence Filter', formatUnlessZero(dropped.sequence)],
     ['Dropped by Time Filter', formatUnlessZero(dropped.time)],
     ['Dropped by Subject Filter', formatUnlessZero(dropped.subject)],
@@ -44,19 +44,19 @@ export function renderEditReport(report: EditReport): string {
     ['Dropped by Payload Filter', formatUnlessZero(dropped.payload)],
     ['Dropped by Last Per Subject', formatUnlessZero(dropped.last_per_subject)],
     ['Dropped by KV Compaction', formatUnlessZero(dropped.kv_compact)],
-    ['Consumers Kept', number(report.consumers_kept)],
-    ['Consumers Dropped', number(report.consumers_dropped)],
+    ['Consumers Kept', formatNumber(report.consumers_kept)],
+    ['Consumers Dropped', formatNumber(report.consumers_dropped)],
     ['KV Tombstones Removed by Content Filters', formatUnlessZero(report.tombstones_removed)],
-    ['Subject State Keys', state && number(state.keys)],
+    ['Subject State Keys', state && formatNumber(state.keys)],
     ['Subject State Bytes', state && bytes(state.bytes)],
     ...report.warnings.map((warning): Row => ['Warning', warning]),
-    ['Restored Messages', number(restored.messages)],
+    ['Restored Messages', formatNumber(restored.messages)],
     ['Restored Bytes', bytes(restored.bytes)],
-    ['Restored First Sequence', number(restored.first_seq)],
-    ['Restored Last Sequence', number(restored.last_seq)],
-    ['Restored Consumers', number(restored.consumer_count)],
-    ['Obfuscated Tokens', obfuscation && number(obfuscation.tokens)],
-    ['Message Bodies Padded', obfuscation && number(obfuscation.bodies_padded)],
+    ['Restored First Sequence', formatNumber(restored.first_seq)],
+    ['Restored Last Sequence', formatNumber(restored.last_seq)],
+    ['Restored Consumers', formatNumber(restored.consumer_count)],
+    ['Obfuscated Tokens', obfuscation && formatNumber(obfuscation.tokens)],
+    ['Message Bodies Padded', obfuscation && formatNumber(obfuscation.bodies_padded)],
     ['Key File', obfuscation?.key_file],
   ]
   const title = report.dry_run ? 'Dry Run, Nothing Was Written' : 'Backup Edit Report'

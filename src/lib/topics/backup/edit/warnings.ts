@@ -1,6 +1,6 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
-import {bytes, counted, number, span} from '#core/output/human.ts'
+import {bytes, counted, formatNumber, nanoDuration} from '#core/output/human.ts'
 import type {EditFlags} from './flags.ts'
 
 type EditResult = {
@@ -39,9 +39,9 @@ export function listEditWarnings(result: EditResult): string[] {
 function listExceededLimits(config: StreamConfig, state: StreamState): string[] {
   const age = state.messages > 0 ? (Date.now() - Date.parse(state.first_ts ?? '')) * 1e6 : 0
   const limits: [Integer, Integer, (limit: Integer) => string][] = [
-    [state.messages, readInteger(config.max_msgs), (limit) => `${number(limit)} messages`],
-    [state.bytes, readInteger(config.max_bytes), bytes],
-    [age, readInteger(config.max_age), span],
+    [state.messages, integerOrZero(config.max_msgs), (limit) => `${formatNumber(limit)} messages`],
+    [state.bytes, integerOrZero(config.max_bytes), bytes],
+    [age, integerOrZero(config.max_age), nanoDuration],
   ]
   return limits
     .filter(([value, limit]) => limit > 0 && value > limit)

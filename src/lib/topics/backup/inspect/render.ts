@@ -1,6 +1,6 @@
 import {compareValues, type Integer, isInteger} from '#core/base/integers.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
-import {bytes, localTime, number, span} from '#core/output/human.ts'
+import {bytes, formatNumber, localTime, nanoDuration} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Text} from '#core/output/sanitize.ts'
@@ -10,7 +10,7 @@ import type {BackupContents} from './contents.ts'
 export function renderBackupContents(folder: string, contents: BackupContents): string {
   const {config, consumers, edit, source} = contents
   const consumerRows: Row[] = [
-    ['Count', number(consumers.length)],
+    ['Count', formatNumber(consumers.length)],
     ['Names', formatList(consumers)],
   ]
 
@@ -27,8 +27,8 @@ export function renderBackupContents(folder: string, contents: BackupContents): 
 export function renderSubjects(stream: string, subjects: {[subject: string]: number}): Text {
   const rows = Object.entries(subjects)
     .sort(([a], [b]) => compareValues(a, b))
-    .map(([subject, count]) => [subject, number(count)])
-  const title = `${number(rows.length)} Subjects in backup of stream ${stream}`
+    .map(([subject, count]) => [subject, formatNumber(count)])
+  const title = `${formatNumber(rows.length)} Subjects in backup of stream ${stream}`
   return renderTable(title, ['Subject', 'Count'], rows)
 }
 
@@ -39,12 +39,12 @@ function listConfig(config: StreamConfig): Row[] {
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
     ['Retention', RETENTIONS.get(config.retention ?? 'limits') ?? config.retention],
     ['Replicas', config.num_replicas ?? 1],
-    ['Maximum Messages', formatLimit(config.max_msgs, number)],
-    ['Maximum Per Subject', formatLimit(config.max_msgs_per_subject, number)],
+    ['Maximum Messages', formatLimit(config.max_msgs, formatNumber)],
+    ['Maximum Per Subject', formatLimit(config.max_msgs_per_subject, formatNumber)],
     ['Maximum Bytes', formatLimit(config.max_bytes, bytes)],
-    ['Maximum Age', formatLimit(config.max_age, span)],
+    ['Maximum Age', formatLimit(config.max_age, nanoDuration)],
     ['Maximum Message Size', formatLimit(config.max_msg_size, bytes)],
-    ['Maximum Consumers', formatLimit(config.max_consumers, number)],
+    ['Maximum Consumers', formatLimit(config.max_consumers, formatNumber)],
   ]
 }
 
@@ -57,22 +57,22 @@ const RETENTIONS = new Map([
 function listMessages(contents: BackupContents): Row[] {
   const {first_seq, first_time, last_seq, last_time} = contents
   return [
-    ['Messages', number(contents.messages)],
+    ['Messages', formatNumber(contents.messages)],
     ['Bytes', bytes(contents.bytes)],
-    ['First Sequence', first_time && `${number(first_seq)} @ ${localTime(first_time)}`],
-    ['Last Sequence', last_time && `${number(last_seq)} @ ${localTime(last_time)}`],
-    ['Subjects', number(contents.num_subjects)],
+    ['First Sequence', first_time && `${formatNumber(first_seq)} @ ${localTime(first_time)}`],
+    ['Last Sequence', last_time && `${formatNumber(last_seq)} @ ${localTime(last_time)}`],
+    ['Subjects', formatNumber(contents.num_subjects)],
   ]
 }
 
 function listDeclared({declared, declared_counts_advisory}: BackupContents): Row[] {
   const note = declared_counts_advisory ? ' (advisory)' : ''
   return [
-    ['Messages', number(declared.messages) + note],
+    ['Messages', formatNumber(declared.messages) + note],
     ['Bytes', bytes(declared.bytes) + note],
-    ['First Sequence', number(declared.first_seq)],
-    ['Last Sequence', number(declared.last_seq)],
-    ['Consumers', number(declared.consumer_count)],
+    ['First Sequence', formatNumber(declared.first_seq)],
+    ['Last Sequence', formatNumber(declared.last_seq)],
+    ['Consumers', formatNumber(declared.consumer_count)],
   ]
 }
 
@@ -88,7 +88,7 @@ const listSource = (source: CaptureRecord): Row[] => [
   ['Stream', source.stream || undefined],
   ['Started', source.started && localTime(source.started)],
   ['Ended', source.ended && localTime(source.ended)],
-  ['Dropped', isInteger(source.dropped) ? number(source.dropped) : 0],
+  ['Dropped', isInteger(source.dropped) ? formatNumber(source.dropped) : 0],
 ]
 
 const formatList = (list: unknown): string | undefined =>

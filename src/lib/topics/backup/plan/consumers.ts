@@ -1,4 +1,4 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import {type ConsumerConfig, isPush, listFilters} from '#core/jetstream/api/consumers.ts'
@@ -60,7 +60,7 @@ export class SavedPosition {
     const read = (name: string): Json => (isObject(state[name]) ? state[name] : {})
     this.selects = matcher(listFilters(config as ConsumerConfig))
     this.canGiveUp = Number(config.max_deliver) > 0
-    this.delivered = readInteger(read('delivered').stream_seq)
+    this.delivered = integerOrZero(read('delivered').stream_seq)
     this.pending = read('pending')
     this.redelivered = read('redelivered')
   }

@@ -1,5 +1,5 @@
 import {CliError, PAYLOAD_LIMITS} from '#core/base/errors.ts'
-import {greatest, type Integer, minus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minus} from '#core/base/integers.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
 import {findSourceHeaders, readSourceHeader} from '../archive/source-header.ts'
@@ -69,7 +69,7 @@ export class RestoredContents {
 
   private countGaps(last: Integer): Integer {
     const unused = minus(this.config.first_seq || 1, 1)
-    return greatest(0, minus(minus(last, unused), this.messages - this.dropped.ttl))
+    return maxInteger(0, minus(minus(last, unused), this.messages - this.dropped.ttl))
   }
 
   private addToPositions(message: ArchivedMessage): void {

@@ -1,4 +1,4 @@
-import {atMost, exactly, type Loss} from '#core/jetstream/api/destructive/loss.ts'
+import {type Loss, lossOfAtMost, lossOfExactly} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import {MAX_SUBJECTS} from '#core/jetstream/read/subjects.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
@@ -100,5 +100,5 @@ function applyLimits(config: StreamConfig, amount: Amount, options: LimitOptions
   }
 
   const lost = messages - kept
-  return {loss: isExact ? exactly(lost) : atMost(lost, 'older messages'), limits}
+  return {loss: isExact ? lossOfExactly(lost) : lossOfAtMost(lost, 'older messages'), limits}
 }

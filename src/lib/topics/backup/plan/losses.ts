@@ -3,14 +3,14 @@ import type {Integer} from '#core/base/integers.ts'
 import {joinWithAnd} from '#core/base/text.ts'
 import {
   addLosses,
-  atMost,
-  exactly,
   type Loss,
+  lossOfAtMost,
+  lossOfExactly,
   mergeLosses,
   NO_LOSS,
 } from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
-import {counted, span} from '#core/output/human.ts'
+import {counted, nanoDuration} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import type {DropReason, RestoredContents} from './contents.ts'
 import {estimateExpired} from './expiry.ts'
@@ -22,7 +22,7 @@ const KEEP_OLD = 'to keep them, restore the stream with a higher max_age in --co
 const KEEP_ALL = 'to keep them, restore the stream with the retention "limits" in --config'
 
 const describeAge = ({config}: BackupDescription, messages: string) =>
-  `its maximum age of ${span(config.max_age ?? 0)} deletes ${messages} of the backup at once; ${KEEP_OLD}`
+  `its maximum age of ${nanoDuration(config.max_age ?? 0)} deletes ${messages} of the backup at once; ${KEEP_OLD}`
 
 /** The messages that a server reports as restored, and deletes a moment later. */
 export function describeDropped(
@@ -40,7 +40,7 @@ export function describeDropped(
 
   const reasons = (Object.keys(texts) as DropReason[]).filter((reason) => dropped[reason] > 0)
   return {
-    loss: addLosses(reasons.map((reason) => exactly(dropped[reason]))),
+    loss: addLosses(reasons.map((reason) => lossOfExactly(dropped[reason]))),
     descriptions: reasons.map((reason) => texts[reason](counted(dropped[reason], 'message'))),
   }
 }
@@ -52,7 +52,10 @@ export function estimateDropped(backup: BackupDescription, saved: StreamConfig):
   if (messages > 0 && retention === 'interest' && saved.retention !== retention) {
     const count = `${consumers > 0 ? 'at most ' : ''}${counted(messages, 'message')}`
     return {
-      loss: consumers > 0 ? atMost(messages, 'messages without interest') : exactly(messages),
+      loss:
+        consumers > 0
+          ? lossOfAtMost(messages, 'messages without interest')
+          : lossOfExactly(messages),
       descriptions: [`deletes ${count} that no consumer waits for; ${KEEP_ALL}`],
     }
   }
@@ -61,12 +64,12 @@ export function estimateDropped(backup: BackupDescription, saved: StreamConfig):
   if (expired === 'none') return {loss: NO_LOSS, descriptions: []}
   if (expired === 'all') {
     return {
-      loss: exactly(messages),
+      loss: lossOfExactly(messages),
       descriptions: [describeAge(backup, counted(messages, 'message'))],
     }
   }
   return {
-    loss: atMost(messages, 'older messages'),
+    loss: lossOfAtMost(messages, 'older messages'),
     descriptions: [describeAge(backup, `the oldest of ${counted(messages, 'message')}`)],
   }
 }

@@ -1,5 +1,5 @@
 // A mirror has the sequences of its origin. If it is ahead, it skips the messages that reuse them.
-import {greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import type {StreamState} from '#core/jetstream/api/streams.ts'
 import {hasEarlierMessages, isBefore} from '#core/jetstream/health/mirror.ts'
 import {counted} from '#core/output/human.ts'
@@ -45,6 +45,6 @@ export function describeRaised(origin: Stream, mirror: Stream): string {
 export function describeSkipping(mirror: Stream, origin: Stream, end: Integer): string {
   const skipped = minus(mirror.state.last_seq, end)
   const {messages} = mirror.state
-  const lost = greatest(least(skipped, messages), minus(messages, origin.state.messages))
+  const lost = maxInteger(minInteger(skipped, messages), minus(messages, origin.state.messages))
   return `it will skip the next ${counted(skipped, 'message')} of ${origin.config.name}. A new mirror would get them, but deleting this one loses about ${counted(lost, 'message')} stored nowhere else`
 }

@@ -4,7 +4,7 @@ import {type Integer, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {
   type ListedStream,
   listReachableStreams,
@@ -96,7 +96,7 @@ export async function readAccount(api: JetStreamApi) {
     api.safetyCheck(listReachableStreams),
     defaults.readAccount(),
   ])
-  const offline = listing ? unreachable(listing).map(([name]) => name) : []
+  const offline = listing ? listUnreachable(listing).map(([name]) => name) : []
   return {streams: listing?.items, offline, defaults}
 }
 

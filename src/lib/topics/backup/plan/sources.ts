@@ -2,7 +2,7 @@
 // Where that position is uncertain, the server copies messages twice, and the restore warns.
 
 import {forEachConcurrently} from '#core/base/concurrent.ts'
-import {type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {type Integer, minInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
@@ -137,7 +137,7 @@ async function inspectOrigin(
     position.differs = toNanoseconds(info.created) < copy.time
   }
 
-  const last = least(header?.sequence ?? 0, end)
+  const last = minInteger(header?.sequence ?? 0, end)
   const queries = filters.map((filter) => ({seq: next, next_by_subj: filter}))
   const found = await Promise.all(
     (last > 0 ? [{seq: last}, ...queries] : queries).map((query) =>

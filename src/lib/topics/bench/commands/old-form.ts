@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {type FlagShape, flagTable, nearest, shownFlag} from '#core/base/flag-words.ts'
+import {type FlagShape, findSimilarWord, flagTable, shownFlag} from '#core/base/flag-words.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {parseBytes} from '#core/base/units.ts'
 import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '#core/flags/tokens.ts'
@@ -371,7 +371,7 @@ function requireOneSubject([subject, ...more]: string[]): string {
 
 function unknownFlag(written: string, known: string[]): UsageError {
   const names = known.map((name) => name.replace(/^-+/, ''))
-  const near = nearest(written.replace(/^-+/, ''), names)
+  const near = findSimilarWord(written.replace(/^-+/, ''), names)
   const hint = near ? `did you mean --${near}?` : 'see: nats bench --help'
   return new UsageError(`unknown flag ${quote(shownFlag(written))} in the old form of bench`, hint)
 }

@@ -8,7 +8,9 @@ import {type BenchKindName, type BenchmarkPlan, kinds} from './index.ts'
 export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
   const {clients, subscribers} = kinds[plan.kind]
   const most =
-    clients.share === 'split' ? Math.min(plan.clients, plan.messages ?? Infinity) : plan.clients
+    clients.distribution === 'split'
+      ? Math.min(plan.clients, plan.messages ?? Infinity)
+      : plan.clients
   const others = subscribers ? Array<ClientRole>(plan.subscribers!).fill(subscribers.role) : []
   return [...Array<ClientRole>(most).fill(clients.role), ...others]
 }
@@ -20,7 +22,7 @@ export const getMeasuredClients = (kind: BenchKindName) =>
 /** Whether each client with this role sends its own part of the messages or requests. */
 export function splitsMessages({kind}: BenchmarkPlan, role: ClientRole): boolean {
   const {clients} = kinds[kind]
-  return clients.share === 'split' && role === clients.role
+  return clients.distribution === 'split' && role === clients.role
 }
 
 /** The number of messages that the measured clients handle in a run, if it is known. */
@@ -30,7 +32,7 @@ export function countExpectedMessages({
   clients,
   subscribers = clients,
 }: BenchmarkPlan): number | undefined {
-  return messages && messages * (getMeasuredClients(kind).share === 'each' ? subscribers : 1)
+  return messages && messages * (getMeasuredClients(kind).distribution === 'each' ? subscribers : 1)
 }
 
 export type RunOrder = {

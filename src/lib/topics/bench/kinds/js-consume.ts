@@ -17,11 +17,11 @@ export const createConsumerFlags = (batchSummary: string) =>
 
 export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   title: 'JetStream durable consumer (callback)',
-  clients: {role: 'consumer', share: 'pool', latencyOf: 'end-to-end processing'},
-  timed: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is from the timestamp of a message to the end of --sleep, without messages from before the run.`,
+  clients: {role: 'consumer', distribution: 'pool', latencyOf: 'end-to-end processing'},
+  timingDescription: `${FROM_START} the last message, acknowledgements included where they are asked for. The latency is from the timestamp of a message to the end of --sleep, without messages from before the run.`,
   args: {},
   flags: createConsumerFlags('Maximum messages requested by a client at a time'),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({
     stream: planStream(options),
     consumer: planConsumer(options),
@@ -30,6 +30,6 @@ export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   countsDuplicates: () => true,
   setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
   facts: ['consumer'],
-  searchedWith: 'js pubsub',
+  findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/consume.ts')).consumeMessages(options),
 }

@@ -5,8 +5,8 @@ import {getBatchSize, planFilter, planStream} from './settings.ts'
 
 export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   title: 'JetStream batched direct getter',
-  clients: {role: 'getter', share: 'split', latencyOf: 'batch get'},
-  timed: `${FROM_START} the last message. The latency is that of a request for a batch.`,
+  clients: {role: 'getter', distribution: 'split', latencyOf: 'batch get'},
+  timingDescription: `${FROM_START} the last message. The latency is that of a request for a batch.`,
   args: {},
   flags: createBenchFlags(
     {
@@ -18,7 +18,7 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
     },
     {size: undefined, filter: '>'},
   ),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({
     stream: planStream(options),
     consumer: {filter: planFilter(options)},
@@ -26,6 +26,6 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],
-  searchedWith: 'js pubsub',
+  findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getInBatches(options),
 }

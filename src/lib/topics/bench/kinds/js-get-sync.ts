@@ -4,14 +4,14 @@ import {planStream} from './settings.ts'
 
 export const jsGetSync: BenchmarkKind<'stream'> = {
   title: 'JetStream synchronous getter',
-  clients: {role: 'getter', share: 'split', latencyOf: 'get'},
-  timed: `${FROM_START} the last message. The latency is that of a request for one message.`,
+  clients: {role: 'getter', distribution: 'split', latencyOf: 'get'},
+  timingDescription: `${FROM_START} the last message. The latency is that of a request for one message.`,
   args: {},
   flags: createBenchFlags({...stream, ...sleepFlags, ...expectedSize}, {size: undefined}),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),
   facts: ['first', 'last', 'messages', 'direct', 'gaps'],
-  searchedWith: 'js pubsub',
+  findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getOneByOne(options),
 }

@@ -11,8 +11,8 @@ import {planFilter, planStream} from './settings.ts'
 
 export const jsOrdered: BenchmarkKind<'stream'> = {
   title: 'JetStream ordered ephemeral consumer',
-  clients: {role: 'consumer', share: 'each'},
-  timed: `${FROM_START} the last message.`,
+  clients: {role: 'consumer', distribution: 'each'},
+  timingDescription: `${FROM_START} the last message.`,
   args: {},
   flags: createBenchFlags(
     {
@@ -24,13 +24,13 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
     },
     {size: undefined, batch: undefined},
   ),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({
     stream: planStream(options),
     consumer: {filter: planFilter(options)},
     batch: options.batch,
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpReading(context),
-  searchedWith: 'js pubsub',
+  findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/ordered.ts')).readOrdered(options),
 }

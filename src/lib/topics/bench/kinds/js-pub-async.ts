@@ -4,8 +4,13 @@ import {getBatchSize, planStream} from './settings.ts'
 
 export const jsPubAsync: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream asynchronous publisher',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish', window: oneBatch},
-  timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
+  clients: {
+    role: 'publisher',
+    distribution: 'split',
+    latencyOf: 'acknowledged publish',
+    window: oneBatch,
+  },
+  timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,

@@ -12,11 +12,11 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream atomic batch publisher',
   clients: {
     role: 'publisher',
-    share: 'split',
+    distribution: 'split',
     latencyOf: 'atomic batch',
     window: (plan) => ({...oneBatch(plan), perAnswer: plan.batch}),
   },
-  timed: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
+  timingDescription: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,

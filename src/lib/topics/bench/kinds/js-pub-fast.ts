@@ -13,7 +13,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream fast batch publisher',
   clients: {
     role: 'publisher',
-    share: 'split',
+    distribution: 'split',
     latencyOf: 'acknowledgement',
     window: (plan) => {
       const perAnswer = chooseMaxFlow(plan, plan.size)
@@ -24,7 +24,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
       return {messages: perAnswer * (plan.outstandingAcks ?? 1), perAnswer, flags}
     },
   },
-  timed: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
+  timingDescription: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,

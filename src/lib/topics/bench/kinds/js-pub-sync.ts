@@ -6,11 +6,11 @@ export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
   title: 'JetStream synchronous publisher',
   clients: {
     role: 'publisher',
-    share: 'split',
+    distribution: 'split',
     latencyOf: 'acknowledged publish',
     window: oneAtATime,
   },
-  timed: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
+  timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags(streamPublishFlags),
   settings: (options) => ({stream: planStream(options)}),

@@ -19,14 +19,19 @@ const {sleep: _, ...publishOnSchedule} = streamPublishFlags
 export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   title: 'JetStream publisher and subscriber',
   groupTitle: 'JetStream',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'acknowledged publish', window: oneBatch},
+  clients: {
+    role: 'publisher',
+    distribution: 'split',
+    latencyOf: 'acknowledged publish',
+    window: oneBatch,
+  },
   subscribers: {
     role: 'subscriber',
-    share: 'each',
+    distribution: 'each',
     latencyOf: 'delivery',
     window: (plan) => ({...oneBatch(plan), flags: '--batch'}),
   },
-  timed: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
+  timingDescription: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags(
     {

@@ -27,7 +27,7 @@ export const oneBatch = ({batch = 1}: BenchmarkSettings): ClientWindow => ({
 type Clients = {
   role: ClientRole
   /** Whether the clients split the messages, each handle all of them, or take them from a pool. */
-  share: 'split' | 'each' | 'pool'
+  distribution: 'split' | 'each' | 'pool'
   /** What the latency measures. */
   latencyOf?: string
   /** For kinds with a rate: what limits the unanswered messages of a client. */
@@ -51,7 +51,7 @@ export type BenchmarkKind<Has extends SettingName = never> = {
    */
   subscribers?: Clients
   /** Describes how a run is timed: `from … to …` */
-  timed: string
+  timingDescription: string
   /** The subject, if the command has one. */
   args: Interfaces.ArgInput
   flags: Interfaces.FlagInput
@@ -62,7 +62,7 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** Prepares the stream or bucket, once for all clients. */
   setUp?(context: SetupContext<Has>): Promise<WorkloadSetup>
   /** The subjects of the bucket. The `--subjects` of an agent must include them. */
-  storedOn?(plan: SettingsWith<Has>): string
+  storedSubjects?(plan: SettingsWith<Has>): string
   /**
    * The facts that `setUp` collects for the workload. An agent checks that it receives all of them.
    */
@@ -75,11 +75,11 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** Whether the clients count duplicates, although they do not detect loss. */
   countsDuplicates?(plan: BenchmarkSettings): boolean
   /** The kind to use instead for --find-rate, which needs a rate, and responses or deliveries. */
-  searchedWith?: string
+  findRateAlternative?: string
   /** The server answers only complete batches. */
   fillsBatches?: true
   /** The clients only receive: --size is the expected size. */
-  receives?: true
+  onlyReceives?: true
   /** The subject can have wildcards. */
   hasWildcards?: true
   /** The bytes that each body needs for the number of its message. */

@@ -4,15 +4,15 @@ import {planKvBucket} from './settings.ts'
 
 export const kvGet: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV getter',
-  clients: {role: 'getter', share: 'split', latencyOf: 'get'},
-  timed: `${FROM_START} the last value. The latency is that of a request for one value.`,
+  clients: {role: 'getter', distribution: 'split', latencyOf: 'get'},
+  timingDescription: `${FROM_START} the last value. The latency is that of a request for one value.`,
   args: {},
   flags: createBenchFlags({...keys, ...sleepFlags, ...expectedSize}, {size: undefined}),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),
-  storedOn: ({bucket}) => `$KV.${bucket.name}.>`,
+  storedSubjects: ({bucket}) => `$KV.${bucket.name}.>`,
   facts: ['direct', 'values'],
-  searchedWith: 'kv put',
+  findRateAlternative: 'kv put',
   workload: async (options) => (await import('../workload/buckets.ts')).getKeys(options),
 }

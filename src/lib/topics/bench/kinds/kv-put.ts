@@ -11,8 +11,8 @@ import {planKvBucket, planStorage} from './settings.ts'
 
 export const kvPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV putter',
-  clients: {role: 'putter', share: 'split', latencyOf: 'put', window: oneAtATime},
-  timed: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
+  clients: {role: 'putter', distribution: 'split', latencyOf: 'put', window: oneAtATime},
+  timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
   flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleepFlags}),
   settings: (options) => ({
@@ -24,7 +24,7 @@ export const kvPut: BenchmarkKind<'bucket'> = {
     },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingKeys(context),
-  storedOn: ({bucket}) => `$KV.${bucket.name}.>`,
+  storedSubjects: ({bucket}) => `$KV.${bucket.name}.>`,
   facts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).putKeys(options),
 }

@@ -24,12 +24,12 @@ export const latency: BenchmarkKind<'subject'> = {
   title: 'Core NATS latency',
   clients: {
     role: 'requester',
-    share: 'split',
+    distribution: 'split',
     latencyOf: 'round trip',
     window: ({way}) =>
       way === 'request' ? {messages: MAX_REQUESTS, flags: '--clients'} : undefined,
   },
-  timed: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission), except for up to 2.5 ms of a late timer.`,
+  timingDescription: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission), except for up to 2.5 ms of a late timer.`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(
     {...payload, ...subjects, throughput: rate, request},

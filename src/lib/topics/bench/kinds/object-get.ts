@@ -4,8 +4,8 @@ import {getMessageCount, planObjectStore} from './settings.ts'
 
 export const objectGet: BenchmarkKind<'bucket'> = {
   title: 'JetStream object getter',
-  clients: {role: 'getter', share: 'split', latencyOf: 'get'},
-  timed: `${FROM_START} the last byte of the last object, its digest verified. The latency is that of a whole object.`,
+  clients: {role: 'getter', distribution: 'split', latencyOf: 'get'},
+  timingDescription: `${FROM_START} the last byte of the last object, its digest verified. The latency is that of a whole object.`,
   args: {},
   flags: createBenchFlags(
     {
@@ -14,14 +14,14 @@ export const objectGet: BenchmarkKind<'bucket'> = {
     },
     {size: undefined, msgs: '100', bucket: 'benchobjects'},
   ),
-  receives: true,
+  onlyReceives: true,
   settings: (options) => ({
     messages: getMessageCount(options, 100),
     bucket: planObjectStore(options),
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
-  storedOn: ({bucket}) => `$O.${bucket.name}.>`,
+  storedSubjects: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
-  searchedWith: 'js pubsub',
+  findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/buckets.ts')).getObjects(options),
 }

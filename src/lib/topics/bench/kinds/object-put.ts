@@ -4,8 +4,8 @@ import {getMessageCount, planObjectStore, planStorage} from './settings.ts'
 
 export const objectPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream object putter',
-  clients: {role: 'putter', share: 'split', latencyOf: 'put'},
-  timed: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
+  clients: {role: 'putter', distribution: 'split', latencyOf: 'put'},
+  timingDescription: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
   args: {},
   flags: createBenchFlags(
     {...objects, ...newObjects},
@@ -21,8 +21,8 @@ export const objectPut: BenchmarkKind<'bucket'> = {
     },
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
-  storedOn: ({bucket}) => `$O.${bucket.name}.>`,
+  storedSubjects: ({bucket}) => `$O.${bucket.name}.>`,
   facts: ['direct', 'values'],
-  searchedWith: 'js pub async',
+  findRateAlternative: 'js pub async',
   workload: async (options) => (await import('../workload/buckets.ts')).putObjects(options),
 }

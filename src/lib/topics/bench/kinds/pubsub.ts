@@ -10,9 +10,9 @@ import {type BenchmarkKind, FROM_START} from './kind.ts'
 
 export const pubsub: BenchmarkKind<'subject'> = {
   title: 'Core NATS publisher and subscriber',
-  clients: {role: 'publisher', share: 'split', latencyOf: 'flush round trip'},
-  subscribers: {role: 'subscriber', share: 'each', latencyOf: 'delivery'},
-  timed: `${FROM_START} the last message received. The latency is the time from publishing a message (with a rate: from when it was due) to its delivery.`,
+  clients: {role: 'publisher', distribution: 'split', latencyOf: 'flush round trip'},
+  subscribers: {role: 'subscriber', distribution: 'each', latencyOf: 'delivery'},
+  timingDescription: `${FROM_START} the last message received. The latency is the time from publishing a message (with a rate: from when it was due) to its delivery.`,
   args: subjectArg('Subject to publish and subscribe to'),
   flags: createBenchFlags({
     ...publishFlags,

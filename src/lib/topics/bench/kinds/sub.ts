@@ -3,8 +3,8 @@ import type {BenchmarkKind} from './kind.ts'
 
 export const sub: BenchmarkKind<'subject'> = {
   title: 'Core NATS subscriber',
-  clients: {role: 'subscriber', share: 'each'},
-  timed: 'from the first message that any client receives to the last.',
+  clients: {role: 'subscriber', distribution: 'each'},
+  timingDescription: 'from the first message that any client receives to the last.',
   args: subjectArg('Subject to subscribe to'),
   hasWildcards: true,
   flags: createBenchFlags(
@@ -17,8 +17,8 @@ export const sub: BenchmarkKind<'subject'> = {
     },
     {size: undefined},
   ),
-  receives: true,
+  onlyReceives: true,
   waitsForFirst: true,
-  searchedWith: 'pubsub',
+  findRateAlternative: 'pubsub',
   workload: async (options) => (await import('../workload/subscribe.ts')).subscribe(options),
 }

@@ -1,6 +1,6 @@
 // Decides whether the backlog of a run with a rate has grown. It has if messages that were due late in
 // the run waited longer than early ones. Slow responses alone prove nothing: they occur at any rate.
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {INTERVAL_MS, type LatencyIntervals, listSamples} from './latency-timeline.ts'
 
 /** The run is cut into parts with equally many messages. */
@@ -59,7 +59,7 @@ function hasStarved(samples: Sample[], total: number): boolean {
   const start = samples[0]!.due
   const end = samples.at(-1)!.due
   const last = samples.filter(({due}) => due > end - (end - start) / 4)
-  const usual = largest(last.map(({latency}) => latency))
+  const usual = maxOfList(last.map(({latency}) => latency))
   const isStarved = ({due, latency}: Sample) =>
     due < (start + end) / 2 && due + latency > end - INTERVAL_MS && latency > 1.5 * usual
   const starved = samples.filter(isStarved).reduce((sum, {count}) => sum + count, 0)

@@ -1,5 +1,5 @@
 // Latencies over time, as coarse histograms that can be merged over threads and agents.
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 
 export const INTERVAL_MS = 100
 /** With more intervals, their length doubles. */
@@ -67,7 +67,7 @@ function addUp(histograms: Histogram[]): Histogram {
 
 /** @param least the shortest interval of the result */
 export function mergeIntervals(parts: LatencyIntervals[], least = INTERVAL_MS): LatencyIntervals {
-  const interval = largest([least, ...parts.map((part) => part.interval)])
+  const interval = maxOfList([least, ...parts.map((part) => part.interval)])
   const histograms: Histogram[] = []
   for (const part of parts) {
     for (const [i, histogram] of part.histograms.entries()) {

@@ -5,7 +5,7 @@ import {
   type Histogram,
 } from 'hdr-histogram-js'
 import {describeError, type ErrorDescription} from '#core/base/errors.ts'
-import {largest, smallest} from '#core/base/integers.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {GroupMember} from '../plan/plan.ts'
 import {clock} from './clock.ts'
 import type {ClientRecord} from './delivery/records.ts'
@@ -349,7 +349,10 @@ export function mergeLatencies(latencies: (LatencyStats | undefined)[]): Latency
   const summary = all[0] && merged.summary(all[0].of)
 
   // The extremes of encoded histograms are not exact.
-  const extremes = {min: smallest(all.map(({min}) => min)), max: largest(all.map(({max}) => max))}
+  const extremes = {
+    min: minOfList(all.map(({min}) => min)),
+    max: maxOfList(all.map(({max}) => max)),
+  }
   return summary && withinExtremes({...summary, ...extremes})
 }
 

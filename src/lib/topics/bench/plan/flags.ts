@@ -5,7 +5,7 @@ import {parseBytes, parseCount, parseDecimal} from '#core/base/units.ts'
 import {
   Args,
   bytesFlag,
-  count,
+  countFlag,
   durationFlag,
   durationNsFlag,
   Flags,
@@ -13,10 +13,10 @@ import {
   force,
   header,
   lossFlags,
+  numberFlag,
   repeatable,
   textFlag,
-  valueFlag,
-  withFallbacks,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {readNamedBytes} from '#core/os/files.ts'
@@ -44,20 +44,20 @@ export const positiveCount = (
   max = Number.MAX_SAFE_INTEGER,
   helpValue = 'COUNT',
 ) =>
-  valueFlag(
+  numberFlag(
     helpValue,
     `${what}; give a whole number from 1 to ${max}${max >= 10_000 ? ', for example 1000 or 10k' : ''}`,
     (text) => numberFrom1(text, parseCount, max),
   )({summary})
 
 const sizeFlag = (examples: string, max: number) =>
-  valueFlag('BYTES', `a size; give a number of bytes from 1 up, for example ${examples}`, (text) =>
+  numberFlag('BYTES', `a size; give a number of bytes from 1 up, for example ${examples}`, (text) =>
     numberFrom1(text, parseBytes, max),
   )
 export const size = sizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
 export const objectSize = sizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)
 
-export const rateFlag = valueFlag(
+export const rateFlag = numberFlag(
   'RATE',
   'a rate; give messages per second, for example 500 or 10k',
   (text) => {
@@ -216,7 +216,7 @@ const newBucket = {
 }
 export const keys = {
   ...bucket,
-  randomize: count({
+  randomize: countFlag({
     summary:
       'Choose keys at random from this many, the same ones in every run; 0 uses them in order',
   }),
@@ -338,7 +338,7 @@ export function createBenchFlags(
   const known = Object.entries({...DEFAULTS, ...defaults}).filter(
     ([name, value]) => name in flags && value,
   )
-  return withFallbacks<Interfaces.FlagInput>(flags, Object.fromEntries(known))
+  return withDefaultsInHelp<Interfaces.FlagInput>(flags, Object.fromEntries(known))
 }
 
 /** The flags of a benchmark, or the fields of a job in a plan file. */

@@ -1,4 +1,4 @@
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {describeLostSequences} from '../measure/delivery/describe.ts'
 import {findLongestPause, type Pause} from '../measure/delivery/pauses.ts'
 import {NOT_MEASURED} from '../result/figures.ts'
@@ -15,7 +15,7 @@ function describeLongest(pauses: Pause[]): string {
 }
 
 const withDetail = (count: number, detail: string | undefined): string =>
-  count > 0 && detail ? `${number(count)} (${detail})` : number(count)
+  count > 0 && detail ? `${formatNumber(count)} (${detail})` : formatNumber(count)
 
 /** What became of the messages of `js pubsub`, as names and values; nothing for other kinds. */
 export function listDeliveryRows({delivery, lost, duplicates, redelivered}: Run) {
@@ -25,18 +25,18 @@ export function listDeliveryRows({delivery, lost, duplicates, redelivered}: Run)
   const lostText = withDetail(lost, describeLostSequences(delivery))
   const inconclusive = lost > 0 ? `at least ${lostText}` : NOT_MEASURED
   const rows: [name: string, value: string][] = [
-    ['Acknowledged', number(delivery.acknowledged)],
+    ['Acknowledged', formatNumber(delivery.acknowledged)],
     ['Lost', conclusive ? lostText : inconclusive],
   ]
 
   const {not_stored: notStored} = delivery
-  rows.push(['No Longer Stored', notStored === undefined ? NOT_MEASURED : number(notStored)])
-  if (undelivered > 0) rows.push(['Not Delivered Yet', number(undelivered)])
+  rows.push(['No Longer Stored', notStored === undefined ? NOT_MEASURED : formatNumber(notStored)])
+  if (undelivered > 0) rows.push(['Not Delivered Yet', formatNumber(undelivered)])
   rows.push(
-    ['Stored Twice', number(duplicates)],
-    ['Redelivered', number(redelivered)],
-    ['Out of Order', number(delivery.out_of_order)],
-    ['Unknown Outcome', withDetail(unknown, `${number(delivered)} of them delivered`)],
+    ['Stored Twice', formatNumber(duplicates)],
+    ['Redelivered', formatNumber(redelivered)],
+    ['Out of Order', formatNumber(delivery.out_of_order)],
+    ['Unknown Outcome', withDetail(unknown, `${formatNumber(delivered)} of them delivered`)],
     ['Longest Ack Pause', describeLongest(delivery.ack_pauses)],
     ['Longest Delivery Pause', describeLongest(delivery.delivery_pauses)],
   )

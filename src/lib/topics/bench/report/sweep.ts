@@ -2,7 +2,13 @@
 
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
-import {FAILURES, type FigureName, figure, formatCell, summarizeFigure} from '../result/figures.ts'
+import {
+  FAILURES,
+  type FigureName,
+  formatCell,
+  getFigure,
+  summarizeFigure,
+} from '../result/figures.ts'
 import type {BenchmarkResult} from '../result/result.ts'
 import {describeLatencies, selectWorkerColumns} from '../result/selection.ts'
 import {LIMITS} from './search.ts'
@@ -94,7 +100,9 @@ export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare:
     ? listComparedColumns(compared.files, compared.compare, figures)
     : [
         ['Messages/s', ([one]) => formatRate(one)],
-        ...figures.map((name): Column => [figure(name).head, ([one]) => formatFigure(one, name)]),
+        ...figures.map(
+          (name): Column => [getFigure(name).head, ([one]) => formatFigure(one, name)],
+        ),
       ]
   if (hasLimit && !compared) columns.push(['Limited By', ([one]) => formatLimit(one!)])
 
@@ -119,7 +127,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
     .filter((name) => name !== 'p50')
     .map(
       (name): Column => [
-        figure(name).head,
+        getFigure(name).head,
         (results) => results.map((one) => formatFigure(one, name) || '-').join(' → '),
       ],
     )

@@ -1,5 +1,5 @@
-import {largest, smallest} from '#core/base/integers.ts'
-import {bytes, counted, duration, number} from '#core/output/human.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
+import {bytes, counted, duration, formatNumber} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {type Cell, renderTable} from '#core/output/layout/table.ts'
 import {type Bar, renderLogBars} from '#core/output/live/plot.ts'
@@ -10,8 +10,8 @@ import type {ClientRole} from '../plan/plan.ts'
 import {
   createPercentileReader,
   FAILURES,
-  figure,
   formatCell,
+  getFigure,
   isUnmeasured,
   NOT_MEASURED,
 } from '../result/figures.ts'
@@ -37,7 +37,7 @@ export function renderResult(result: BenchmarkResult): Text {
   const {run, index} = median
   const isShownBelow = run.delivery !== undefined
   const loss = isUnmeasured(result, 'lost') && !isShownBelow ? `Lost: ${NOT_MEASURED}\n` : ''
-  const backlog = run.backlog === undefined ? '' : `Backlog: ${number(run.backlog)}\n`
+  const backlog = run.backlog === undefined ? '' : `Backlog: ${formatNumber(run.backlog)}\n`
   const parts: Text[] = [join([renderLines(result.plan, run), loss, backlog], '')]
   if (result.runs.length > 1) {
     parts.push(`Run ${index + 1} of ${result.runs.length}, with the median rate.\n`)
@@ -70,12 +70,12 @@ function targetRows(plan: BenchmarkPlan, run: Run, {rate: achieved}: Totals): Ro
   ])
 }
 
-const unlessZero = (value = 0) => (value > 0 ? number(value) : undefined)
+const unlessZero = (value = 0) => (value > 0 ? formatNumber(value) : undefined)
 
 function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
   const messages = errors
     .slice(0, MAX_ERRORS)
-    .map(({message, count}) => `${number(count)} x ${message}`)
+    .map(({message, count}) => `${formatNumber(count)} x ${message}`)
   const more = errors.length - MAX_ERRORS
   if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
 
@@ -87,7 +87,7 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
     ['Redelivered', unlessZero(totals.redelivered)],
     ['Retries', unlessZero(totals.retries)],
     ['Reconnects', unlessZero(totals.reconnects)],
-    ['Errors', totals.errors > 0 ? [number(totals.errors), ...messages] : undefined],
+    ['Errors', totals.errors > 0 ? [formatNumber(totals.errors), ...messages] : undefined],
   ])
 }
 
@@ -105,16 +105,16 @@ function renderRuns(result: BenchmarkResult): Text {
   ])
   const rows = runs.map((run, i): Cell[] => [
     i + 1,
-    ...columns.map((name) => formatCell(name, figure(name).read(run))),
+    ...columns.map((name) => formatCell(name, getFigure(name).read(run))),
   ])
 
   const totals = columns.map((name) => {
     const {min, median, max} = spread(
-      runs.map(figure(name).read).filter((value) => value !== undefined),
+      runs.map(getFigure(name).read).filter((value) => value !== undefined),
     )
     return [min, median, max].map((value) => formatCell(name, value)).join('\n')
   })
-  return renderTable('Runs', ['Run', ...columns.map((name) => figure(name).head)], rows, {
+  return renderTable('Runs', ['Run', ...columns.map((name) => getFigure(name).head)], rows, {
     totals: ['min\nmedian\nmax', ...totals],
   })
 }
@@ -161,7 +161,7 @@ function formatGroup({title, totals, clients}: Group, isShort: boolean): string[
     .slice(0, MAX_LINES)
     .map(
       (client, n) =>
-        `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${number(client.messages)} msgs)`,
+        `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${formatNumber(client.messages)} msgs)`,
     )
 
   return [
@@ -198,7 +198,7 @@ function formatSpread(values: number[]): string {
   const avg = sum(values) / values.length
   const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
   return listed(
-    {min: smallest(values), avg, max: largest(values), stddev: Math.sqrt(variance)},
+    {min: minOfList(values), avg, max: maxOfList(values), stddev: Math.sqrt(variance)},
     rate,
   )
 }
@@ -211,9 +211,9 @@ function renderBetween({plan, server, receiver = server, runs: [run]}: Benchmark
     ['Pub Server RTT', duration(server.rtt)],
     ['Sub Server RTT', duration(receiver.rtt)],
     ['Message Payload', bytes(plan.size)],
-    ['Target Msgs/Sec', number(plan.rate!)],
-    ['Actual Msgs/Sec', number(Math.round(rate))],
-    ['Messages', number(messages)],
+    ['Target Msgs/Sec', formatNumber(plan.rate!)],
+    ['Actual Msgs/Sec', formatNumber(Math.round(rate))],
+    ['Messages', formatNumber(messages)],
     ['Not Sent', unlessZero(notSent)],
     ['Unanswered', unlessZero(unanswered)],
     ['Lost', unlessZero(lost)],

@@ -8,8 +8,8 @@ import {
   FIGURES,
   type FigureName,
   type FigureUnit,
-  figure,
   formatAmount,
+  getFigure,
   summarizeFigure,
 } from './figures.ts'
 import type {AssertionResult, BenchmarkResult} from './result.ts'
@@ -75,7 +75,7 @@ export function parseAssertion(text: string): Assertion {
   }
 
   const ratio = /^(\d+(?:\.\d+)?|\.\d+)x$/i.exec(value)
-  const {wanted, read} = READERS[figure(name as FigureName).unit]
+  const {wanted, read} = READERS[getFigure(name as FigureName).unit]
   const number = ratio ? Number(ratio[1]) : read(value)
   if (number === undefined) {
     throw new UsageError(`--assert: ${quote(value)} is not valid for ${name}; give ${wanted}`, FORM)
@@ -91,10 +91,10 @@ export function parseAssertion(text: string): Assertion {
 }
 
 /** Whether a search checks it at each step. The others are about the answer. */
-export const isAboutEachStep = ({name}: Assertion): boolean => figure(name).higherIs === 'worse'
+export const isAboutEachStep = ({name}: Assertion): boolean => getFigure(name).higherIs === 'worse'
 
 const isRateOrLatency = (name: FigureName): boolean =>
-  ['rate', 'byte_rate', 'latency'].includes(figure(name).unit)
+  ['rate', 'byte_rate', 'latency'].includes(getFigure(name).unit)
 
 /** Rates and latencies leave out unanswered messages, which are the slowest. */
 const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
@@ -201,4 +201,4 @@ export function describeFailed(texts: string[]): string {
 
 /** Whether a benchmark has the figure of an assertion. */
 export const appliesTo = ({name}: Assertion, plan: BenchmarkPlan): boolean =>
-  figure(name).appliesTo?.(plan) ?? true
+  getFigure(name).appliesTo?.(plan) ?? true

@@ -1,4 +1,4 @@
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, countsDuplicates, kinds, measuresLoss} from '../kinds/index.ts'
 import {findLongestPause} from '../measure/delivery/pauses.ts'
@@ -22,10 +22,10 @@ type Definition = {
 }
 
 const hasLatency = ({kind}: BenchmarkPlan) => getMeasuredClients(kind).latencyOf !== undefined
-const sends = ({kind}: BenchmarkPlan) => kinds[kind].clients.share === 'split'
+const sends = ({kind}: BenchmarkPlan) => kinds[kind].clients.distribution === 'split'
 const checksDelivery = (plan: BenchmarkPlan) => measuresLoss(plan) && plan.stream !== undefined
 const hasWorkers = ({kind}: BenchmarkPlan) =>
-  kinds[kind].clients.role === 'consumer' && kinds[kind].clients.share === 'pool'
+  kinds[kind].clients.role === 'consumer' && kinds[kind].clients.distribution === 'pool'
 
 const latencyFigure = (
   head: string,
@@ -132,7 +132,7 @@ export type FigureName = keyof typeof FIGURES
 /** The messages that did not succeed, in the order of all tables. */
 export const FAILURES: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered']
 
-export const figure = (name: FigureName): Definition => FIGURES[name]
+export const getFigure = (name: FigureName): Definition => FIGURES[name]
 
 export type Figure = {value: number; runs: number[]}
 
@@ -148,7 +148,7 @@ export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figu
   const {highest_rate: highest} = result
   if (name === 'highest_rate' && highest !== undefined) return {value: highest, runs: [highest]}
 
-  const {read, combine} = figure(name)
+  const {read, combine} = getFigure(name)
   const runs = result.runs.map(read).filter((value) => value !== undefined)
   if (runs.length === 0) return undefined
   if (combine === 'sum') return {value: runs.reduce((sum, value) => sum + value, 0), runs}
@@ -158,7 +158,7 @@ export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figu
 const WRITERS: Record<FigureUnit, (value: number) => string> = {
   rate,
   byte_rate: bytes,
-  count: number,
+  count: formatNumber,
   latency: formatLatency,
   seconds: (value) => String(Number(value.toPrecision(4))),
 }
@@ -170,11 +170,11 @@ const SUFFIXES: {[unit in FigureUnit]?: string} = {
 
 /** A figure in a column. */
 export const formatCell = (name: FigureName, value: number | undefined): string =>
-  value === undefined ? '' : WRITERS[figure(name).unit](value)
+  value === undefined ? '' : WRITERS[getFigure(name).unit](value)
 
 /** A figure with its unit. */
 export const formatAmount = (name: FigureName, value: number | undefined): string =>
-  value === undefined ? '' : formatCell(name, value) + (SUFFIXES[figure(name).unit] ?? '')
+  value === undefined ? '' : formatCell(name, value) + (SUFFIXES[getFigure(name).unit] ?? '')
 
 /**
  * Returns a function that reads a percentile (0 to 100) in microseconds. Extremes are exact, other

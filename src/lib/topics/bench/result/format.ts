@@ -1,8 +1,8 @@
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 
 /** Messages per second without the unit: `1,204,529`, `0.48`. */
 export const rate = (perSecond: number): string =>
-  perSecond < 9.995 ? String(Number(perSecond.toFixed(2))) : number(Math.round(perSecond))
+  perSecond < 9.995 ? String(Number(perSecond.toFixed(2))) : formatNumber(Math.round(perSecond))
 
 /** `1,204,529 msgs/sec ~ 147 MiB/sec`, like the Go client */
 export const rates = ({rate: messages, byte_rate}: {rate: number; byte_rate: number}): string =>
@@ -11,7 +11,7 @@ export const rates = ({rate: messages, byte_rate}: {rate: number; byte_rate: num
 /** Microseconds like in the Go client, with up to two decimals: `0.07us`, `1,851.11us`. */
 export function micros(microseconds: number): string {
   const [whole, fraction] = String(Number(microseconds.toFixed(2))).split('.')
-  return `${number(Number(whole))}${fraction ? `.${fraction}` : ''}us`
+  return `${formatNumber(Number(whole))}${fraction ? `.${fraction}` : ''}us`
 }
 
 type Unit = [microseconds: number, name: string]
@@ -29,7 +29,7 @@ export function formatLatency(microseconds: number): string {
   const rounded = Number(microseconds.toPrecision(3))
   const [size, unit] = UNITS.find(([least]) => rounded >= least) ?? NANOSECOND
   const amount = rounded / size
-  if (amount >= 1000 || unit === 'ns') return `${number(Math.round(amount))}${unit}`
+  if (amount >= 1000 || unit === 'ns') return `${formatNumber(Math.round(amount))}${unit}`
   if (amount >= 100) return `${amount.toFixed(0)}${unit}`
   return `${amount.toFixed(amount >= 10 ? 1 : 2)}${unit}`
 }

@@ -1,11 +1,11 @@
 import type {Totals} from '../measure/tally.ts'
-import {type FigureName, figure} from './figures.ts'
+import {type FigureName, getFigure} from './figures.ts'
 import type {BenchmarkResult, Run} from './result.ts'
 
 /** Selects the figures to show as columns: those that were measured, and faults that occurred. */
 export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName[] =>
   names.filter((name) => {
-    const {read, combine} = figure(name)
+    const {read, combine} = getFigure(name)
     return totals.map(read).some((value) => value !== undefined && (value > 0 || combine !== 'sum'))
   })
 

@@ -1,6 +1,6 @@
 import {CliError, describeError, type ErrorDescription, ExitCode} from '#core/base/errors.ts'
-import {largest, smallest} from '#core/base/integers.ts'
-import {counted, duration, number} from '#core/output/human.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
+import {counted, duration, formatNumber} from '#core/output/human.ts'
 import {assignRoles, countExpectedMessages, getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds, measuresLoss} from '../kinds/index.ts'
 import {hasBacklogGrown} from '../measure/backlog.ts'
@@ -32,8 +32,8 @@ export type GroupReport = {
 }
 
 export const worstLoad = (loads: ClientLoad[]): ClientLoad => ({
-  utilization: largest(loads.map(({utilization}) => utilization)),
-  delay_p99: largest(loads.map(({delay_p99: delay}) => delay)),
+  utilization: maxOfList(loads.map(({utilization}) => utilization)),
+  delay_p99: maxOfList(loads.map(({delay_p99: delay}) => delay)),
 })
 
 export const sum = (values: number[]) => values.reduce((total, value) => total + value, 0)
@@ -48,7 +48,7 @@ export function sumReports(reports: ClientReport[]): Totals {
   const working = reports.filter(({messages}) => messages > 0)
   const timed = working.length > 0 ? working : reports
   const milliseconds =
-    largest(timed.map(({ended}) => ended)) - smallest(timed.map(({started}) => started))
+    maxOfList(timed.map(({ended}) => ended)) - minOfList(timed.map(({started}) => started))
   const seconds = Math.max(0, milliseconds / 1000)
   const messages = sum(reports.map((report) => report.messages))
   const bytes = sum(reports.map((report) => report.bytes))
@@ -137,7 +137,7 @@ export function combineRun(
  * measure those.
  */
 function checkBacklog({kind, rate}: BenchmarkPlan, reports: GroupReport[]): boolean | undefined {
-  const {searchedWith, fillsBatches} = kinds[kind]
+  const {findRateAlternative: searchedWith, fillsBatches} = kinds[kind]
   const parts = reports.map(({latencies}) => latencies)
   if (!rate || searchedWith || !parts.every((part) => part !== undefined)) return undefined
   // The last batch is shorter than the others, so a few batches say nothing.
@@ -172,16 +172,16 @@ export function listWarnings(
   agents: AgentFacts[] = [],
 ): string[] {
   const warnings: string[] = []
-  const busy = largest(runs.map(({client_load: load}) => load.utilization))
+  const busy = maxOfList(runs.map(({client_load: load}) => load.utilization))
   const percent = `${Math.round(100 * busy)} %`
 
   const {rate, sleep} = plan
   const behind = rate ? runs.filter((run) => isBehind(run, rate)) : []
   if (rate && behind.length > 0) {
-    const slowest = smallest(behind.map((run) => countOnce(run) / run.seconds))
+    const slowest = minOfList(behind.map((run) => countOnce(run) / run.seconds))
     const limit = behind.map((run) => findClientLimit(plan, run)).find(Boolean)
     warnings.push(
-      `The target rate of ${number(rate)} messages per second was not reached: ${number(Math.floor(slowest))} (client CPU ${percent})${limit ? `; ${limit}` : ''}`,
+      `The target rate of ${formatNumber(rate)} messages per second was not reached: ${formatNumber(Math.floor(slowest))} (client CPU ${percent})${limit ? `; ${limit}` : ''}`,
     )
   }
 
@@ -195,9 +195,9 @@ export function listWarnings(
   const bytes = sum(runs.map((run) => run.bytes))
 
   const mean = Math.round(bytes / messages)
-  if (kinds[plan.kind].receives && plan.size > 0 && messages > 0 && mean !== plan.size) {
+  if (kinds[plan.kind].onlyReceives && plan.size > 0 && messages > 0 && mean !== plan.size) {
     warnings.push(
-      `Messages have ${number(mean)} bytes on average, including headers, not ${number(plan.size)} (--size)`,
+      `Messages have ${formatNumber(mean)} bytes on average, including headers, not ${formatNumber(plan.size)} (--size)`,
     )
   }
 
@@ -208,8 +208,8 @@ export function listWarnings(
     if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)
   }
 
-  const apart = 2 * largest(agents.map(({uncertainty}) => uncertainty))
-  const quick = smallest(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
+  const apart = 2 * maxOfList(agents.map(({uncertainty}) => uncertainty))
+  const quick = minOfList(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
   if (plan.subscribers !== undefined && agents.length > 1 && apart > MAX_CLOCK_ERROR * quick) {
     warnings.push(
       `Latencies between agents are inaccurate by up to ${duration(apart)}, because of clock differences (the median is ${duration(quick)})`,
@@ -285,8 +285,8 @@ function explainFailure(
 
   if (ending?.idle) {
     const expected = countExpectedMessages(plan)
-    const of = expected ? ` of ${number(expected)}` : ''
-    const message = `nothing happened for ${ending.idle} after ${number(done)}${of} messages`
+    const of = expected ? ` of ${formatNumber(expected)}` : ''
+    const message = `nothing happened for ${ending.idle} after ${formatNumber(done)}${of} messages`
     return {
       message: [message, ...unanswered].join('; '),
       exitCode: ExitCode.Timeout,
@@ -322,7 +322,7 @@ export function missingMessages(
   }
 
   const error = new CliError(
-    `only ${counted(available, 'message')} ${where}, not ${number(messages)}`,
+    `only ${counted(available, 'message')} ${where}, not ${formatNumber(messages)}`,
     {
       exitCode: ExitCode.Partial,
       hint: `use --msgs ${available || 'COUNT'}, or store more messages`,

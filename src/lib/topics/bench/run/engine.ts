@@ -1,7 +1,7 @@
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {type CliError, describeError, NotFoundError} from '#core/base/errors.ts'
-import {largest} from '#core/base/integers.ts'
-import {within} from '#core/base/timer.ts'
+import {maxOfList} from '#core/base/integers.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
@@ -150,7 +150,7 @@ export async function runBench(
       environment: describeEnvironment(version, bench.groups.length - agents.length),
       server: bench.server ?? server,
       receiver,
-      timed: kinds[plan.kind].timed,
+      timed: kinds[plan.kind].timingDescription,
       stream: setup.stream,
       leader: setup.leader,
       loss_measured: isLossMeasured({plan, runs}),
@@ -281,7 +281,7 @@ class Bench {
     await prepareAll(groups, options, number)
 
     const isHere = groups.every((group) => group instanceof LocalGroup)
-    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + largest(groups.map((group) => group.lead ?? 0))
+    const lead = isHere ? LEAD_HERE_MS : LEAD_MS + maxOfList(groups.map((group) => group.lead ?? 0))
     const start = await this.schedule(lead)
     const started = new Date(Date.now() + start - clock()).toISOString()
     const running = Promise.all(
@@ -298,7 +298,7 @@ class Bench {
     const isChecked = number >= 0 && !this.ending
     const stored = isChecked ? await this.setup.readStored?.(run, host.signal) : undefined
     const reading = this.setup.readBacklog?.()
-    const backlog = await (reading && this.ending ? within(BACKLOG_MS, reading) : reading)
+    const backlog = await (reading && this.ending ? waitAtMost(BACKLOG_MS, reading) : reading)
     const combined = combineRun(plan, reports, this.agents, stored)
     return {started, ...combined, backlog, timeline, interrupted}
   }
@@ -403,7 +403,7 @@ class Bench {
     if (this.stoppedAt === undefined) return finished
 
     const left = Math.max(0, this.stoppedAt + STOPPED_MS - clock())
-    return (await within(left, finished).catch(() => false)) ?? false
+    return (await waitAtMost(left, finished).catch(() => false)) ?? false
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
-import {within} from '#core/base/timer.ts'
+import {waitAtMost} from '#core/base/timer.ts'
 import {withSharedSecrets} from '#core/connection/login/embed.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
 import {compareClock} from '../measure/clock.ts'
@@ -123,7 +123,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async close(): Promise<void> {
-    await within(CLOSE_MS, this.ask('closed', {say: 'close'})).catch(() => {})
+    await waitAtMost(CLOSE_MS, this.ask('closed', {say: 'close'})).catch(() => {})
     await this.worker.terminate()
   }
 }

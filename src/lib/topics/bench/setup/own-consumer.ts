@@ -1,6 +1,6 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
-import {least, minus, plus} from '#core/base/integers.ts'
+import {minInteger, minus, plus} from '#core/base/integers.ts'
 import {ApiError, ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type ConsumerConfig,
@@ -80,7 +80,7 @@ function chooseStart(first: StreamInfo, {config, state}: StreamInfo): ConsumerCo
   const added = minus(state.last_seq, first.state.last_seq)
   if (added <= 0 || config.retention !== 'limits') return {}
 
-  const oldest = least(state.first_seq, plus(first.state.last_seq, 1))
+  const oldest = minInteger(state.first_seq, plus(first.state.last_seq, 1))
   return {deliver_policy: 'by_start_sequence', opt_start_seq: plus(oldest, added)}
 }
 

@@ -8,7 +8,7 @@ import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/ap
 import {keepSizeAndReplicas} from '#core/jetstream/change/complete.ts'
 import {createStream, updateStream} from '#core/jetstream/change/send.ts'
 import type {OpenField, WantedStream} from '#core/jetstream/change/wanted.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {describeUnfinished} from '#core/jetstream/cluster/move/wait.ts'
 import {sameValue} from '#core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
@@ -95,7 +95,7 @@ async function waitForReplicas(
   const read = async () =>
     (await streamInfo(api, name, RESPONSE_MS).catch(() => undefined))?.cluster
   const isReady = (cluster: StreamInfo['cluster']) => {
-    const peers = listPeers(cluster)
+    const peers = listFollowers(cluster)
     const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)
     return areCurrent && describeUnfinished(cluster) === undefined
   }

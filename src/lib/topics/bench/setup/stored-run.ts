@@ -1,5 +1,5 @@
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {toSequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import {serverClock} from '#core/output/human.ts'
@@ -45,7 +45,7 @@ export async function readStoredRun(
     recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
   }
 
-  const state = toSequenceRange(info)
+  const state = toStreamSummary(info)
   const start = {time: serverClock(info) - elapsed - MARGIN_MS}
   const slice = {stream, subjects, start, end: state.lastSequence, state}
   if (state.messages > 0) await readSlice(api, slice, {message}, {reporter: SILENT, interrupt})

@@ -8,7 +8,7 @@ import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {PUSH_FIELDS} from '#core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '#core/jetstream/config/metadata.ts'
-import {span} from '#core/output/human.ts'
+import {nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type ConsumerOptions, readDelays} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
@@ -42,7 +42,7 @@ export function buildConsumer(
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
   const {min, max} = readDelays(options)
-  const swapped = `--backoff-min (${span(min)}) is above --backoff-max (${span(max)}), so they are swapped, and delays grow towards ${span(min)}`
+  const swapped = `--backoff-min (${nanoDuration(min)}) is above --backoff-max (${nanoDuration(max)}), so they are swapped, and delays grow towards ${nanoDuration(min)}`
   if (options.backoff === 'linear' && min > max) reporter.warn(swapped)
   dropBackoffFlags(base, options, reporter)
   const replaced = !options.backoff && describeReplacedWait(base)

@@ -1,10 +1,10 @@
 import {UsageError} from '#core/base/errors.ts'
 import {
   aboutFlag,
-  count,
+  countFlag,
   durationLimit,
   durationNsFlag,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   limit,
@@ -12,8 +12,8 @@ import {
   repeatable,
   sizeLimit,
   textFlag,
+  withDefaultsInHelp,
   withFacts,
-  withFallbacks,
 } from '#core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '#core/flags/usage.ts'
 import {nameField} from '#core/jetstream/config/field-names.ts'
@@ -38,7 +38,7 @@ const percent = Flags.custom<number>({
 
 /** Flags of `consumer edit`. */
 export const editableFlags = {
-  ...withFallbacks(
+  ...withDefaultsInHelp(
     {
       backoff: withFacts(
         Flags.string({
@@ -47,7 +47,7 @@ export const editableFlags = {
         }),
         {translate: refuseDelays},
       ),
-      'backoff-steps': count({
+      'backoff-steps': countFlag({
         summary: 'Number of steps of a linear backoff; the default is reduced to fit --max-deliver',
       }),
       'backoff-min': durationNsFlag({summary: 'Shortest delay of a linear backoff'}),
@@ -92,7 +92,7 @@ export const editableFlags = {
     }),
     {isLifetime: true},
   ),
-  replicas: count({summary: "Number of replicas; 0 to use the stream's"}),
+  replicas: countFlag({summary: "Number of replicas; 0 to use the stream's"}),
   metadata: repeatable('KEY=VALUE', 'Metadata, replacing the existing metadata'),
 }
 
@@ -156,7 +156,7 @@ export const consumerFlags = {
   ),
 }
 
-const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyIsNone})
+const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
 
 /** Flags of `consumer add`, with the defaults of a new consumer. */
 const newFlags = {
@@ -165,7 +165,7 @@ const newFlags = {
   filter: orNone(consumerFlags.filter),
   target: orNone(consumerFlags.target),
 }
-export const addFlags = withFallbacks(newFlags, {
+export const addFlags = withDefaultsInHelp(newFlags, {
   ack: 'explicit for pull consumers, none for push consumers',
   deliver: 'all',
   'max-deliver': '-1',

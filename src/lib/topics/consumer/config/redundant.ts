@@ -1,7 +1,7 @@
 // Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
 
 import {UsageError} from '#core/base/errors.ts'
-import {least} from '#core/base/integers.ts'
+import {minInteger} from '#core/base/integers.ts'
 import {dropOrRefuse} from '#core/flags/redundant.ts'
 import {type ConsumerConfig, isPush} from '#core/jetstream/api/consumers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -56,7 +56,7 @@ export function dropBackoffFlags(
     )
   }
   const {min, max} = readDelays(options)
-  if (!wait || backoff !== 'linear' || wait === least(min, max)) return
+  if (!wait || backoff !== 'linear' || wait === minInteger(min, max)) return
 
   const redundancy = {
     flag: 'wait',

@@ -2,7 +2,7 @@ import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerConfig, consumerInfo, listFilters} from '#core/jetstream/api/consumers.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
-import {hasNoGaps, type SequenceRange} from '#core/jetstream/api/stream-state.ts'
+import {hasNoGaps, type StreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
@@ -31,7 +31,7 @@ export async function checkStart(
 async function mayCrashServer(
   api: JetStreamApi,
   stream: string,
-  state: SequenceRange,
+  state: StreamSummary,
 ): Promise<boolean> {
   if (hasNoGaps(state) || (await jetstreamHas(api, 'searchesByTime'))) return false
   return (await streamInfo(api, stream)).config.storage === 'memory'

@@ -1,4 +1,4 @@
-import {type Integer, largest, minus, plus, smallest} from '#core/base/integers.ts'
+import {type Integer, maxOfList, minOfList, minus, plus} from '#core/base/integers.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {countRedeliveries} from '#core/jetstream/health/consumer.ts'
 import type {Answer} from './answer.ts'
@@ -157,7 +157,7 @@ export class Deliveries {
     const overdue = this.markEnded(previous) + this.markOverdue()
     const [oldest] = this.open.values()
     const age = this.clock - (oldest?.latest ?? Infinity)
-    this.unseen.addSnapshot(snapshot, isFirst, age > largest(this.waits) + ROUTE_MS)
+    this.unseen.addSnapshot(snapshot, isFirst, age > maxOfList(this.waits) + ROUTE_MS)
     return overdue
   }
 
@@ -203,7 +203,7 @@ export class Deliveries {
       one.state === 'settled' && isOld(one) && this.clock - one.latest > ROUTE_MS
 
     // A late acknowledgement also settles the redelivery of its message.
-    const hasLateAnswers = this.slowest > smallest(this.waits)
+    const hasLateAnswers = this.slowest > minOfList(this.waits)
     return {
       open: all.length,
       overdue: overdue.length,
@@ -246,7 +246,7 @@ export class Deliveries {
 
   /** @param deliveries of the message; if that is unknown, the result is the longest wait */
   private findWait(deliveries: number | undefined): number {
-    if (deliveries === undefined) return largest(this.waits)
+    if (deliveries === undefined) return maxOfList(this.waits)
     return this.waits[Math.min(deliveries, this.waits.length) - 1]!
   }
 
@@ -276,7 +276,7 @@ export class Deliveries {
         sequence <= last && state === 'waiting' && deliveries === undefined,
     )
     const excess = waiting.length - Number(info.num_ack_pending ?? 0)
-    const shortestWait = smallest(this.waits)
+    const shortestWait = minOfList(this.waits)
 
     let overdue = 0
     for (const [i, [sequence, delivery]] of waiting.entries()) {

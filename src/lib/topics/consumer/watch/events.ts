@@ -1,6 +1,6 @@
 import {toJson} from '#core/base/json.ts'
 import {isoTime} from '#core/base/units.ts'
-import {counted, formatTimeOfDay, goDuration, number} from '#core/output/human.ts'
+import {counted, formatNumber, formatTimeOfDay, goDuration} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Answer} from './answer.ts'
 import type {Lateness} from './deliveries.ts'
@@ -47,7 +47,7 @@ export const printLines = (output: OutputStream): EventPrinter => ({
 })
 
 export const countDeliveries = (count: number): string =>
-  count === 1 ? '1 delivery' : `${number(count)} deliveries`
+  count === 1 ? '1 delivery' : `${formatNumber(count)} deliveries`
 
 /** Rounds down, so that it can follow "at least". */
 export function formatLowerBound(milliseconds: number): string {
@@ -107,7 +107,7 @@ export class TerminalPrinter implements EventPrinter {
       const named = {acknowledged: ack, rejected: nak, terminated: term, 'in progress': progress}
       const parts = Object.entries({...named, late})
         .filter(([, count]) => count > 0)
-        .map(([name, count]) => `${number(count)} ${name}`)
+        .map(([name, count]) => `${formatNumber(count)} ${name}`)
       printLine(this.output, `${counted(all, 'answer')}: ${parts.join(', ')}`)
     }
     if (this.overdueCount > 0) this.lines.overdue(this.overdueCount)

@@ -4,7 +4,7 @@ import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
 import {type Advice, advise, adviseOnLateAnswers} from '#core/jetstream/health/advice.ts'
 import {consumerProblems, countRedeliveries, SILENCE_MS} from '#core/jetstream/health/consumer.ts'
 import type {HealthProblem} from '#core/jetstream/health/health.ts'
-import {counted, goDuration, number} from '#core/output/human.ts'
+import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import {breakLines} from '#core/output/paragraph.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import type {Answer} from './answer.ts'
@@ -257,12 +257,13 @@ function describeCounts({deliveries, elapsed, answers, open, overdue}: Observati
   const parts = (['ack', 'nak', 'term'] as const)
     .filter((type) => answers.all[type] > 0)
     .map((type) => {
-      const late = answers.late[type] > 0 ? `, ${number(answers.late[type])} of them late` : ''
-      return `${number(answers.all[type])} ${names[type]}${late}`
+      const late =
+        answers.late[type] > 0 ? `, ${formatNumber(answers.late[type])} of them late` : ''
+      return `${formatNumber(answers.all[type])} ${names[type]}${late}`
     })
-  if (answers.redelivered > 0) parts.push(`${number(answers.redelivered)} redelivered`)
-  const ofThem = overdue > 0 ? `, ${number(overdue)} of them overdue` : ''
-  if (open > 0) parts.push(`${number(open)} open${ofThem}`)
+  if (answers.redelivered > 0) parts.push(`${formatNumber(answers.redelivered)} redelivered`)
+  const ofThem = overdue > 0 ? `, ${formatNumber(overdue)} of them overdue` : ''
+  if (open > 0) parts.push(`${formatNumber(open)} open${ofThem}`)
 
   const start = `${countDeliveries(deliveries)} in ${formatLowerBound(elapsed)}`
   return parts.length > 0 ? `${start}: ${parts.join('; ')}` : start

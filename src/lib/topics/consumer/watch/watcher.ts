@@ -1,5 +1,5 @@
 import {CliError, describeError, isDenied} from '#core/base/errors.ts'
-import {smallest} from '#core/base/integers.ts'
+import {minOfList} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {isNotFound, type JetStreamApi, readDomain} from '#core/jetstream/api/api.ts'
@@ -166,7 +166,7 @@ export class ConsumerWatcher implements Recipient {
     await this.takeSnapshot(stop)
     begun()
     while (!this.isDeleted) {
-      const tenth = smallest(listWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
+      const tenth = minOfList(listWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
       await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenth)), stop)
       await this.takeSnapshot(stop)
     }

@@ -7,9 +7,9 @@ import {
   type ListedConsumer,
   listReachableConsumers,
 } from '#core/jetstream/api/consumers.ts'
-import {unreachable} from '#core/jetstream/api/pages.ts'
+import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
-import {type Copy, listLetters, originKey} from './copies.ts'
+import {listLetters, originKey, type ReplayCopy} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 
 /** The consumers of the streams that store some copies. */
@@ -19,7 +19,7 @@ export class Consumers {
   private readonly byStream = new Map<string, SubjectIndex<ListedConsumer>>()
   private readonly limit = createLimiter(CONCURRENCY.requests)
 
-  static async read(copies: Copy[]): Promise<Consumers> {
+  static async read(copies: ReplayCopy[]): Promise<Consumers> {
     const consumers = new Consumers()
     const places = new Map(copies.flatMap((copy) => copy.places).map((place) => [place.key, place]))
     const byStream = groupBy(copies.flatMap(listLetters), ({stream}) => stream)
@@ -35,7 +35,7 @@ export class Consumers {
     if (stream.state.consumer_count === 0) return
     const {name} = stream.config
     const listing = await api.ifPermitted((api) => listReachableConsumers(api, name))
-    const [silent] = listing ? unreachable(listing) : []
+    const [silent] = listing ? listUnreachable(listing) : []
     if (!listing) this.gaps.set(key, `not permitted to list the consumers of ${name}`)
     if (silent) this.gaps.set(key, `consumer ${name} > ${silent.join(' ')}`)
 
@@ -64,7 +64,7 @@ export class Consumers {
 /** A consumer that receives copies of messages that it has not given up on. */
 export type OtherConsumer = {stream: string; consumer: string; messages: number}
 
-export function listOtherConsumers(copies: Copy[], consumers: Consumers): OtherConsumer[] {
+export function listOtherConsumers(copies: ReplayCopy[], consumers: Consumers): OtherConsumer[] {
   const others = new Map<string, OtherConsumer>()
   for (const {places, originals} of copies) {
     const failed = originals.flatMap((one) =>

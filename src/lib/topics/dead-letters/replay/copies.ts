@@ -11,7 +11,7 @@ import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
 import {
   findFirstPosition,
-  type Original,
+  type OriginalMessage,
   type OriginalPosition,
   readOriginals,
 } from './originals.ts'
@@ -19,7 +19,7 @@ import type {CopyPlace, Places} from './places.ts'
 import {findPublishSubject} from './subjects.ts'
 
 /** A message to publish again. */
-export type Copy = {
+export type ReplayCopy = {
   subject: string
   /** The message ID, which is the same in each run, so that a later one recognizes the copy. */
   id: string
@@ -31,17 +31,18 @@ export type Copy = {
    * The same message in each stream in which a consumer gave up on it. The copy has the content of
    * the first.
    */
-  originals: [Original, ...Original[]]
+  originals: [OriginalMessage, ...OriginalMessage[]]
   /** Whether it has the subject of --to. */
   isRedirected: boolean
 }
 
-export const originKey = ({origin}: Original): string => streamKey(origin.api, origin.config.name)
+export const originKey = ({origin}: OriginalMessage): string =>
+  streamKey(origin.api, origin.config.name)
 
-export const listLetters = ({originals}: Copy): Letter[] =>
+export const listLetters = ({originals}: ReplayCopy): Letter[] =>
   originals.flatMap(({letters}) => letters)
 
-const reaches = (copy: Copy, original: Original) =>
+const reaches = (copy: ReplayCopy, original: OriginalMessage) =>
   copy.places.some(({key}) => key === originKey(original))
 
 /**
@@ -49,7 +50,7 @@ const reaches = (copy: Copy, original: Original) =>
  * it is acknowledged. The other consumers of an interest stream still need it unless they get the
  * copy.
  */
-export function listStuck(copy: Copy): Original[] {
+export function listStuck(copy: ReplayCopy): OriginalMessage[] {
   return copy.originals.filter((original) => {
     const {retention, deny_delete} = original.config
     if (deny_delete || original.held || original.isPublished) return false
@@ -67,11 +68,11 @@ export function listStuck(copy: Copy): Original[] {
  */
 export async function planCopies(
   places: Places,
-  originals: Original[],
+  originals: OriginalMessage[],
   to: string | undefined,
-): Promise<Copy[]> {
+): Promise<ReplayCopy[]> {
   const traced = await traceAll(places, originals, to)
-  const copies = new Map<string, Copy[]>()
+  const copies = new Map<string, ReplayCopy[]>()
 
   // The copy for the first stream also reaches those that copy from it.
   for (const {original, first, id, key} of traced.sort((a, b) => a.steps - b.steps)) {
@@ -111,7 +112,7 @@ function refuseSubject(subject: string, gaps: string[]): Error {
   )
 }
 
-function traceAll(places: Places, originals: Original[], to: string | undefined) {
+function traceAll(places: Places, originals: OriginalMessage[], to: string | undefined) {
   return mapConcurrently(originals, CONCURRENCY.requests, async (original) => {
     const {first, steps} = await findFirstPosition(places.routes(original.origin), original)
     const id = createId(first, to)
@@ -136,7 +137,7 @@ export function parseId(id: string): {sequence: string; time: number; subject: s
 export async function addOtherLetters(
   api: JetStreamApi,
   places: Places,
-  copies: Copy[],
+  copies: ReplayCopy[],
   all: Letter[],
   reporter: Reporter,
 ) {
@@ -160,7 +161,7 @@ export async function addOtherLetters(
   const {originals} = await readOriginals(readMessages(api, others, reporter))
   const byKey = groupBy(copies, ({id, originals: [{digest}]}) => `${id} ${digest}`)
   for (const {original, key} of await traceAll(places, originals, undefined)) {
-    const isSame = (one: Original) =>
+    const isSame = (one: OriginalMessage) =>
       originKey(one) === originKey(original) && one.sequence === original.sequence
     const copy = byKey.get(key)?.find((one) => one.originals.some(isSame) || reaches(one, original))
     if (!copy) continue

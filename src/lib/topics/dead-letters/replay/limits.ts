@@ -10,8 +10,8 @@ import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {streamKey} from '../origin.ts'
 import {refuse} from '../problems.ts'
 import type {Consumers} from './consumers.ts'
-import {type Copy, listStuck, originKey} from './copies.ts'
-import type {Original} from './originals.ts'
+import {listStuck, originKey, type ReplayCopy} from './copies.ts'
+import type {OriginalMessage} from './originals.ts'
 import {listEssential} from './targets.ts'
 
 export type Effect = StreamEffect & {key: string}
@@ -19,11 +19,11 @@ export type Effect = StreamEffect & {key: string}
 /** What the limits of streams mean for some copies. */
 export type Room = {
   /** The copies for which there is room. */
-  copies: Copy[]
+  copies: ReplayCopy[]
   /** Why there is none for the others. */
-  refused: Map<Copy, string>
+  refused: Map<ReplayCopy, string>
   /** Originals that must leave their streams before the copies fit. */
-  inTheWay: Original[]
+  inTheWay: OriginalMessage[]
   /** Streams that delete older messages. */
   losses: Effect[]
 }
@@ -41,7 +41,7 @@ const EXCEEDED: Record<Limit, string> = {
  */
 export async function planRoom(
   domains: Routes[],
-  copies: Copy[],
+  copies: ReplayCopy[],
   consumers: Consumers,
 ): Promise<Room> {
   let effects = await estimate(domains, copies, [])
@@ -50,10 +50,10 @@ export async function planRoom(
   if (inTheWay.length > 0) effects = await estimate(domains, copies, inTheWay)
 
   const byKey = new Map(effects.map((effect) => [effect.key, effect]))
-  const listEffects = (copy: Copy) =>
+  const listEffects = (copy: ReplayCopy) =>
     listEssential(copy, consumers).flatMap(({key}) => byKey.get(key) ?? [])
 
-  const refused = new Map<Copy, string>()
+  const refused = new Map<ReplayCopy, string>()
   for (const copy of copies) {
     const {refusesAt, stream} = listEffects(copy).find((effect) => effect.refusesAt) ?? {}
     if (refusesAt) {
@@ -99,8 +99,12 @@ function refuseLoss({stream, limits}: Effect, what: string): Error {
   )
 }
 
-async function estimate(domains: Routes[], copies: Copy[], removed: Original[]): Promise<Effect[]> {
-  const toPublication = ({subject, size}: Copy | Original): Publication => ({
+async function estimate(
+  domains: Routes[],
+  copies: ReplayCopy[],
+  removed: OriginalMessage[],
+): Promise<Effect[]> {
+  const toPublication = ({subject, size}: ReplayCopy | OriginalMessage): Publication => ({
     subject,
     messages: 1,
     size,
@@ -125,9 +129,12 @@ async function estimate(domains: Routes[], copies: Copy[], removed: Original[]):
  * Whether a stream may delete an original for the copy of another one, before its own copy is
  * stored.
  */
-function deletesOriginals({key, stream: {state}, loss, limits}: Effect, copies: Copy[]): boolean {
+function deletesOriginals(
+  {key, stream: {state}, loss, limits}: Effect,
+  copies: ReplayCopy[],
+): boolean {
   const arriving = copies.filter(({places}) => places.some((place) => place.key === key))
-  const replacesOwn = ({places, originals: [original]}: Copy) => {
+  const replacesOwn = ({places, originals: [original]}: ReplayCopy) => {
     const here = places.filter((place) => place.key === key)
     return originKey(original) === key && here.length === 1 && here[0]?.subject === original.subject
   }

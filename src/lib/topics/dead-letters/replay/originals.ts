@@ -23,7 +23,7 @@ export type OriginalPosition = {
 }
 
 /** A message that consumers gave up on. */
-export type Original = OriginalPosition & {
+export type OriginalMessage = OriginalPosition & {
   letters: [Letter, ...Letter[]]
   origin: LetterOrigin
   /** Of the body. */
@@ -59,7 +59,7 @@ export const digestBody = (data: Uint8Array): string =>
  * read.
  */
 export async function readOriginals(all: AsyncIterable<LetterWithMessage>) {
-  const originals = new Map<string, Original>()
+  const originals = new Map<string, OriginalMessage>()
   const missing: Missing[] = []
   for await (const {letter, origin, message, held, problem} of all) {
     const known = originals.get(messageKey(letter))
@@ -112,7 +112,7 @@ function toPosition(
  *
  * @returns the first position of the message, and the number of steps to it
  */
-export async function findFirstPosition(routes: Routes, original: Original) {
+export async function findFirstPosition(routes: Routes, original: OriginalMessage) {
   let first: OriginalPosition = original
   const passed = new Set([first.config.name])
   while (first.source && !passed.has(first.source.stream)) {

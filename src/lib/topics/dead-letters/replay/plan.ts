@@ -1,12 +1,12 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {counted, span} from '#core/output/human.ts'
+import {counted, nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Letter} from '../letters.ts'
 import {Consumers, listOtherConsumers, type OtherConsumer} from './consumers.ts'
-import {addOtherLetters, type Copy, listStuck, originKey, planCopies} from './copies.ts'
+import {addOtherLetters, listStuck, originKey, planCopies, type ReplayCopy} from './copies.ts'
 import {planRoom, type Room} from './limits.ts'
-import type {Original} from './originals.ts'
+import type {OriginalMessage} from './originals.ts'
 import {Places} from './places.ts'
 import {findEarlierCopies} from './search.ts'
 import {checkNoValues, checkTargets, findRefusal} from './targets.ts'
@@ -14,7 +14,7 @@ import {checkNoValues, checkTargets, findRefusal} from './targets.ts'
 /** Everything that a replay will do. */
 export type Plan = Room & {
   /** Copies that an earlier run has stored. Only their originals and letters are left to delete. */
-  earlier: Copy[]
+  earlier: ReplayCopy[]
   consumers: Consumers
   others: OtherConsumer[]
   /** What the user must know, besides what is published and deleted. */
@@ -39,7 +39,7 @@ const SHORT_AGE = 3600 * 1e9
  */
 export async function planReplay(
   api: JetStreamApi,
-  originals: Original[],
+  originals: OriginalMessage[],
   {all, to, reporter}: Options,
 ): Promise<Plan> {
   if (to === undefined) checkNoValues(originals)
@@ -56,7 +56,7 @@ export async function planReplay(
   const wanted = copies.filter((copy) => !earlier.has(copy))
   await checkTargets(wanted, consumers)
 
-  const refused = new Map<Copy, string>()
+  const refused = new Map<ReplayCopy, string>()
   for (const copy of wanted) {
     const reason = findRefusal(copy, consumers)
     if (reason) refused.set(copy, reason)
@@ -77,7 +77,7 @@ export async function planReplay(
   }
 }
 
-function listWarnings(copies: Copy[], places: Places, consumers: Consumers): string[] {
+function listWarnings(copies: ReplayCopy[], places: Places, consumers: Consumers): string[] {
   const warnings = new Set([
     ...places.gaps.map(
       (gap) => `Other streams may store the copies, too, and delete messages for them: ${gap}`,
@@ -101,7 +101,7 @@ function listWarnings(copies: Copy[], places: Places, consumers: Consumers): str
 
     const leavesStream = listStuck(copy).some((original) => originKey(original) !== entry.key)
     if (leavesStream && maxAge > 0 && maxAge < SHORT_AGE) {
-      warnings.add(`${name} deletes the copies after ${span(maxAge)}`)
+      warnings.add(`${name} deletes the copies after ${nanoDuration(maxAge)}`)
     }
   }
 
@@ -113,7 +113,7 @@ function listWarnings(copies: Copy[], places: Places, consumers: Consumers): str
 }
 
 /** The originals that a plan deletes from their streams. */
-export const listDeleted = ({copies, earlier}: Plan): Original[] =>
+export const listDeleted = ({copies, earlier}: Plan): OriginalMessage[] =>
   [...copies, ...earlier].flatMap(listStuck)
 
 /** @throws CliError (8) if a new plan does more than the one that the user has confirmed */

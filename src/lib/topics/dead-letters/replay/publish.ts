@@ -12,9 +12,9 @@ import type {Letter} from '../letters.ts'
 import {type LetterWithMessage, readMessages} from '../messages.ts'
 import {findDomain} from '../origin.ts'
 import {checkMayRemove, type RemovalTarget, removeMessage, toLetterTarget} from '../remove.ts'
-import {type Copy, listLetters, listStuck} from './copies.ts'
+import {listLetters, listStuck, type ReplayCopy} from './copies.ts'
 import {copyHeaders} from './headers.ts'
-import {digestBody, type Original} from './originals.ts'
+import {digestBody, type OriginalMessage} from './originals.ts'
 import {listDeleted, type Plan} from './plan.ts'
 import {readBack, readEnds} from './read-back.ts'
 
@@ -40,12 +40,12 @@ export type Replayed = {
   /** The number of copies that were published and read back. */
   published: number
   /** The originals that were deleted from their streams. */
-  deleted: Set<Original>
+  deleted: Set<OriginalMessage>
   /** The number of dead letters that were deleted. */
   letters: number
-  unresolved: Map<Copy, Unresolved>
+  unresolved: Map<ReplayCopy, Unresolved>
   /** Originals that could not be deleted, and have no letters any more. */
-  left: {original: Original; problem: string}[]
+  left: {original: OriginalMessage; problem: string}[]
   /** Whether messages may remain in HELD_STREAM. */
   isHolding: boolean
   /**
@@ -56,7 +56,7 @@ export type Replayed = {
 }
 
 type Context = {announcement: Announcement; reporter: Reporter; interrupt: AbortSignal}
-type Item = Outgoing & {copy: Copy}
+type Item = Outgoing & {copy: ReplayCopy}
 
 /**
  * Publishes the copies of a plan, reads them back, and then deletes their originals and letters.
@@ -91,7 +91,7 @@ async function checkPermissions(
   await withErrorPrefix('nothing was published', Promise.all(checks))
 }
 
-const isTraceable = ({places}: Copy) => places[0].stream.config.retention === 'limits'
+const isTraceable = ({places}: ReplayCopy) => places[0].stream.config.retention === 'limits'
 
 class Replay {
   private readonly api: JetStreamApi
@@ -106,9 +106,9 @@ class Replay {
     isHolding: false,
   }
   /** The copies that were neither published nor refused yet. */
-  private readonly waiting: Set<Copy>
+  private readonly waiting: Set<ReplayCopy>
   /** Where the originals are that were taken out of their streams. */
-  private readonly held = new Map<Original, RemovalTarget>()
+  private readonly held = new Map<OriginalMessage, RemovalTarget>()
   private hasFailed = false
 
   constructor(api: JetStreamApi, plan: Plan, context: Context) {
@@ -147,7 +147,7 @@ class Replay {
    */
   private async *readChunks<T>(
     items: T[],
-    toOriginal: (item: T) => Original,
+    toOriginal: (item: T) => OriginalMessage,
   ): AsyncGenerator<[T, LetterWithMessage][]> {
     const {reporter, interrupt} = this.context
     const byLetter = new Map<Letter, T>(items.map((item) => [toOriginal(item).letters[0], item]))
@@ -185,7 +185,7 @@ class Replay {
     await checkMayRemove(this.api, HELD_STREAM, this.context.announcement)
 
     const move = async ([original, {letter, message, held, problem}]: [
-      Original,
+      OriginalMessage,
       LetterWithMessage,
     ]) => {
       if (!message) {
@@ -201,12 +201,12 @@ class Replay {
     }
   }
 
-  private async publish(chunk: [Copy, LetterWithMessage][]): Promise<void> {
+  private async publish(chunk: [ReplayCopy, LetterWithMessage][]): Promise<void> {
     const {unresolved} = this.result
     const ends = await readEnds(chunk.map(([copy]) => copy))
     const acks = await this.send(chunk)
 
-    let arrived: Set<Copy>
+    let arrived: Set<ReplayCopy>
     try {
       arrived = await readBack(acks, ends, this.plan.consumers, this.context.reporter)
     } catch (error) {
@@ -225,9 +225,9 @@ class Replay {
   }
 
   /** Returns the acknowledgements, also if the connection is lost half-way. */
-  private async send(chunk: [Copy, LetterWithMessage][]): Promise<Map<Copy, PubAck>> {
+  private async send(chunk: [ReplayCopy, LetterWithMessage][]): Promise<Map<ReplayCopy, PubAck>> {
     const {unresolved} = this.result
-    const acks = new Map<Copy, PubAck>()
+    const acks = new Map<ReplayCopy, PubAck>()
     const publisher = new StreamPublisher<Item>(this.api, {
       onStored: ({copy}, ack) => {
         // A subscriber that is no stream can answer without a body.
@@ -268,7 +268,7 @@ class Replay {
     return acks
   }
 
-  private async removeAll(copies: Copy[]): Promise<void> {
+  private async removeAll(copies: ReplayCopy[]): Promise<void> {
     await forEachConcurrently(copies, CONCURRENCY.messages, async (copy) => {
       try {
         await this.remove(copy)
@@ -280,7 +280,7 @@ class Replay {
   }
 
   /** Deletes the originals first, so that the letters let a later run complete the work. */
-  private async remove(copy: Copy): Promise<void> {
+  private async remove(copy: ReplayCopy): Promise<void> {
     for (const original of listStuck(copy).filter((one) => !this.held.has(one))) {
       try {
         await this.removeOriginal(original)
@@ -304,7 +304,7 @@ class Replay {
     }
   }
 
-  private async removeOriginal(original: Original): Promise<void> {
+  private async removeOriginal(original: OriginalMessage): Promise<void> {
     const {origin, config, sequence, time} = original
     const target = {api: origin.api, stream: config.name, sequence, storedBefore: time + 1}
     await removeMessage(target, this.context.announcement)

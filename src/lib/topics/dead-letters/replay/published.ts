@@ -1,5 +1,5 @@
 import {groupBy} from '#core/base/group.ts'
-import {greatest, least, minus, plus} from '#core/base/integers.ts'
+import {maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {currentState} from '#core/jetstream/api/stream-state.ts'
 import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
@@ -11,10 +11,10 @@ import {CLOCK_MS, type Letter, messageKey} from '../letters.ts'
 import {GONE} from '../messages.ts'
 import {findDomain, findOrigin, type LetterOrigin} from '../origin.ts'
 import {parseId} from './copies.ts'
-import {describeMessage, type Missing, type Original} from './originals.ts'
+import {describeMessage, type Missing, type OriginalMessage} from './originals.ts'
 import {MAX_REQUESTED} from './search.ts'
 
-type Found = {originals: Original[]; missing: Missing[]}
+type Found = {originals: OriginalMessage[]; missing: Missing[]}
 
 /**
  * A replay deletes the original from a work queue or interest stream, and then its letters. If it
@@ -50,7 +50,7 @@ export async function addPublished(
 async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Reporter) {
   const {api, config} = origin
   const wanted = groupBy(letters, ({sequence}) => String(sequence))
-  const originals: Original[] = []
+  const originals: OriginalMessage[] = []
 
   const message: Receiver['message'] = (frame, delivered) => {
     const stored = toStored(frame, delivered)
@@ -76,8 +76,8 @@ async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Rep
   }
 
   const state = await currentState(api, config.name)
-  const oldest = letters.map(({sequence}) => sequence).reduce(least)
-  const sequence = greatest(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
+  const oldest = letters.map(({sequence}) => sequence).reduce(minInteger)
+  const sequence = maxInteger(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
   const slice = {stream: config.name, subjects: [], start: {sequence}, end: state.lastSequence}
   if (state.messages > 0) await readSlice(api, {...slice, state}, {message}, {reporter})
   return originals

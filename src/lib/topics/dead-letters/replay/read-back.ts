@@ -9,7 +9,7 @@ import type {PubAck} from '#core/jetstream/publish/outcome.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {Consumers} from './consumers.ts'
-import {type Copy, originKey} from './copies.ts'
+import {originKey, type ReplayCopy} from './copies.ts'
 import type {CopyPlace} from './places.ts'
 import {isCopy, searchStream} from './search.ts'
 
@@ -19,7 +19,7 @@ const PAUSE_MS = 50
 export type Ends = Map<string, Integer>
 
 /** Reads where the streams end in which `readBack` may have to search for the copies. */
-export async function readEnds(copies: Copy[]): Promise<Ends> {
+export async function readEnds(copies: ReplayCopy[]): Promise<Ends> {
   const places = new Map(copies.flatMap(listSearched).map((place) => [place.key, place]))
   const ends: Ends = new Map()
   await forEachConcurrently(places.values(), CONCURRENCY.requests, async ({api, key, stream}) => {
@@ -29,7 +29,7 @@ export async function readEnds(copies: Copy[]): Promise<Ends> {
 }
 
 /** The stream that acknowledges a copy, and those that can take it out of there. */
-function listSearched({places}: Copy): CopyPlace[] {
+function listSearched({places}: ReplayCopy): CopyPlace[] {
   const searched = new Set([places[0]])
   for (const {key, stream} of searched) {
     if (stream.config.retention === 'limits') continue
@@ -47,13 +47,13 @@ function listSearched({places}: Copy): CopyPlace[] {
  * @param planned the consumers at that time
  */
 export async function readBack(
-  acks: Map<Copy, PubAck>,
+  acks: Map<ReplayCopy, PubAck>,
   before: Ends,
   planned: Consumers,
   reporter: Reporter,
 ) {
-  const arrived = new Set<Copy>()
-  const open = new Map<Copy, Absent>()
+  const arrived = new Set<ReplayCopy>()
+  const open = new Map<ReplayCopy, Absent>()
   await forEachConcurrently(acks, CONCURRENCY.requests, async ([copy, ack]) => {
     const [place] = copy.places
     const stored = await getMessage(place.api, place.stream.config.name, {seq: ack.seq})
@@ -65,7 +65,7 @@ export async function readBack(
 
   const [first] = open.keys()
   const deadline = performance.now() + (first?.places[0].api.timeout ?? 0)
-  const confirm = (copy: Copy) => {
+  const confirm = (copy: ReplayCopy) => {
     arrived.add(copy)
     open.delete(copy)
   }
@@ -93,7 +93,7 @@ type Absent = {sequence: Integer; isNew: boolean; isGone: boolean}
  * Consumers also skip purged messages, but a purge or limit that deletes the copy of an earlier run
  * would have deleted such an original, too.
  */
-function followsOriginal({places: [entry], originals: [original]}: Copy): boolean {
+function followsOriginal({places: [entry], originals: [original]}: ReplayCopy): boolean {
   const isSame = originKey(original) === entry.key && original.subject === entry.subject
   return isSame && !original.held && entry.stream.config.retention !== 'limits'
 }
@@ -102,7 +102,7 @@ function followsOriginal({places: [entry], originals: [original]}: Copy): boolea
  * Whether a consumer has received a copy that is no longer in the stream that has acknowledged it.
  */
 function wasReceived(
-  copy: Copy,
+  copy: ReplayCopy,
   absent: Absent,
   before: Ends,
   consumers: {planned: Consumers; current: Consumers},
@@ -133,10 +133,14 @@ function wasReceived(
  * Finds copies that have moved to another stream, or that a stream of another domain has
  * acknowledged first.
  */
-async function searchNew(copies: Copy[], before: Ends, reporter: Reporter): Promise<Copy[]> {
+async function searchNew(
+  copies: ReplayCopy[],
+  before: Ends,
+  reporter: Reporter,
+): Promise<ReplayCopy[]> {
   const now = await readEnds(copies)
   const all = copies.flatMap((copy) => listSearched(copy).map((place) => ({copy, place})))
-  const found: Copy[] = []
+  const found: ReplayCopy[] = []
 
   for (const [key, wanted] of groupBy(all, ({place}) => place.key)) {
     found.push(

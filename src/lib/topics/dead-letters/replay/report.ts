@@ -8,9 +8,9 @@ import {type Letter, messageKey} from '../letters.ts'
 import {GONE, isStored} from '../messages.ts'
 import {listNumbers} from '../problems.ts'
 import type {OtherConsumer} from './consumers.ts'
-import {type Copy, listLetters} from './copies.ts'
+import {listLetters, type ReplayCopy} from './copies.ts'
 import type {Effect} from './limits.ts'
-import type {Missing, Original} from './originals.ts'
+import type {Missing, OriginalMessage} from './originals.ts'
 import {listDeleted, type Plan} from './plan.ts'
 import type {Replayed, Unresolved} from './publish.ts'
 
@@ -73,7 +73,7 @@ export function toResult(plan: Plan, missing: Missing[], replayed?: Replayed): R
   }
 }
 
-export function listRefused({refused}: Plan): [Copy, Unresolved][] {
+export function listRefused({refused}: Plan): [ReplayCopy, Unresolved][] {
   return [...refused].map(([copy, problem]) => [copy, {published: 'no', problem}])
 }
 
@@ -99,7 +99,7 @@ export function describeOthers({others}: Plan, to: string | undefined): string {
 }
 
 /** `3 originals from ORDERS` */
-export function describeOriginals(originals: Original[]): string {
+export function describeOriginals(originals: OriginalMessage[]): string {
   const streams = [...new Set(originals.map(({config}) => config.name))]
   return `${counted(originals.length, 'original')} from ${streams.join(', ')}`
 }
@@ -134,7 +134,7 @@ const describeDeleted = (count: number) =>
 
 /** The consumer has not seen whether a worker finished a message after its last ack wait. */
 export function describePossiblyFinished({copies}: Plan): string | undefined {
-  const hasReachedLimit = (copy: Copy) =>
+  const hasReachedLimit = (copy: ReplayCopy) =>
     listLetters(copy).some(({cause}) => cause === 'max_deliver')
   const count = copies.filter(hasReachedLimit).length
   if (count === 0) return undefined
@@ -143,7 +143,7 @@ export function describePossiblyFinished({copies}: Plan): string | undefined {
 
 /** A line for each problem, with the IDs of its letters. */
 export function describeUnresolved(
-  unresolved: Iterable<[Copy, Unresolved]>,
+  unresolved: Iterable<[ReplayCopy, Unresolved]>,
   hasStores: boolean,
 ): string[] {
   const groups = groupBy(unresolved, ([, {published, problem}]) => `${published} ${problem}`)

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
-import {greatest, type Integer, least, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
@@ -12,7 +12,7 @@ import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {CLOCK_MS} from '../letters.ts'
-import {type Copy, originKey} from './copies.ts'
+import {originKey, type ReplayCopy} from './copies.ts'
 import {digestBody} from './originals.ts'
 import type {CopyPlace} from './places.ts'
 
@@ -24,7 +24,7 @@ const MAX_READ = 1_000_000
 export const MAX_REQUESTED = 100_000
 
 /** A copy, and where to look for it. */
-export type WantedCopy = {copy: Copy; place: CopyPlace}
+export type WantedCopy = {copy: ReplayCopy; place: CopyPlace}
 type Range = {from: Integer; to: Integer}
 
 export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolean {
@@ -37,7 +37,10 @@ export function isCopy(stored: StoredMessage, {copy, place}: WantedCopy): boolea
  * Finds the copies that an earlier run has published without deleting their letters. Streams
  * recognize a message ID only within their duplicate window.
  */
-export async function findEarlierCopies(copies: Copy[], reporter: Reporter): Promise<Set<Copy>> {
+export async function findEarlierCopies(
+  copies: ReplayCopy[],
+  reporter: Reporter,
+): Promise<Set<ReplayCopy>> {
   const found = new Set(copies.filter(({originals}) => originals.some((one) => one.isPublished)))
   const open = copies.filter((copy) => !found.has(copy))
   const all = open.flatMap((copy) => {
@@ -51,9 +54,9 @@ export async function findEarlierCopies(copies: Copy[], reporter: Reporter): Pro
     const {config, state} = wanted[0].place.stream
     if (state.messages === 0 || Date.parse(state.last_ts ?? '') < findEarliestTime(wanted)) continue
 
-    const first = wanted.map(findLowestSequence).reduce(least)
+    const first = wanted.map(findLowestSequence).reduce(minInteger)
     const most = config.retention === 'limits' ? MAX_READ : MAX_REQUESTED
-    const from = state.messages > most ? greatest(first, minus(state.last_seq, most - 1)) : first
+    const from = state.messages > most ? maxInteger(first, minus(state.last_seq, most - 1)) : first
     if (from > first) {
       reporter.inform(
         `Only the newest ${counted(most, 'message')} in ${config.name} are checked for duplicates from an earlier replay`,
@@ -85,14 +88,14 @@ export async function searchStream(
   wanted: [WantedCopy, ...WantedCopy[]],
   range: Range,
   reporter: Reporter,
-): Promise<Copy[]> {
+): Promise<ReplayCopy[]> {
   if (range.from > range.to) return []
 
   const [{place}] = wanted
   const byId = groupBy(wanted, ({copy}) => copy.id)
   const filter = commonPattern(new Set(wanted.map((one) => one.place.subject)))
 
-  const found: Copy[] = []
+  const found: ReplayCopy[] = []
   const check = (stored: StoredMessage | undefined) => {
     const candidates = stored ? byId.get(getMessageId(toMessage(stored)) ?? '') : undefined
     for (const one of candidates ?? []) if (stored && isCopy(stored, one)) found.push(one.copy)

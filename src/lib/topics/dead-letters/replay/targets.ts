@@ -11,14 +11,14 @@ import {bytes} from '#core/output/human.ts'
 import {HELD_STREAM} from '../held.ts'
 import {refuse} from '../problems.ts'
 import type {Consumers} from './consumers.ts'
-import {type Copy, originKey} from './copies.ts'
-import type {Original} from './originals.ts'
+import {originKey, type ReplayCopy} from './copies.ts'
+import type {OriginalMessage} from './originals.ts'
 import type {CopyPlace} from './places.ts'
 
 const OTHER_SUBJECT = 'choose another subject with --to'
 
 /** @throws CliError if one of the messages is a value, which its copy would replace or change */
-export function checkNoValues(originals: Original[]): void {
+export function checkNoValues(originals: OriginalMessage[]): void {
   const value = originals.find(
     ({config}) => isSystemStream(config.name) || config.allow_msg_counter,
   )
@@ -36,7 +36,7 @@ export function checkNoValues(originals: Original[]): void {
  * The streams that must store a copy: the one that acknowledges it, those of the consumers that
  * gave up, and those that take it out of one of these by a mirror or source.
  */
-export function listEssential(copy: Copy, consumers: Consumers): CopyPlace[] {
+export function listEssential(copy: ReplayCopy, consumers: Consumers): CopyPlace[] {
   const failed = copy.isRedirected ? [] : copy.originals.map(originKey)
   const essential = new Set(copy.places.filter((place, i) => i === 0 || failed.includes(place.key)))
   for (const place of essential) {
@@ -49,14 +49,14 @@ export function listEssential(copy: Copy, consumers: Consumers): CopyPlace[] {
   return [...essential]
 }
 
-const listFollowers = ({places}: Copy, {key}: CopyPlace) =>
+const listFollowers = ({places}: ReplayCopy, {key}: CopyPlace) =>
   places.filter(({source}) => source === key)
 
 /**
  * @throws CliError if a stream would not keep a copy, or would take it for something other than a
  *   message
  */
-export async function checkTargets(copies: Copy[], consumers: Consumers): Promise<void> {
+export async function checkTargets(copies: ReplayCopy[], consumers: Consumers): Promise<void> {
   for (const copy of copies) {
     checkEntry(copy.places[0])
     for (const place of listEssential(copy, consumers)) checkKeeps(copy, place, consumers)
@@ -80,7 +80,7 @@ function checkEntry({stream: {config}}: CopyPlace): void {
   }
 }
 
-function checkKeeps(copy: Copy, place: CopyPlace, consumers: Consumers): void {
+function checkKeeps(copy: ReplayCopy, place: CopyPlace, consumers: Consumers): void {
   const {config} = place.stream
   if (hasWildcard(place.subject)) {
     throw refuse(
@@ -117,7 +117,7 @@ function checkNoSchedules(places: Set<CopyPlace>): Promise<void> {
 }
 
 /** Why a server would refuse a copy, whatever else is published. */
-export function findRefusal(copy: Copy, consumers: Consumers): string | undefined {
+export function findRefusal(copy: ReplayCopy, consumers: Consumers): string | undefined {
   const maxPayload = copy.places[0].api.connection.info?.max_payload ?? Infinity
   if (copy.size > maxPayload) {
     return `maximum payload exceeded: with its ID, a copy is larger than ${bytes(maxPayload)}`

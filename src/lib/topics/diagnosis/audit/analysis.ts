@@ -1,12 +1,12 @@
 import {CliError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {counted, localTime} from '#core/output/human.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
 import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
 import {describeProblem, METADATA, type Metadata} from '#core/system-api/archive-format.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {type AuditCheck, type AuditSetting, CHECKS, SUITES} from './checks.ts'
 import type {AuditFacts} from './facts.ts'
 
@@ -155,12 +155,12 @@ const ANALYSIS = {
  * @throws CliError for other files
  */
 export function parseAnalysis(text: string, file: string, maxExamples: number): Analysis {
-  const saved = parseDocument(quote(file), text)
+  const saved = parseJsonDocument(quote(file), text)
   if (!isObject(saved) || saved.type !== TYPE) {
     throw new CliError(`${quote(file)} is not a saved audit report`)
   }
 
-  const analysis = conform(saved, ANALYSIS)
+  const analysis = fitToModel(saved, ANALYSIS)
   const checks = analysis.checks.map((result) => ({
     ...result,
     examples: limitExamples(result.examples, maxExamples),

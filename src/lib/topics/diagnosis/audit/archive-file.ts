@@ -8,7 +8,7 @@ import {quote} from '#core/base/text.ts'
 import {followLink} from '#core/os/files.ts'
 import {chooseDraft, replaceWithDraft} from '#core/os/output-file.ts'
 import {removeAbandoned} from '#core/os/partial-file.ts'
-import type {Answer, ServerInfo} from '#core/system-api/answer.ts'
+import type {ServerInfo, ServerResponse} from '#core/system-api/answer.ts'
 import {toFolderName, UNCLUSTERED} from '#core/system-api/archive-format.ts'
 
 /**
@@ -222,7 +222,7 @@ const KEPT: {[object: string]: string[]} = {
 }
 
 /** The text of an answer without the names of accounts, users, streams and subjects. */
-export function withoutNames({text}: Answer): string {
+export function withoutNames({text}: ServerResponse): string {
   const strip = (value: unknown, object: string, field: string): unknown => {
     if (typeof value === 'string') {
       if (!Object.hasOwn(KEPT, object) || !KEPT[object]?.includes(field)) return undefined

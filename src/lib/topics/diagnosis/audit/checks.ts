@@ -1,5 +1,5 @@
-import {largest} from '#core/base/integers.ts'
-import {bytes, counted, number} from '#core/output/human.ts'
+import {maxOfList} from '#core/base/integers.ts'
+import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import type {ObjectProblem} from '#core/output/layout/findings.ts'
 import {describeSpace, isNear, type ServerFacts} from '../server-facts.ts'
 import {
@@ -82,7 +82,7 @@ const accounts = [
           .filter((what) => isNear(account[what], shares[what]))
           .map((what) => ({
             object: account.name,
-            evidence: `${describeSpace(account[what], number)} ${what}`,
+            evidence: `${describeSpace(account[what], formatNumber)} ${what}`,
           })),
       ),
   }),
@@ -131,7 +131,8 @@ const cluster = [
     find: (facts, {assets: max}) =>
       checkEachServer(
         facts,
-        ({jetstream: {assets} = {assets: 0}}) => assets > max && `${number(assets)} HA assets`,
+        ({jetstream: {assets} = {assets: 0}}) =>
+          assets > max && `${formatNumber(assets)} HA assets`,
       ),
   }),
   check('CLUSTER_004', 'Whitespace in cluster name', 'No cluster name contains whitespace', {
@@ -157,9 +158,9 @@ const jetstream = [
       streams.flatMap((stream) =>
         stream.replicas.flatMap(({server, last, at}) => {
           const before = stream.replicas.filter((other) => !(other.at > at + APART_MS))
-          const highest = largest(before.map((other) => other.last))
+          const highest = maxOfList(before.map((other) => other.last))
           if (last >= highest * (1 - share)) return []
-          const evidence = `${server} is at sequence ${number(last)}, others at ${number(highest)}`
+          const evidence = `${server} is at sequence ${formatNumber(last)}, others at ${formatNumber(highest)}`
           return [{object: formatStreamTitle(stream), evidence}]
         }),
       ),
@@ -202,8 +203,8 @@ const jetstream = [
         const {effect} = usage
         const evidence = {
           bytes: effect && `${describeSpace(usage.bytes, bytes)}; ${effect}`,
-          consumers: `${describeSpace(usage.consumers, number)} consumers`,
-          messages: effect && `${describeSpace(usage.messages, number)} messages; ${effect}`,
+          consumers: `${describeSpace(usage.consumers, formatNumber)} consumers`,
+          messages: effect && `${describeSpace(usage.messages, formatNumber)} messages; ${effect}`,
         }
         return (['bytes', 'consumers', 'messages'] as const).flatMap((what) => {
           const text = isNear(usage[what], shares[what]) && evidence[what]

@@ -1,8 +1,8 @@
 import {NotFoundError} from '#core/base/errors.ts'
-import type {Answer, AnswerFault} from '#core/system-api/answer.ts'
+import type {AnswerFault, ServerResponse} from '#core/system-api/answer.ts'
 import type {Metadata} from '#core/system-api/archive-format.ts'
-import {conform} from '#core/system-api/conform.ts'
-import type {Question, Servers} from '#core/system-api/servers.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
+import type {ServerQuestion, Servers} from '#core/system-api/servers.ts'
 import {type Space, space} from '../server-facts.ts'
 import {readSystem, type System} from '../system/system.ts'
 
@@ -43,8 +43,8 @@ export async function readFacts(
   const parts = new Set<Part>()
   const silent: AnswerFault[] = metadata.problems.filter((problem) => problem.silent)
   const ask = async (
-    question: Question,
-    read: (answer: Answer) => void,
+    question: ServerQuestion,
+    read: (answer: ServerResponse) => void,
     found = getParts(question),
   ) => {
     try {
@@ -60,7 +60,9 @@ export async function readFacts(
   if (system.servers.some(({certificates}) => certificates.length > 0)) parts.add('certificates')
   const leaves: AuditFacts['leaves'] = []
   await ask({kind: 'LEAFZ'}, ({server, data}) => {
-    for (const {name} of conform(data.leafs, [{name: ''}])) leaves.push({server: server.name, name})
+    for (const {name} of fitToModel(data.leafs, [{name: ''}])) {
+      leaves.push({server: server.name, name})
+    }
   })
 
   const limits = await readLimits(ask)
@@ -77,10 +79,14 @@ export async function readFacts(
   }
 }
 
-const getParts = ({kind}: Question): readonly Part[] =>
+const getParts = ({kind}: ServerQuestion): readonly Part[] =>
   kind in PARTS ? PARTS[kind as keyof typeof PARTS] : []
 
-type Ask = (question: Question, read: (answer: Answer) => void, parts?: Part[]) => Promise<unknown>
+type Ask = (
+  question: ServerQuestion,
+  read: (answer: ServerResponse) => void,
+  parts?: Part[],
+) => Promise<unknown>
 
 const ACCOUNT = {client_connections: 0, decoded_jwt: {nats: {limits: {conn: 0, subs: 0}}}}
 
@@ -88,13 +94,16 @@ const ACCOUNT = {client_connections: 0, decoded_jwt: {nats: {limits: {conn: 0, s
 async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
   const names = new Set<string>()
   await ask({kind: 'ACCOUNTZ'}, ({data}) => {
-    for (const name of conform(data.accounts, [''])) names.add(name)
+    for (const name of fitToModel(data.accounts, [''])) names.add(name)
   })
 
   const accounts = new Map<string, AuditFacts['limits'][number]>()
   for (const name of names) {
-    const read = ({data}: Answer) => {
-      const {client_connections: connections, decoded_jwt} = conform(data.account_detail, ACCOUNT)
+    const read = ({data}: ServerResponse) => {
+      const {client_connections: connections, decoded_jwt} = fitToModel(
+        data.account_detail,
+        ACCOUNT,
+      )
       const {conn, subs} = decoded_jwt.nats.limits
       const {used} = accounts.get(name)?.connections ?? {used: 0}
       accounts.set(name, {
@@ -107,7 +116,7 @@ async function readLimits(ask: Ask): Promise<AuditFacts['limits']> {
   }
 
   await ask({kind: 'CONNZ'}, ({data}) => {
-    for (const {account, subscriptions} of conform(data.connections, [
+    for (const {account, subscriptions} of fitToModel(data.connections, [
       {account: '', subscriptions: 0},
     ])) {
       const most = accounts.get(account)?.subscriptions

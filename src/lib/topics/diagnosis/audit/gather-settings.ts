@@ -6,10 +6,10 @@ import {parseCount, parseDuration} from '#core/base/units.ts'
 import {
   Flags,
   type FlagValues,
+  numberFlag,
   textFlag,
-  valueFlag,
-  withFallback,
-  withFallbacks,
+  withDefaultInHelp,
+  withDefaultsInHelp,
   withVariable,
 } from '#core/flags/flags.ts'
 import {isCommentKey} from '#core/jetstream/config/ignored-fields.ts'
@@ -79,7 +79,7 @@ function readPageSize(text: string): number | undefined {
   return typeof value === 'number' && value > 0 ? value : undefined
 }
 
-const part = (summary: string) => withFallback('true', Flags.boolean({allowNo: true, summary}))
+const part = (summary: string) => withDefaultInHelp('true', Flags.boolean({allowNo: true, summary}))
 
 const profileFlag = (summary: string) =>
   Flags.string({
@@ -89,7 +89,7 @@ const profileFlag = (summary: string) =>
     summary: `${summary} (repeatable)`,
   })
 
-export const settingsFlags = withFallbacks(
+export const settingsFlags = withDefaultsInHelp(
   {
     cluster: selection.cluster,
     'server-endpoints': part('Collect the state of servers'),
@@ -100,14 +100,14 @@ export const settingsFlags = withFallbacks(
     details: part('Include the names of accounts, clients, streams and subjects'),
     profile: profileFlag('Collect only this profile'),
     'skip-profile': profileFlag('Leave out this profile'),
-    'cpu-profile-duration': valueFlag(
+    'cpu-profile-duration': numberFlag(
       'DURATION',
       A_CPU_DURATION,
       readCpuDuration,
     )({
       summary: 'How long each server records its CPU profile, at most 15s',
     }),
-    'subsz-page-size': valueFlag(
+    'subsz-page-size': numberFlag(
       'COUNT',
       A_PAGE_SIZE,
       readPageSize,

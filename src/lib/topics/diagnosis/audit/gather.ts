@@ -4,13 +4,13 @@ import {toJson} from '#core/base/json.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
-  type Answer,
   type AnswerFault,
   isFault,
   MAY_BE_TOO_LARGE,
   mayBeTooLarge,
   NO_ANSWER,
   type ServerInfo,
+  type ServerResponse,
   STOPPED,
 } from '#core/system-api/answer.ts'
 import {
@@ -19,9 +19,9 @@ import {
   METADATA_FILE,
   type Metadata,
 } from '#core/system-api/archive-format.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {askServer} from '#core/system-api/requests.ts'
-import {type Question, REQUEST_KINDS} from '#core/system-api/servers.ts'
+import {REQUEST_KINDS, type ServerQuestion} from '#core/system-api/servers.ts'
 import {userInfo} from '#core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
 import {type GatherSettings, type Scope, selectProfiles} from './gather-settings.ts'
@@ -88,7 +88,7 @@ async function planSteps(
   let unanswered = 0
   let isOver = false
   /** The same list for one account could disconnect a leaf node again. */
-  const tooLarge = new Set<Question['kind']>()
+  const tooLarge = new Set<ServerQuestion['kind']>()
 
   const miss = (fault: AnswerFault, artifact: string) => {
     unanswered = fault.problem === NO_ANSWER || mayBeTooLarge(fault) ? unanswered + 1 : 0
@@ -97,9 +97,9 @@ async function planSteps(
   }
 
   const ask = async (
-    question: Question,
+    question: ServerQuestion,
     artifact: string,
-    take: (answer: Answer) => Promise<unknown>,
+    take: (answer: ServerResponse) => Promise<unknown>,
   ) => {
     if (isOver) return
     if (tooLarge.has(question.kind)) {
@@ -128,7 +128,11 @@ async function planSteps(
    * @param account for a question about an account
    * @param isWanted whether to write an answer to the archive
    */
-  const keep = (question: Question, account?: string, isWanted = (_answer: Answer) => true) => {
+  const keep = (
+    question: ServerQuestion,
+    account?: string,
+    isWanted = (_answer: ServerResponse) => true,
+  ) => {
     const {kind} = question
     const isInfo = kind === 'ACCOUNTZ' && account !== undefined
     const file = isInfo
@@ -163,7 +167,7 @@ async function planSteps(
 
   const keepProfile = ({file, question}: Profile) =>
     ask(question, file, async ({data}) => {
-      const {profile, error} = conform(data, {profile: '', error: ''})
+      const {profile, error} = fitToModel(data, {profile: '', error: ''})
       if (error || !profile) {
         miss({server: server.name, problem: error || 'its answer has no profile'}, file)
       } else {
@@ -180,7 +184,7 @@ async function planSteps(
   const accounts: string[] = []
   if (scope['account-endpoints'] && scope.details) {
     await ask({kind: 'ACCOUNTZ'}, 'accounts', async ({data}) =>
-      accounts.push(...conform(data.accounts, [''])),
+      accounts.push(...fitToModel(data.accounts, [''])),
     )
   }
 
@@ -201,9 +205,9 @@ async function planSteps(
 async function keepJetStream(
   archive: ArchiveFile,
   scope: Scope,
-  {server, data}: Answer,
+  {server, data}: ServerResponse,
 ): Promise<void> {
-  for (const details of conform(data.account_details, [
+  for (const details of fitToModel(data.account_details, [
     {id: '', name: '', stream_detail: [{name: ''}]},
   ])) {
     const {stream_detail: streams, ...sums} = details
@@ -219,8 +223,8 @@ async function keepJetStream(
 }
 
 /** Questions about a server. Without details, the answers name no accounts, clients or streams. */
-function serverQuestions({details, streams, consumers}: Scope): Question[] {
-  const plain: Question[] = [
+function serverQuestions({details, streams, consumers}: Scope): ServerQuestion[] {
+  const plain: ServerQuestion[] = [
     {kind: 'VARZ'},
     {kind: 'EXPVARZ'},
     {kind: 'ROUTEZ'},
@@ -248,7 +252,7 @@ function serverQuestions({details, streams, consumers}: Scope): Question[] {
   ]
 }
 
-const accountQuestions = (account: string): Question[] => [
+const accountQuestions = (account: string): ServerQuestion[] => [
   {kind: 'CONNZ', options: {acc: account, auth: true, subscriptions: true}},
   {kind: 'LEAFZ', options: {account}},
   {kind: 'ACCOUNTZ', options: {account}},
@@ -256,7 +260,7 @@ const accountQuestions = (account: string): Question[] => [
   {kind: 'IPQUEUESZ', options: {all: true, filter: `[ACC:${account}]`}},
 ]
 
-type Profile = {file: string; question: Question}
+type Profile = {file: string; question: ServerQuestion}
 
 function profileQuestions(settings: GatherSettings): Profile[] {
   return selectProfiles(settings).map((file) => {

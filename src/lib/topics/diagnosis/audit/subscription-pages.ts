@@ -1,6 +1,6 @@
 import type {Json} from '#core/base/json.ts'
-import {conform} from '#core/system-api/conform.ts'
-import type {Question} from '#core/system-api/servers.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
+import type {ServerQuestion} from '#core/system-api/servers.ts'
 
 const PAGE = {
   num_subscriptions: 0,
@@ -29,7 +29,7 @@ export class SubscriptionPages {
   }
 
   /** The request for the next page; undefined after the last page, or one without an answer. */
-  next(): Question | undefined {
+  next(): ServerQuestion | undefined {
     if (!this.hasMore) return undefined
 
     this.hasMore = false
@@ -39,7 +39,7 @@ export class SubscriptionPages {
 
   /** @returns false for an empty page after the end of the list */
   add(data: Json): boolean {
-    const {num_subscriptions: all, subscriptions_list: list} = conform(data, PAGE)
+    const {num_subscriptions: all, subscriptions_list: list} = fitToModel(data, PAGE)
     const isFirst = this.offset === 0
     for (const {account, cid, sid, subject} of list) {
       this.seen.add(`${account} ${cid} ${sid} ${subject}`)

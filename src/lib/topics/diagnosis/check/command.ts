@@ -1,5 +1,5 @@
 import type {Interfaces} from '@oclif/core'
-import type {GoClient} from '#core/base/compat.ts'
+import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError, type ErrorDescription, Exit, UsageError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
@@ -9,8 +9,8 @@ import {describeReadError} from '#core/connection/login/location.ts'
 import {
   durationFlag,
   Flags,
-  optionalTextFlag,
-  withFallbacks,
+  textOrNoneFlag,
+  withDefaultsInHelp,
   withGroups,
 } from '#core/flags/flags.ts'
 import {replaceFile} from '#core/os/files.ts'
@@ -38,14 +38,14 @@ const namespaceFlag = Flags.custom<string>({
 })
 
 export const outputFlags = (format: CheckFormat) =>
-  withFallbacks(
+  withDefaultsInHelp(
     {
       format: Flags.custom<CheckFormat>({options: [...FORMATS]})({
         helpValue: 'FORMAT',
         summary: 'Format of the result',
       }),
       namespace: namespaceFlag({summary: 'Prefix of Prometheus metrics'}),
-      outfile: optionalTextFlag('FILE', 'Write the result to a file instead of stdout'),
+      outfile: textOrNoneFlag('FILE', 'Write the result to a file instead of stdout'),
     },
     {format, namespace: NAMESPACE},
   )
@@ -125,7 +125,7 @@ const RETRY_MS = 500
  * of their level.
  */
 export abstract class CheckCommand extends NatsCommand {
-  static override goClient: GoClient = {isCheck: true}
+  static override goClient: GoCompatibility = {isCheck: true}
 
   static override exitCodes = {
     0: 'OK',

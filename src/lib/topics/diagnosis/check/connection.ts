@@ -1,9 +1,9 @@
 import {createInbox, type NatsConnection} from '@nats-io/nats-core'
 import {CliError, deferredRejection, describeError, UsageError} from '#core/base/errors.ts'
-import {smallest} from '#core/base/integers.ts'
+import {minOfList} from '#core/base/integers.ts'
 import {flushWithin} from '#core/connection/flush.ts'
 import {credentialClaims} from '#core/connection/login/credentials.ts'
-import {Flags, mayBeEmpty, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {Flags, mayBeEmpty, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {parseHeaders} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
@@ -18,7 +18,7 @@ const DEFAULTS = {defaults: {warn: 500, critical: 1000}, isLow: false}
 
 export const connection = defineCheck({
   suite: 'connections',
-  flags: withFallbacks(
+  flags: withDefaultsInHelp(
     {
       ...alertFlags('connect', time, 'when connecting takes this long'),
       ...alertFlags('rtt', time, 'when the server takes this long to answer a ping'),
@@ -68,7 +68,7 @@ async function measureBestTime(act: () => Promise<void>): Promise<number> {
     await act()
     times.push(performance.now() - started)
   }
-  return smallest(times)
+  return minOfList(times)
 }
 
 /** Sends a request to this connection, so that no service is needed. */

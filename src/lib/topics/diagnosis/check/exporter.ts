@@ -3,7 +3,7 @@ import {createServer, type IncomingMessage, type Server, type ServerResponse} fr
 import {createServer as createSecureServer, type Server as SecureServer} from 'node:https'
 import type {AddressInfo} from 'node:net'
 import {describeError} from '#core/base/errors.ts'
-import {MAX_TIMER_MS, within} from '#core/base/timer.ts'
+import {MAX_TIMER_MS, waitAtMost} from '#core/base/timer.ts'
 import {readNamedBytes} from '#core/os/files.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -79,7 +79,7 @@ export async function startExporter({
     running ??= start()
     const {jobs, results, done, started} = running
     const limit = readTimeLimit(request)
-    await (limit ? within(limit, done) : done)
+    await (limit ? waitAtMost(limit, done) : done)
 
     const duration = performance.now() - started
     return {results: jobs.map((job, i) => results[i] ?? toUnfinished(job, duration)), duration}

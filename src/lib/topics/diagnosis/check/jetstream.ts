@@ -1,7 +1,7 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
-import {count, durationFlag, Flags, withFallbacks} from '#core/flags/flags.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
+import {countFlag, durationFlag, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {type Listing, listUnreachable} from '#core/jetstream/api/pages.ts'
 import {
   type AccountInfo,
   accountInfo,
@@ -17,10 +17,10 @@ import {
 import {
   isJoining,
   isMoveProgressing,
-  listPeers,
+  listFollowers,
   stuckMoveWarning,
 } from '#core/jetstream/cluster/cluster-info.ts'
-import {bytes, counted, number, serverClock} from '#core/output/human.ts'
+import {bytes, counted, formatNumber, serverClock} from '#core/output/human.ts'
 import {NOT_CHECKED} from '#core/output/layout/findings.ts'
 import {
   hasUnsettled,
@@ -46,7 +46,7 @@ const FULL = {defaults: {warn: 75, critical: 90}, isLow: false}
 
 export const jetstream = defineCheck({
   suite: 'jetstream',
-  flags: withFallbacks(
+  flags: withDefaultsInHelp(
     {
       ...alertFlags('mem', percentLimit, 'when this much of the memory is used'),
       ...alertFlags('store', percentLimit, 'when this much of the storage is used'),
@@ -64,7 +64,7 @@ export const jetstream = defineCheck({
       'replica-seen-critical': durationFlag({
         summary: 'Critical when a replica was last seen this long ago',
       }),
-      'replica-lag-critical': count({summary: 'Critical when a replica is this far behind'}),
+      'replica-lag-critical': countFlag({summary: 'Critical when a replica is this far behind'}),
     },
     {
       'mem-warn': '75',
@@ -140,8 +140,8 @@ export function checkUsage(
   return merged([
     check('memory', fullest(usages, 'memory'), bytes),
     check('storage', fullest(usages, 'storage'), bytes),
-    check('streams', fullest(usages, 'streams'), number),
-    check('consumers', fullestStream(info, streams), number),
+    check('streams', fullest(usages, 'streams'), formatNumber),
+    check('consumers', fullestStream(info, streams), formatNumber),
   ])
 }
 
@@ -155,13 +155,13 @@ const most = (shares: Share[]): Share | undefined =>
   shares.filter(({limit}) => limit > 0).toSorted((a, b) => percent(b) - percent(a))[0]
 
 const readLimit = ({limits}: Usage, name: keyof NonNullable<Usage['limits']>) =>
-  readInteger(limits?.[name])
+  integerOrZero(limits?.[name])
 
 /** The usage of the tier that is closest to its limit. */
 const fullest = (usages: Usage[], what: 'memory' | 'storage' | 'streams'): Share | undefined =>
   most(
     usages.map((usage) => ({
-      value: readInteger(usage[what]),
+      value: integerOrZero(usage[what]),
       limit: readLimit(usage, `max_${what}`),
     })),
   )
@@ -174,7 +174,7 @@ function fullestStream(info: AccountInfo, streams: StreamInfo[] = []): Share | u
   return most(
     streams.flatMap(({config, state}) => {
       const usage = tiers.size > 0 ? (tiers.get(`R${config.num_replicas}`) ?? {}) : info
-      const limits = [readInteger(config.max_consumers), readLimit(usage, 'max_consumers')]
+      const limits = [integerOrZero(config.max_consumers), readLimit(usage, 'max_consumers')]
       return limits.map((limit) => ({value: state.consumer_count, limit}))
     }),
   )
@@ -198,7 +198,7 @@ function used(
         )
       : [],
     measures: [
-      {name, value: readInteger(total), ...unit, help: `JetStream ${name} in use`},
+      {name, value: integerOrZero(total), ...unit, help: `JetStream ${name} in use`},
       {
         name: `${name}_pct`,
         value,
@@ -219,19 +219,19 @@ export function checkReplicas(
   listing: Listing<ListedStream>,
   limits: {lag: number; silence: number},
 ): CheckVerdict {
-  const offline = unreachable(listing).map(([name]) => name)
+  const offline = listUnreachable(listing).map(([name]) => name)
   const reached = listing.items.filter(isOnline)
   const clustered = reached.filter(({cluster}) => cluster?.name)
   const named = (isWrong: (stream: StreamInfo) => boolean) =>
     clustered.filter(isWrong).map(({config}) => config.name)
   const behind = named(({cluster}) =>
-    listPeers(cluster).some(({pending, lag = 0}) => !pending && isOver(lag, limits.lag)),
+    listFollowers(cluster).some(({pending, lag = 0}) => !pending && isOver(lag, limits.lag)),
   )
   // Servers report no lag for a pending replica, which may have no messages yet.
   const incomplete = named(
     ({cluster}) =>
       limits.lag > 0 &&
-      listPeers(cluster).some((peer) => peer.pending && isJoining(peer, cluster ?? {})),
+      listFollowers(cluster).some((peer) => peer.pending && isJoining(peer, cluster ?? {})),
   )
   const stuck = named((stream) => Boolean(stuckMoveWarning(stream.cluster, serverClock(stream))))
   const moving = named((stream) => isMoveProgressing(stream.cluster, serverClock(stream)))
@@ -239,7 +239,7 @@ export function checkReplicas(
   const wrong = {
     'without a leader': [...offline, ...named(({cluster}) => !cluster?.leader)],
     'with too few replicas': named(
-      ({config, cluster}) => listPeers(cluster).length + 1 < (config.num_replicas ?? 1),
+      ({config, cluster}) => listFollowers(cluster).length + 1 < (config.num_replicas ?? 1),
     ),
     'with a replica that is behind': [...new Set([...behind, ...incomplete])],
     'with a replica that is silent': named(

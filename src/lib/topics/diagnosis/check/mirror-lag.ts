@@ -1,6 +1,6 @@
 // A server takes the lag of a mirror from the last message that has arrived. Behind a narrow link,
 // that is 0 while most messages are still in transit.
-import {greatest, type Integer, minus, plus} from '#core/base/integers.ts'
+import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {readSettled} from '../thresholds/replicas.ts'
@@ -19,8 +19,8 @@ export async function measureMirrorLag(
 
   const {first_seq: first, last_seq: last, messages} = origin.state
   const countLater = ({state}: StreamInfo) => {
-    const start = greatest(first, mirror?.opt_start_seq ?? 1)
-    return greatest(0, minus(last, greatest(state.last_seq, minus(start, 1))))
+    const start = maxInteger(first, mirror?.opt_start_seq ?? 1)
+    return maxInteger(0, minus(last, maxInteger(state.last_seq, minus(start, 1))))
   }
   if (countLater(info) < limit) return countLater(info)
 

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
-import {bytes, duration, number} from '#core/output/human.ts'
+import {bytes, duration, formatNumber} from '#core/output/human.ts'
 import {NOT_CHECKED} from '#core/output/layout/findings.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, type Styles, styled, styles, type Text} from '#core/output/sanitize.ts'
@@ -41,7 +41,7 @@ function measuresTable(measures: Measure[]): Text {
 function inUnit(value: Integer, unit: Measure['unit']): string {
   if (unit === 's') return duration(Number(value) * 1000)
   if (unit === 'B') return bytes(value)
-  return unit === '%' ? `${value}%` : number(value)
+  return unit === '%' ? `${value}%` : formatNumber(value)
 }
 
 async function renderSummary(results: CheckResult[]): Promise<Text> {

@@ -1,5 +1,5 @@
 import type {Integer} from '#core/base/integers.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {type CheckStatus, isInverted, type Level, type Measure} from '../thresholds/status.ts'
 import {type CheckResult, findWorstLevel, LEVELS} from './run.ts'
 
@@ -43,7 +43,7 @@ export function summarizeResults(results: CheckResult[]) {
   const levels = results.map(({statuses}) => findWorstLevel(statuses))
   const counts = LEVELS.flatMap((level) => {
     const count = levels.filter((found) => found === level).length
-    return count > 0 ? [`${number(count)} ${level}`] : []
+    return count > 0 ? [`${formatNumber(count)} ${level}`] : []
   })
 
   return {

@@ -3,14 +3,14 @@ import type {Interfaces} from '@oclif/core'
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {describeError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {setDeadline, within} from '#core/base/timer.ts'
+import {setDeadline, waitAtMost} from '#core/base/timer.ts'
 import {closeConnection, openConnection} from '#core/connection/connect.ts'
 import {withSystemLogin} from '#core/connection/login/local-login.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
 import {resolveSystemContext} from '#core/connection/settings/partner.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
-import {waitedTime} from '#core/output/human.ts'
+import {formatWaitedTime} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import type {CheckStatus, CheckVerdict, Level} from '../thresholds/status.ts'
@@ -53,7 +53,7 @@ async function runCheck(
   const {timeout} = target
   const outcome = await new Promise<Outcome>((resolve) => {
     const late = () =>
-      resolve(failed('critical', `no result within ${waitedTime(timeout, started)}`))
+      resolve(failed('critical', `no result within ${formatWaitedTime(timeout, started)}`))
     const cancel = setDeadline(timeout + SLACK_MS, late)
     look(target)
       .then((verdict) => resolve({...verdict, isReached: true}))
@@ -144,7 +144,7 @@ export async function runAll(
   try {
     await forEachConcurrently(tasks.entries(), CONCURRENCY.tasks, async (entry) => {
       started.push(run(entry))
-      await within(TURN_MS, started.at(-1)!)
+      await waitAtMost(TURN_MS, started.at(-1)!)
     })
     await Promise.all(started)
     return results

@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {bytesFlag, count, durationFlag, Flags} from '#core/flags/flags.ts'
+import {bytesFlag, countFlag, durationFlag, Flags} from '#core/flags/flags.ts'
 import {bytes, counted, duration} from '#core/output/human.ts'
 import {readMetaGroup} from '#core/system-api/meta.ts'
 import {collectAnswers} from '#core/system-api/servers.ts'
@@ -33,8 +33,8 @@ export const server = defineCheck({
     }),
     ...alertFlags('cpu', percentLimit, 'when it uses this much CPU; 100 is one core'),
     ...alertFlags('mem', (summary) => bytesFlag({summary}), 'when it uses this much memory'),
-    ...alertFlags('conn', (summary) => count({summary}), 'at this many connections'),
-    ...alertFlags('subs', (summary) => count({summary}), 'at this many subscriptions'),
+    ...alertFlags('conn', (summary) => countFlag({summary}), 'at this many connections'),
+    ...alertFlags('subs', (summary) => countFlag({summary}), 'at this many subscriptions'),
     ...alertFlags('uptime', time, 'when it was started within this time'),
     'auth-required': Flags.boolean({summary: 'Critical unless it requires authentication'}),
     'tls-required': Flags.boolean({summary: 'Critical unless it requires TLS'}),
@@ -141,8 +141,11 @@ function checkCertificates(
 export const meta = defineCheck({
   suite: 'meta',
   flags: {
-    expect: count({required: true, summary: 'Critical unless the group has this many servers'}),
-    'lag-critical': count({required: true, summary: 'Critical when a server is this far behind'}),
+    expect: countFlag({required: true, summary: 'Critical unless the group has this many servers'}),
+    'lag-critical': countFlag({
+      required: true,
+      summary: 'Critical when a server is this far behind',
+    }),
     'seen-critical': durationFlag({
       required: true,
       summary: 'Critical when a server was last seen this long ago',

@@ -1,5 +1,5 @@
 import {allInOrder} from '#core/base/concurrent.ts'
-import {Flags, textFlag, withFallbacks} from '#core/flags/flags.ts'
+import {Flags, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
@@ -19,7 +19,7 @@ import {
   monitorStream,
   streamThresholdFlags,
 } from '../thresholds/monitor.ts'
-import {checkLeader, checkMove, isUnsettled, readSettled} from '../thresholds/replicas.ts'
+import {checkLeader, isUnsettled, judgeMoveProgress, readSettled} from '../thresholds/replicas.ts'
 import {
   alertFlags,
   type CheckStatus,
@@ -61,7 +61,7 @@ export const stream = defineCheck({
       return merged([
         checkLeader(info, options['peer-seen-critical']),
         monitorStream(info, options, lag, problem?.evidence),
-        checkMove(info),
+        judgeMoveProgress(info),
       ])
     })
   },
@@ -91,7 +91,7 @@ export const consumer = defineCheck({
       return merged([
         checkLeader(info, options['peer-seen-critical']),
         monitorConsumer(info, options),
-        checkMove(info),
+        judgeMoveProgress(info),
       ])
     })
   },
@@ -157,7 +157,7 @@ export const kv = defineCheck({
 
 export const message = defineCheck({
   suite: 'message',
-  flags: withFallbacks(
+  flags: withDefaultsInHelp(
     {
       stream: Flags.string({required: true, helpValue: 'STREAM', summary: 'Stream of the message'}),
       subject: textFlag('SUBJECT', 'Check the last message on this subject'),

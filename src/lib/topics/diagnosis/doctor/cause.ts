@@ -1,4 +1,4 @@
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {Cause, Finding} from '#core/output/layout/findings.ts'
 import {NO_ANSWER} from '#core/system-api/answer.ts'
 import {describeSilent, UNKNOWN_SERVER} from '../system/rules.ts'
@@ -44,7 +44,7 @@ export function findCause(findings: Finding[], system: System): Cause | undefine
   const listed = effects.filter(({check}) => check !== 'members')
   const lines = [...listSilent(down), ...listed.slice(0, MAX_EFFECTS).map(formatLine)]
   const more = Math.max(0, listed.length - MAX_EFFECTS) + repeated.length
-  if (more > 0) lines.push(`and ${number(more)} more; --json lists all`)
+  if (more > 0) lines.push(`and ${formatNumber(more)} more; --json lists all`)
 
   const isOne = names.length === 1
   return {

@@ -4,7 +4,7 @@ import {quoteForShell} from '#core/base/text.ts'
 import {sameConnection} from '#core/connection/same-connection.ts'
 import {LOGINS} from '#core/connection/settings/partner.ts'
 import {type Advice, advise} from '#core/jetstream/health/advice.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {
   type Finding,
   type Note,
@@ -159,7 +159,7 @@ export const CHECKS = {
     'report connections',
     ({servers}, {usage}) =>
       servers.flatMap(({name, connections}) =>
-        rules.findNearLimits(name, {connections}, usage, number),
+        rules.findNearLimits(name, {connections}, usage, formatNumber),
       ),
   ),
   certificates: warning('Certificates that expire soon', 'request variables', (system, {expiry}) =>

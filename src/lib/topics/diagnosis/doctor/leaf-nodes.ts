@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {counted} from '#core/output/human.ts'
 import {NOT_CHECKED, type ObjectProblem} from '#core/output/layout/findings.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import type {Servers} from '#core/system-api/servers.ts'
 import type {LeafFacts} from '../server-facts.ts'
 import type {System} from '../system/system.ts'
@@ -24,7 +24,7 @@ export async function addLeafConnections(system: System, servers: Servers): Prom
   try {
     await servers.ask({kind: 'LEAFZ', expect: system.servers.length}, ({server, data}) => {
       const facts = system.servers.find(({id}) => id === server.id)
-      if (facts) facts.leaf.connections = conform(data.leafs, [CONNECTION])
+      if (facts) facts.leaf.connections = fitToModel(data.leafs, [CONNECTION])
     })
   } catch (error) {
     // `listUncheckedRemotes` names these servers.

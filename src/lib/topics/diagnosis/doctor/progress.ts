@@ -1,6 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
-import {command, formatCommands} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, formatCommands} from '#core/jetstream/health/advice.ts'
 import {mayBeBehind} from '#core/jetstream/health/progress/behind.ts'
 import {findPossiblySkipped} from '#core/jetstream/health/progress/missed.ts'
 import {needsSecondSample} from '#core/jetstream/health/progress/problems.ts'
@@ -86,7 +86,7 @@ function listPossibleLosses(stream: SystemStream) {
     object: consumerTitle(stream, consumer),
     evidence,
     command: formatCommands(
-      [command('consumer', 'info', [stream.name, consumer])],
+      [adviceCommand('consumer', 'info', [stream.name, consumer])],
       listDomainFlags(stream),
     ),
   }))

@@ -9,7 +9,7 @@ import {QUEUE_CHECKS} from './checks/queues.ts'
 import {REPLICATION_CHECKS} from './checks/replication.ts'
 import {SETTING_CHECKS} from './checks/settings.ts'
 import {STORAGE_CHECKS} from './checks/storage.ts'
-import {createLintSetup, type LintSetup} from './setup.ts'
+import {createLintSetup, type StreamFacts} from './setup.ts'
 
 const CHECKS = {
   ...COPY_CHECKS,
@@ -123,7 +123,7 @@ export type LintFinding = LintProblem & {check: StreamCheckName; severity: Sever
  * @param idle milliseconds after which an unused consumer is a problem
  */
 export function findProblems(
-  setup: LintSetup,
+  setup: StreamFacts,
   checks: StreamCheckName[],
   {idle = Infinity} = {},
 ): LintFinding[] {
@@ -156,7 +156,7 @@ export function streamAdvice(info: StreamInfo, before?: StreamInfo): string[] {
 export const consumerAdvice = (info: ConsumerInfo): string[] =>
   adviceOn(createLintSetup(readStreamInfo({config: {name: info.stream_name}}), [info]))
 
-const adviceOn = (setup: LintSetup): string[] =>
+const adviceOn = (setup: StreamFacts): string[] =>
   findProblems(setup, ALWAYS_WRONG).map(({check, consumer, evidence}) => {
     const object = [setup.stream.config.name, ...(consumer ? [consumer] : [])].join(' > ')
     return `${object} ${evidence}. ${LINT_CHECKS[check].why}`

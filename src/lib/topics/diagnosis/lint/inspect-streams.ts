@@ -10,7 +10,7 @@ import {
 } from '#core/jetstream/api/consumers.ts'
 import {formatOrigin, getOwnDomain} from '#core/jetstream/api/domains.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {type Listing, listUnreachable} from '#core/jetstream/api/pages.ts'
 import {requireLeader} from '#core/jetstream/api/stream-state.ts'
 import {
   type ListedStream,
@@ -27,11 +27,11 @@ import {observeStreams} from '#core/jetstream/health/progress/observe.ts'
 import {createSample, type Sample} from '#core/jetstream/health/progress/sample.ts'
 import {serverClock} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
-import {conform} from '#core/system-api/conform.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
 import {ABANDONED, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
 import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
-import {createLintSetup, type Facts, type LintSetup, ORIGIN, type Twin} from './setup.ts'
+import {createLintSetup, type Facts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
 
 type Seen = {
   /** The number of checked objects. */
@@ -52,7 +52,7 @@ function separateSilent<T extends {cluster?: ClusterInfo | null}>(
   prefix = '',
 ) {
   const byName = new Map(listing.items.map((item) => [getName(item), item]))
-  const silent = unreachable(listing).map(([name, reason]) => {
+  const silent = listUnreachable(listing).map(([name, reason]) => {
     const down = listOfflinePeers(byName.get(name)?.cluster).map((peer) => peer.name)
     const object = prefix + name
     if (down.length > 0) return {object, evidence: `is offline while ${describeDown(down)}`}
@@ -77,7 +77,7 @@ export async function inspectStreams(
   api: JetStreamApi,
   name: string | undefined,
   checks: string[],
-  look: (setup: LintSetup, info: StreamInfo) => void,
+  look: (setup: StreamFacts, info: StreamInfo) => void,
 ): Promise<Seen> {
   const list = async (): Promise<Listing<ListedStream>> =>
     name === undefined
@@ -141,7 +141,7 @@ export async function inspectStreams(
 }
 
 async function readStarts(api: JetStreamApi, info: StreamInfo, seen: Seen) {
-  const starts: LintSetup['starts'] = []
+  const starts: StreamFacts['starts'] = []
   for (const source of info.config.sources ?? []) {
     if ((source.opt_start_seq ?? 0) <= 1) continue
     const origin = await readOrigin(api, info, source)
@@ -175,7 +175,7 @@ const DOMAIN_TIMEOUT = 2000
 /** Finds streams of our domain with subjects that this stream copies from other domains. */
 async function findTwins(api: JetStreamApi, {config}: StreamInfo, ours: string): Promise<Twin[]> {
   const origins = [config.mirror, ...(config.sources ?? [])].map((origin) =>
-    conform(origin as unknown, ORIGIN),
+    fitToModel(origin as unknown, ORIGIN),
   )
   const twins = origins.map(
     async ({name: origin, filter_subject, subject_transforms, external}): Promise<Twin[]> => {

@@ -33,7 +33,7 @@ import {
 import type {LintProblem} from './checks/check.ts'
 import {inspectStreams} from './inspect-streams.ts'
 import {mergeReplicaProblems} from './merge-replicas.ts'
-import type {LintSetup} from './setup.ts'
+import type {StreamFacts} from './setup.ts'
 
 const ALL_CHECKS = {...LINT_CHECKS, ...ACCOUNT_CHECKS}
 const ALL = {...ALL_CHECKS, ...SERVER_CHECKS}
@@ -99,7 +99,7 @@ async function lintStreams(
 ): Promise<Result> {
   const {stream, checks} = options
   const rules = checks.filter((check): check is StreamCheckName => check in LINT_CHECKS)
-  const found: {problem: LintFinding; setup: LintSetup}[] = []
+  const found: {problem: LintFinding; setup: StreamFacts}[] = []
   const limited: LimitedConsumer[] = []
 
   const {silent, unlisted, unchecked, ...seen} = await inspectStreams(

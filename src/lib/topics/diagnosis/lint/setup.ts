@@ -4,9 +4,9 @@ import type {StreamInfo, StreamSource} from '#core/jetstream/api/streams.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
 import type {CausedProblem} from '#core/jetstream/health/health.ts'
 import {findProgressProblems} from '#core/jetstream/health/progress/problems.ts'
-import type {Observation} from '#core/jetstream/health/progress/sample.ts'
+import type {StreamObservation} from '#core/jetstream/health/progress/sample.ts'
 import {streamProblems} from '#core/jetstream/health/stream.ts'
-import {pick} from '#core/system-api/conform.ts'
+import {pickModelFields} from '#core/system-api/conform.ts'
 import type {Orphan} from '#topics/object/contents.ts'
 import {monitorConsumer, monitorStream} from '../thresholds/monitor.ts'
 import {lacksReplicas} from '../thresholds/replicas.ts'
@@ -115,7 +115,7 @@ export type Twin = {
 }
 
 /** A stream with everything that the rules need. */
-export type LintSetup = {
+export type StreamFacts = {
   lacksReplicas: boolean
   stream: LintedStream
   consumers: Consumer[]
@@ -140,8 +140,8 @@ const alertsIn = ({statuses}: CheckVerdict): CausedProblem[] =>
   )
 
 /** Facts that the server does not report with the stream. */
-export type Facts = Pick<LintSetup, 'twins' | 'starts' | 'orphans'> & {
-  observation: Observation
+export type Facts = Pick<StreamFacts, 'twins' | 'starts' | 'orphans'> & {
+  observation: StreamObservation
   /** Of a mirror. */
   origin: StreamInfo
 }
@@ -150,7 +150,7 @@ export function createLintSetup(
   info: StreamInfo,
   consumers: ConsumerInfo[],
   more: Partial<Facts> = {},
-): LintSetup {
+): StreamFacts {
   const {observation = {info, consumers}, origin, ...facts} = more
   const own = consumers.filter(({config}) => !config.sourcing)
   const consumerHealth = own.flatMap((consumer) =>
@@ -161,9 +161,9 @@ export function createLintSetup(
   )
 
   return {
-    stream: pick(info as unknown as LintedStream, STREAM),
+    stream: pickModelFields(info as unknown as LintedStream, STREAM),
     lacksReplicas: lacksReplicas(info),
-    consumers: own.map((consumer) => pick(consumer as unknown as Consumer, CONSUMER)),
+    consumers: own.map((consumer) => pickModelFields(consumer as unknown as Consumer, CONSUMER)),
     sourcing: consumers.filter(({config}) => config.sourcing),
     health: [
       ...streamProblems(info, origin),

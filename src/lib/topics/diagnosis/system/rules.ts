@@ -3,7 +3,7 @@ import {joinWithAnd} from '#core/base/text.ts'
 import {
   describeMove,
   isMoveProgressing,
-  listPeers,
+  listFollowers,
   MAX_LAG,
 } from '#core/jetstream/cluster/cluster-info.ts'
 import {listLimited, unrecorded} from '#core/jetstream/health/unrecorded.ts'
@@ -304,7 +304,7 @@ function describeRisk(stream: SystemStream, server: string): string {
   if (!isDown || online !== quorum) return ''
 
   const consumers = [...stream.consumers.values()]
-    .filter(({cluster}) => listPeers(cluster).some(({name}) => name === server))
+    .filter(({cluster}) => listFollowers(cluster).some(({name}) => name === server))
     .map(({name}) => name)
   const others = consumers.length > 0 ? ` and its consumers ${formatNames(consumers.sort())}` : ''
   return `; one more failure stops it${others}`

@@ -1,5 +1,5 @@
 import {allInOrder} from '#core/base/concurrent.ts'
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {type ConsumerInfo, readConsumer} from '#core/jetstream/api/consumers.ts'
 import {readStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
@@ -8,9 +8,9 @@ import {findMirrorOrigin} from '#core/jetstream/health/mirror.ts'
 import {effectOfLimits} from '#core/jetstream/health/stream.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {ObjectProblem} from '#core/output/layout/findings.ts'
-import type {Answer, AnswerFault, ServerInfo} from '#core/system-api/answer.ts'
-import {conform, conformEach} from '#core/system-api/conform.ts'
-import type {Question} from '#core/system-api/servers.ts'
+import type {AnswerFault, ServerInfo, ServerResponse} from '#core/system-api/answer.ts'
+import {fitEachToModel, fitToModel} from '#core/system-api/conform.ts'
+import type {ServerQuestion} from '#core/system-api/servers.ts'
 import {findProblems, type LintFinding, URGENT} from '../lint/catalog.ts'
 import {createLintSetup} from '../lint/setup.ts'
 import {GROUP, readVariables, type ServerFacts, type Space, space} from '../server-facts.ts'
@@ -97,8 +97,8 @@ export type System = {
 
 /** Asks all servers a question. Returns the servers that did not answer. */
 export type AskServers = (
-  question: Question,
-  read: (answer: Answer) => void,
+  question: ServerQuestion,
+  read: (answer: ServerResponse) => void,
 ) => Promise<AnswerFault[]>
 
 const ROUTES = {routes: [{remote_id: '', remote_name: '', ip: ''}]}
@@ -131,26 +131,28 @@ export async function readSystem(ask: AskServers): Promise<System> {
   const [missing, ...others] = await allInOrder([
     ask({kind: 'VARZ'}, (answer) => servers.push(readVariables(answer))),
     ask({kind: 'ROUTEZ'}, ({server, data}) => {
-      const remotes = conform(data, ROUTES).routes
+      const remotes = fitToModel(data, ROUTES).routes
       routes.set(
         server.id,
         new Map(remotes.map(({remote_id: id, remote_name: name, ip}) => [id, {name, address: ip}])),
       )
     }),
     ask({kind: 'GATEWAYZ'}, ({server, data}) => {
-      const remotes = Object.entries(conformEach(data.outbound_gateways, {connection: {name: ''}}))
+      const remotes = Object.entries(
+        fitEachToModel(data.outbound_gateways, {connection: {name: ''}}),
+      )
       gateways.set(
         server.id,
         new Map(remotes.map(([cluster, {connection}]) => [cluster, connection.name])),
       )
     }),
     ask({kind: 'HEALTHZ', options: {details: true}}, ({server, data}) => {
-      health.push({server: server.name, ...conform(data, HEALTH)})
+      health.push({server: server.name, ...fitToModel(data, HEALTH)})
     }),
     ask(
       {kind: 'JSZ', options: {accounts: true, streams: true, consumer: true, config: true}},
       ({server, data}) => {
-        for (const {id, stream_detail: details, ...own} of conform(
+        for (const {id, stream_detail: details, ...own} of fitToModel(
           data.account_details,
           ACCOUNTS,
         )) {
@@ -294,10 +296,10 @@ function addReplica(stream: SystemStream, server: ServerInfo, detail: typeof STR
     const {config, state} = info
     stream.info = info
     stream.usage = {
-      subjects: Number(readInteger(state.num_subjects)),
-      messages: space(state.messages, readInteger(config.max_msgs)),
-      bytes: space(state.bytes, readInteger(config.max_bytes)),
-      consumers: space(state.consumer_count, readInteger(config.max_consumers)),
+      subjects: Number(integerOrZero(state.num_subjects)),
+      messages: space(state.messages, integerOrZero(config.max_msgs)),
+      bytes: space(state.bytes, integerOrZero(config.max_bytes)),
+      consumers: space(state.consumer_count, integerOrZero(config.max_consumers)),
       effect: effectOfLimits(config),
     }
   }

@@ -1,13 +1,13 @@
 import {followsGoClient} from '#core/base/compat.ts'
-import {greatest, type Integer, plus, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero, maxInteger, plus} from '#core/base/integers.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {parseCount, parseDuration} from '#core/base/units.ts'
-import {count, Flags} from '#core/flags/flags.ts'
+import {countFlag, Flags} from '#core/flags/flags.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
-import {counted, duration, isTime, number, serverClock} from '#core/output/human.ts'
+import {counted, duration, formatNumber, isTime, serverClock} from '#core/output/human.ts'
 import {checkPeers} from './replicas.ts'
 import {
   type CheckLimits,
@@ -39,7 +39,7 @@ const orNone =
 
 /** Each threshold has a flag, and a reader for its value in metadata. */
 const COUNT = {wanted: 'a count', read: orNone<Integer>(parseCount)}
-const atCount = (summary: string) => ({...COUNT, flag: count({summary})})
+const atCount = (summary: string) => ({...COUNT, flag: countFlag({summary})})
 const atLimit = (summary: string) => ({...COUNT, flag: countLimit(summary)})
 const afterTime = (summary: string) => ({
   wanted: 'a duration',
@@ -139,7 +139,7 @@ export const findLagLimit = ({config}: StreamInfo, given: StreamThresholds) =>
 
 function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckVerdict {
   const {messages} = state
-  const subjects = readInteger(state.num_subjects)
+  const subjects = integerOrZero(state.num_subjects)
   const messageLimits = {
     warn: thresholds['msgs-warn'],
     critical: thresholds['msgs-critical'],
@@ -174,7 +174,7 @@ function checkContent({state}: StreamInfo, thresholds: StreamThresholds): CheckV
  */
 function checkOrder({warn, critical}: CheckLimits): CheckStatus[] {
   if (!warn || !critical || warn >= critical) return []
-  const text = `msgs-warn ${number(warn)} is below msgs-critical ${number(critical)}: both mean this many messages or fewer`
+  const text = `msgs-warn ${formatNumber(warn)} is below msgs-critical ${formatNumber(critical)}: both mean this many messages or fewer`
   return [{level: followsGoClient() ? 'ok' : 'unknown', text}]
 }
 
@@ -184,7 +184,7 @@ function checkSources(
   mirrorLag: Integer | undefined,
   mirrorProblem: string | undefined,
 ): CheckVerdict {
-  const mirror = reported && {...reported, lag: greatest(reported.lag ?? 0, mirrorLag ?? 0)}
+  const mirror = reported && {...reported, lag: maxInteger(reported.lag ?? 0, mirrorLag ?? 0)}
   const {
     'lag-critical': lag,
     'seen-critical': silence,
@@ -298,7 +298,7 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
     title,
     name,
     help,
-    value: readInteger(info[field]),
+    value: integerOrZero(info[field]),
     critical: thresholds[flag],
   }))
 
@@ -307,7 +307,7 @@ export function monitorConsumer(info: ConsumerInfo, given: ConsumerThresholds = 
     statuses: [
       ...problems,
       ...counts.flatMap(({title, value, critical}) =>
-        compareWithLimits(value, {critical}, `${title}: ${number(value)}`),
+        compareWithLimits(value, {critical}, `${title}: ${formatNumber(value)}`),
       ),
       ...checkAge('delivery', info.delivered, info, thresholds['last-delivery-critical']),
       ...checkAge('acknowledgement', info.ack_floor, info, thresholds['last-ack-critical']),

@@ -1,13 +1,13 @@
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
 import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
-import {type Listing, unreachable} from '#core/jetstream/api/pages.ts'
+import {type Listing, listUnreachable} from '#core/jetstream/api/pages.ts'
 import {
   describeDown,
   describeMove,
   isJoining,
   leaderWarning,
-  listPeers,
+  listFollowers,
   listTargets,
   stuckMoveWarning,
 } from '#core/jetstream/cluster/cluster-info.ts'
@@ -41,7 +41,7 @@ export const REPLICA_SILENCE_MS = 5000
  * @param silence a threshold that was given, which alone decides
  */
 export function listDownReplicas(cluster: Replicated['cluster'], silence?: number) {
-  return listPeers(cluster).filter((peer) => {
+  return listFollowers(cluster).filter((peer) => {
     if (peer.pending) return false
     const isSilent = isOver(readFollower(peer).silence, silence ?? REPLICA_SILENCE_MS)
     return isSilent || (peer.offline && silence === undefined)
@@ -54,11 +54,11 @@ export function listDownReplicas(cluster: Replicated['cluster'], silence?: numbe
  */
 export const isUnsettled = ({cluster}: Replicated): boolean =>
   Boolean(leaderWarning(cluster)) ||
-  listPeers(cluster).some(({active, offline, pending}) => active === 0 && !offline && !pending)
+  listFollowers(cluster).some(({active, offline, pending}) => active === 0 && !offline && !pending)
 
 /** Before 2.15, this is also true for a moment while replicas are added. */
 export function lacksReplicas({config, cluster}: Replicated): boolean {
-  const others = listPeers(cluster).length
+  const others = listFollowers(cluster).length
   // A server that has started without its cluster does not know the group yet.
   const isKnown = Boolean(cluster?.leader && (cluster.raft_group || others > 0))
   return isKnown && !cluster?.desired && others + 1 < (config?.num_replicas ?? 1)
@@ -66,7 +66,7 @@ export function lacksReplicas({config, cluster}: Replicated): boolean {
 
 /** Servers take seconds for a list with unreachable streams, which raises an alert anyway. */
 export const hasUnsettled = (listing: Listing<Replicated>): boolean =>
-  unreachable(listing).length === 0 &&
+  listUnreachable(listing).length === 0 &&
   listing.items.some((item) => isUnsettled(item) || lacksReplicas(item))
 
 /** Reads a second time if the first answer would raise an alert that may be false. */
@@ -81,7 +81,7 @@ export function checkLeader({cluster}: Replicated, silence?: number): CheckVerdi
   // Right after its election, a leader has not seen anybody yet.
   const down = listDownReplicas(cluster, silence)
   const isLost = down.some((peer) => readFollower(peer).silence < Infinity)
-  const size = 1 + listPeers(cluster).filter(({pending}) => !pending).length
+  const size = 1 + listFollowers(cluster).filter(({pending}) => !pending).length
   if (!isLost || down.length < size / 2) return {statuses: [], measures: []}
   return fail(`there is no quorum: ${describeDown(down.map(({name}) => name))}`)
 }
@@ -102,7 +102,7 @@ export function checkPeers(
     return {statuses: [criticalUnless(false, `the ${kind} is not clustered`)], measures: []}
   }
 
-  const members = listPeers(cluster).filter(({pending}) => !pending)
+  const members = listFollowers(cluster).filter(({pending}) => !pending)
   const size = members.length + (cluster.leader ? 1 : 0)
   const silent = listDownReplicas(cluster, silence)
   const down = members.filter(
@@ -149,7 +149,7 @@ export function checkPeers(
 function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
   if (!limit) return {statuses: [], lagged: 0}
 
-  const peers = listPeers(cluster)
+  const peers = listFollowers(cluster)
   const {statuses, lagged} = checkFollowers('replica', peers.map(readFollower), {lag: limit})
   const problems = statuses.filter(({level}) => level !== 'ok')
   const unheard = peers
@@ -175,7 +175,7 @@ function checkLag(cluster: ClusterInfo, limit: Integer | undefined) {
 }
 
 /** Shows a move of replicas, and warns if it is stuck. */
-export function checkMove(info: Replicated): CheckVerdict {
+export function judgeMoveProgress(info: Replicated): CheckVerdict {
   const stuck = stuckMoveWarning(info.cluster, serverClock(info))
   if (stuck) return {statuses: [{level: 'warning', text: stuck}], measures: []}
 

@@ -1,10 +1,10 @@
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
-import {type Integer, readInteger} from '#core/base/integers.ts'
-import {durationFlag, limit, valueFlag} from '#core/flags/flags.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
+import {durationFlag, limit, numberFlag} from '#core/flags/flags.ts'
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {SourceState} from '#core/jetstream/api/streams.ts'
-import {counted, duration, number, shortList} from '#core/output/human.ts'
+import {counted, duration, formatNumber, shortList} from '#core/output/human.ts'
 
 export type Level = 'ok' | 'warning' | 'critical' | 'unknown'
 
@@ -81,10 +81,11 @@ export function expectCount(
 ): CheckStatus {
   const isMet = count >= min && (!max || count <= max)
   const limits = [
-    ...(min ? [`at least ${number(min)}`] : []),
-    ...(max ? [`at most ${number(max)}`] : []),
+    ...(min ? [`at least ${formatNumber(min)}`] : []),
+    ...(max ? [`at most ${formatNumber(max)}`] : []),
   ]
-  const wanted = min === max ? ` of expected ${number(min)}` : `, expected ${limits.join(' and ')}`
+  const wanted =
+    min === max ? ` of expected ${formatNumber(min)}` : `, expected ${limits.join(' and ')}`
   return criticalUnless(isMet, `${counted(count, noun)}${isMet ? '' : wanted}`)
 }
 
@@ -114,12 +115,12 @@ export type Follower = {
  * current.
  */
 export function readFollower({name, lag, active, current}: PeerInfo | SourceState): Follower {
-  const silence = readInteger(active)
+  const silence = integerOrZero(active)
   const isOutdated = current === false
   const isUnheard = silence < 0 || silence > 1e17 || (isOutdated && silence === 0)
   return {
     name,
-    lag: readInteger(lag),
+    lag: integerOrZero(lag),
     silence: isUnheard ? Infinity : Number(silence) / 1e6,
     isOutdated,
   }
@@ -158,7 +159,7 @@ export function checkFollowers(
 
   const statuses = [
     ...(limits.lag
-      ? describe(lagged, 'behind', 'current', ({name, lag}) => `${name} by ${number(lag)}`)
+      ? describe(lagged, 'behind', 'current', ({name, lag}) => `${name} by ${formatNumber(lag)}`)
       : []),
     ...(limits.silence ? describe(inactive, 'not seen', 'active', showSilence) : []),
   ]
@@ -175,7 +176,7 @@ const NONE = '-1 for none'
 
 /** A flag for a share of a limit in percent. */
 export const percentLimit = (summary: string) =>
-  valueFlag(
+  numberFlag(
     'PERCENT',
     `a percentage; give a number from 0 up, or ${NONE}`,
     parsePercentLimit,

@@ -4,7 +4,7 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
-import {untilAborted, within} from '#core/base/timer.ts'
+import {untilAborted, waitAtMost} from '#core/base/timer.ts'
 import {hasErrorCode, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
@@ -113,7 +113,7 @@ export async function renameKeys(
     const renaming = copyAndPurge(api, name, context, earlier)
     // After a signal, a server that does not answer must not keep the user from seeing the hint.
     await untilAborted(renaming, context.interrupt)
-    const result = await within(STOP_MS, renaming)
+    const result = await waitAtMost(STOP_MS, renaming)
     if (!result) throw context.interrupt.reason
     return result
   } catch (error) {

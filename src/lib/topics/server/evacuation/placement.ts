@@ -1,7 +1,7 @@
 import type {Integer} from '#core/base/integers.ts'
 import type {ClusterInfo} from '#core/jetstream/api/cluster.ts'
-import type {Answer} from '#core/system-api/answer.ts'
-import {conform, integers} from '#core/system-api/conform.ts'
+import type {ServerResponse} from '#core/system-api/answer.ts'
+import {fitToModel, integerFields} from '#core/system-api/conform.ts'
 import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const CONFIG = {
@@ -14,12 +14,12 @@ const CONFIG = {
 const STREAM = {
   name: '',
   config: CONFIG,
-  state: integers('messages', 'consumer_count'),
+  state: integerFields('messages', 'consumer_count'),
   cluster: {name: '', leader: ''},
 }
 const JSZ = {
-  ...integers('reserved_memory', 'reserved_storage'),
-  config: {unique_tag: '', ...integers('max_memory', 'max_storage')},
+  ...integerFields('reserved_memory', 'reserved_storage'),
+  config: {unique_tag: '', ...integerFields('max_memory', 'max_storage')},
   account_details: [{name: '', id: '', stream_detail: [STREAM]}],
 }
 
@@ -71,8 +71,8 @@ export async function readPlacement(
   return {hosts: [...hosts.values()], streams}
 }
 
-function readHost({server: {name, cluster, tags}, data}: Answer): JetStreamServer {
-  const {config, reserved_memory, reserved_storage} = conform(data, JSZ)
+function readHost({server: {name, cluster, tags}, data}: ServerResponse): JetStreamServer {
+  const {config, reserved_memory, reserved_storage} = fitToModel(data, JSZ)
   const free = {
     memory: Number(config.max_memory) - Number(reserved_memory),
     file: Number(config.max_storage) - Number(reserved_storage),
@@ -80,8 +80,8 @@ function readHost({server: {name, cluster, tags}, data}: Answer): JetStreamServe
   return {name, cluster, tags, uniqueTag: config.unique_tag.toLowerCase(), free}
 }
 
-function addStreams(streams: Map<string, PlacedStream>, {server, data}: Answer): void {
-  for (const account of conform(data, JSZ).account_details) {
+function addStreams(streams: Map<string, PlacedStream>, {server, data}: ServerResponse): void {
+  for (const account of fitToModel(data, JSZ).account_details) {
     for (const {name, config, state, cluster} of account.stream_detail) {
       const key = JSON.stringify([account.id, name])
       const known = streams.get(key)

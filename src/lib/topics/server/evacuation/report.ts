@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ALL_STREAMS, type Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {judgeMove, MOVE_WARNING} from '#core/jetstream/loss/interest-move.ts'
-import {counted, number, shortList} from '#core/output/human.ts'
+import {counted, formatNumber, shortList} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {PlacedStream} from './placement.ts'
@@ -66,7 +66,7 @@ export function forecastEvacuation(
     if (config.retention === 'limits' || state.messages === 0 || state.consumer_count === 0) {
       continue
     }
-    const text = `deletes messages that consumers gave up on, if there are any, at most ${number(state.messages)}`
+    const text = `deletes messages that consumers gave up on, if there are any, at most ${formatNumber(state.messages)}`
     forecasts.push(toForecast(nameStream(placed), text))
   }
 

@@ -1,6 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
-import {listPeers} from '#core/jetstream/cluster/cluster-info.ts'
+import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {listServers} from '#core/jetstream/cluster/move/peers.ts'
 import {
   describeUnfinished,
@@ -104,7 +104,7 @@ function judge(placed: PlacedStream, {hosts}: ClusterPlacement, server: string):
   }
   if (peers.length < config.num_replicas) return toOutcome(placed, 'too_few_replicas', obstacle)
 
-  const offline = listPeers(cluster)
+  const offline = listFollowers(cluster)
     .filter((peer) => peer.offline || !(peer.current || holders.includes(peer.name)))
     .map(({name}) => name)
   if (offline.length === 0) return toOutcome(placed, 'moved')

@@ -1,6 +1,6 @@
 import {CliError, describeError, Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import type {confirmation, FlagValues} from '#core/flags/flags.ts'
+import type {confirmationFlags, FlagValues} from '#core/flags/flags.ts'
 import {
   type Announcement,
   type LossPlan,
@@ -30,7 +30,7 @@ type Plan<R extends object> = Change & {
   steps: BulkStep<R>[]
 }
 
-type Flags = FlagValues<typeof confirmation>
+type Flags = FlagValues<typeof confirmationFlags>
 
 /** Base of the commands that can change several streams or consumers at once. */
 export abstract class BulkCommand extends NatsCommand {

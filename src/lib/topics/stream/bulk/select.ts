@@ -8,7 +8,7 @@ import {Args} from '#core/flags/flags.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {type ConsumerInfo, consumerInfo, consumerNames} from '#core/jetstream/api/consumers.ts'
 import {checkName, isConsumerOfCopy, isName, isSystemStream} from '#core/jetstream/api/name.ts'
-import {offerAll, streamArg} from '#core/jetstream/api/pick.ts'
+import {pickFromAllFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {checkExists, type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -25,7 +25,7 @@ export const streamsArg = Args.string({
 
 /** The flag `--all` of commands that take patterns for streams. */
 export const matchAll = {
-  ...offerAll,
+  ...pickFromAllFlag,
   summary: 'Include the streams of buckets and object stores in patterns and in the prompt',
 }
 

@@ -2,26 +2,26 @@ import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {parseDuration} from '#core/base/units.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import type {FlagFacts} from '#core/flags/facts.ts'
 import {
   aboutFlag,
-  count,
+  countFlag,
   durationLimit,
   durationOrDefault,
-  emptyIsNone,
+  emptyMeansNotGiven,
   Flags,
   type FlagValues,
   limit,
   mayBeEmpty,
-  optionalTextFlag,
   repeatable,
-  sequence,
+  sequenceFlag,
   sizeLimit,
   splitList,
   textFlag,
+  textOrNoneFlag,
+  withDefaultsInHelp,
   withFacts,
-  withFallbacks,
 } from '#core/flags/flags.ts'
 import {simplify} from '#core/flags/printed-values.ts'
 import type {Contradictions} from '#core/flags/usage.ts'
@@ -36,7 +36,7 @@ import {expandDomain} from '#core/jetstream/config/source-domain.ts'
 import {
   changeStream,
   checkTransforms,
-  defaultWindow,
+  defaultDuplicateWindow,
   SOURCE_FIELDS,
   STREAM_FIELDS,
 } from '#core/jetstream/config/stream-fields.ts'
@@ -76,12 +76,12 @@ export const streamFlags = {
     Flags.string({options: ['none', 's2'], summary: 'Compression of stored messages'}),
     {spellings: {true: 's2', false: 'none'}},
   ),
-  replicas: count({summary: 'Number of replicas'}),
+  replicas: countFlag({summary: 'Number of replicas'}),
   tag: repeatable('TAG', 'Place the stream on servers with this tag', {
     aliases: ['tags'],
-    ...emptyIsNone,
+    ...emptyMeansNotGiven,
   }),
-  cluster: optionalTextFlag('NAME', 'Place the stream in this cluster'),
+  cluster: textOrNoneFlag('NAME', 'Place the stream in this cluster'),
   ack: withFacts(either('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
   retention: withFacts(
     Flags.string({
@@ -130,14 +130,14 @@ export const streamFlags = {
     summary: 'TTL of the delete markers stored when the last message of a subject expires',
     meaning: 'no markers',
   }),
-  'transform-source': optionalTextFlag('SUBJECT', 'Subject transform: subjects to transform'),
-  'transform-destination': optionalTextFlag(
+  'transform-source': textOrNoneFlag('SUBJECT', 'Subject transform: subjects to transform'),
+  'transform-destination': textOrNoneFlag(
     'SUBJECT',
     'Subject transform: new subject, such as new.{{wildcard(1)}}',
   ),
   metadata: repeatable('KEY=VALUE', 'Metadata; replaces existing metadata'),
-  'republish-source': optionalTextFlag('SUBJECT', 'Republishing: subjects to republish'),
-  'republish-destination': optionalTextFlag('SUBJECT', 'Republishing: destination subject'),
+  'republish-source': textOrNoneFlag('SUBJECT', 'Republishing: subjects to republish'),
+  'republish-destination': textOrNoneFlag('SUBJECT', 'Republishing: destination subject'),
   'republish-headers': Flags.boolean({summary: 'Republishing: only headers, without bodies'}),
   'limit-consumer-inactive': durationLimit({
     helpValue: 'THRESHOLD',
@@ -157,7 +157,7 @@ export const newStreamFlags = {
     Flags.string({options: ['file', 'f', 'memory', 'm'], summary: 'Storage type'}),
     {spellings: {disk: 'file'}},
   ),
-  'first-sequence': sequence({summary: 'Sequence of the first message'}),
+  'first-sequence': sequenceFlag({summary: 'Sequence of the first message'}),
   'persist-mode': Flags.string({
     options: ['default', 'async'],
     summary: 'Persistence mode: async acknowledges messages before writing them to disk',
@@ -165,7 +165,7 @@ export const newStreamFlags = {
 }
 
 /** Flags of `stream add`, with their defaults. */
-export const addFlags = withFallbacks(newStreamFlags, {
+export const addFlags = withDefaultsInHelp(newStreamFlags, {
   compression: 'none',
   replicas: '1',
   ack: 'true',
@@ -212,7 +212,7 @@ const CONVERSIONS: Conversions = {
 /**
  * Changes the settings that are given by flags, and no others.
  *
- * @param before the configuration of an existing stream or a file, or `newStream`
+ * @param before the configuration of an existing stream or a file, or `defaultStreamConfig`
  * @throws UsageError for options that contradict each other or the configuration
  */
 export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
@@ -279,7 +279,7 @@ export function createDraft(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
   return 'duplicate_window' in config
     ? config
-    : {...config, duplicate_window: defaultWindow(config)}
+    : {...config, duplicate_window: defaultDuplicateWindow(config)}
 }
 
 /**
@@ -290,7 +290,7 @@ export function createDraft(config: StreamConfig): StreamConfig {
  */
 export function parseSource(flag: string, text: string): StreamSource {
   if (!text.trimStart().startsWith('{')) return {name: text}
-  const source = parseDocument(flag, text, undefined, ExitCode.Usage)
+  const source = parseJsonDocument(flag, text, undefined, ExitCode.Usage)
   if (isObject(source) && typeof source.name === 'string' && source.name) {
     return normalise(expandDomain(source), SOURCE_FIELDS) as StreamSource
   }

@@ -10,7 +10,7 @@ import {listRefusals, toRefusal} from '#core/jetstream/change/refusal.ts'
 import {AccountRoom} from '#core/jetstream/change/refusals/room.ts'
 import {STREAM_RULES} from '#core/jetstream/change/refusals/stream-rules.ts'
 import {checkConfig, sameValue} from '#core/jetstream/config/fields.ts'
-import {newStream, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
@@ -33,7 +33,7 @@ export async function createStreamCheck(name: string, api: JetStreamApi | undefi
   let freeSubjects: string[] = []
 
   return async (options: StreamOptions): Promise<Objection[]> => {
-    const config = buildStream(newStream(name), options)
+    const config = buildStream(defaultStreamConfig(name), options)
     checkConfig(config, STREAM_FIELDS)
     const subjects = config.subjects ?? []
     for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})

@@ -5,7 +5,7 @@ import {DEFAULT_MAX_BYTES} from '#core/jetstream/api/account-limits.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
-import {defaultWindow} from '#core/jetstream/config/stream-fields.ts'
+import {defaultDuplicateWindow} from '#core/jetstream/config/stream-fields.ts'
 import type {StreamOptions} from './flags.ts'
 
 /** The answer for --max-bytes: no limit, unless the account requires one. */
@@ -32,5 +32,5 @@ export async function proposeWindow(
   if (hasOnlySources && (!api || (await jetstreamHas(api, 'sourcesWithoutDuplicateWindow')))) {
     return 0
   }
-  return defaultWindow({max_age: age})
+  return defaultDuplicateWindow({max_age: age})
 }

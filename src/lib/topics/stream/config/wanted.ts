@@ -2,7 +2,7 @@ import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {ConfigFile} from '#core/jetstream/change/edit.ts'
 import {listUnsetFields, listUnsetInFile, type WantedStream} from '#core/jetstream/change/wanted.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'
-import {newStream, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
+import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {describeDefaults, describeFixed} from '#core/output/prompt/ask.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
 import {askStream, type OpenApi} from './questions.ts'
@@ -32,7 +32,7 @@ export async function fromFlags(
   openApi: OpenApi,
 ): Promise<NewStream> {
   const {name, options, asked, assumesDefaults} = await askStream(given, flags, openApi)
-  const build = (chosen: StreamOptions) => buildStream(newStream(name), chosen)
+  const build = (chosen: StreamOptions) => buildStream(defaultStreamConfig(name), chosen)
   const open = listUnsetFields({
     max_bytes: options['max-bytes'],
     num_replicas: options.replicas,

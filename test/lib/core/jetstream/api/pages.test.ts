@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {collectPages, unreachable} from '#core/jetstream/api/pages.ts'
+import {collectPages, listUnreachable} from '#core/jetstream/api/pages.ts'
 
 /** Simulates a server that lists these names, with at most `limit` on each page. */
 const serve = (names: () => string[], limit: number) => async (offset: number) => {
@@ -103,7 +103,7 @@ describe('collectPages', () => {
 
 test('unreachable returns each missing name once, with a reason', () => {
   expect(
-    unreachable({items: [], missing: ['A', 'B'], offline: {B: 'unsupported', C: 'stopped'}}),
+    listUnreachable({items: [], missing: ['A', 'B'], offline: {B: 'unsupported', C: 'stopped'}}),
   ).toEqual([
     ['A', 'cannot be reached: it has no leader, or is too slow'],
     ['B', 'is offline: unsupported'],

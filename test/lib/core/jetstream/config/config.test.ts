@@ -6,8 +6,8 @@ import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   configFaults,
   configNeeds,
-  differences,
   type Fields,
+  listDifferences,
   normalise,
   renderDifferences,
   unknownFields,
@@ -57,14 +57,14 @@ describe('differences', () => {
     [{a: [{x: 1, y: 2}]}, {a: [{y: 2, x: 1, z: false}]}, []],
     [{a: {b: 1}}, {}, [{field: 'a.b', old: 1, new: undefined}]],
   ])('of %j and %j', (before, after, expected) => {
-    expect(differences(before, after)).toEqual(expected)
+    expect(listDifferences(before, after)).toEqual(expected)
   })
 
   test.each([undefined, null, false, 0, '', [], {}, '0001-01-01T00:00:00Z'])(
     'do not include %j instead of a missing field',
     (zero) => {
-      expect(differences({a: zero}, {})).toEqual([])
-      expect(differences({}, {a: zero})).toEqual([])
+      expect(listDifferences({a: zero}, {})).toEqual([])
+      expect(listDifferences({}, {a: zero})).toEqual([])
     },
   )
 
@@ -88,11 +88,11 @@ describe('differences', () => {
       {max_deliver: 0},
     ],
   ])('do not include the values that a server sets for missing fields', (fields, before, after) => {
-    expect(differences(before as never, after as never, fields)).toEqual([])
+    expect(listDifferences(before as never, after as never, fields)).toEqual([])
   })
 
   test('are shown with readable durations', async () => {
-    const list = differences(
+    const list = listDifferences(
       {ack_wait: 30e9, backoff: [1e9, 2e9], description: 'old'},
       {ack_wait: 60e9, description: 'new', max_deliver: 5},
     )
@@ -107,7 +107,7 @@ describe('differences', () => {
       '+ max_deliver: 5',
     ])
 
-    const nested = differences({consumer_limits: {inactive_threshold: 60e9}}, {})
+    const nested = listDifferences({consumer_limits: {inactive_threshold: 60e9}}, {})
     expect(String(await renderDifferences(nested, STREAM_FIELDS))).toContain(
       '- consumer_limits.inactive_threshold: 1m0s',
     )
@@ -167,7 +167,7 @@ describe('overlay of a file', () => {
   test('finds no difference in the output of info', () => {
     const file = withoutServerMetadata(structuredClone(stream))
     expect(file.metadata).toEqual({team: 'shop'})
-    expect(differences(stream, over(file).config, STREAM_FIELDS)).toEqual([])
+    expect(listDifferences(stream, over(file).config, STREAM_FIELDS)).toEqual([])
     expect(withoutServerMetadata({name: 'A', metadata: {'_nats.ver': '1'}})).toEqual({name: 'A'})
   })
 
@@ -390,7 +390,7 @@ describe('the YAML for an editor', () => {
   test('is read back without differences, and with exact whole numbers', () => {
     const {pause_until: _, ...rest} = consumer
     expect(
-      differences(
+      listDifferences(
         stream,
         configFromYaml(yaml(stream, STREAM_FIELDS), STREAM_FIELDS),
         STREAM_FIELDS,

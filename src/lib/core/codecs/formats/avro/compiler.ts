@@ -1,5 +1,5 @@
 import {quote} from '#core/base/text.ts'
-import type {PlainMap} from '../../plain.ts'
+import type {PlainObject} from '../../plain.ts'
 import {
   type Definition,
   definesType,
@@ -34,7 +34,7 @@ export class UndefinedTypeError extends Error {}
  * invalid schema.
  */
 export class Compiler {
-  private readonly named = new Map<string, {type: NamedType; schema: PlainMap}>()
+  private readonly named = new Map<string, {type: NamedType; schema: PlainObject}>()
   private readonly findElsewhere: FindDefinition | undefined
 
   constructor(findElsewhere?: FindDefinition) {
@@ -89,7 +89,7 @@ export class Compiler {
     return this.compileDefinition({name, schema, document: scope.document})
   }
 
-  private compileAnonymous(schema: PlainMap, scope: Scope): NamedType {
+  private compileAnonymous(schema: PlainObject, scope: Scope): NamedType {
     const type = createNamedType(String(schema.type), schema)
     if (type.kind === 'record') this.addFields(type, schema.fields, scope)
     return type
@@ -130,14 +130,14 @@ export class Compiler {
     }
   }
 
-  private compileField(name: string, field: PlainMap, scope: Scope): AvroField {
+  private compileField(name: string, field: PlainObject, scope: Scope): AvroField {
     if (field.type === undefined) throw new Error(`the field ${quote(name)} has no type`)
     return {name, type: this.compile(field.type, scope), default: field.default}
   }
 }
 
 /** A record has no fields yet. */
-function createNamedType(name: string, schema: PlainMap): NamedType {
+function createNamedType(name: string, schema: PlainObject): NamedType {
   const {type, size, symbols} = schema
   if (type === 'fixed') {
     if (typeof size !== 'number' || !Number.isInteger(size) || size < 0) {

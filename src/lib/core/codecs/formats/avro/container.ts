@@ -1,7 +1,7 @@
 import * as zlib from 'node:zlib'
 import {quote} from '#core/base/text.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {limited} from '../../compressions/limit.ts'
 import {readBlock as readSnappyBlock} from '../../compressions/s2-block.ts'
 import {decompressFrames} from '../../compressions/zstd.ts'
@@ -57,7 +57,9 @@ function readBlocks(file: AvroReader, contents: AvroReader): unknown[] {
   const values: unknown[] = []
   let left = MAX_BYTES
   for (let blocks = 0; file.remaining > 0; blocks++) {
-    if (blocks === MAX_FRAMES) throw new Error(`it has more than ${number(MAX_FRAMES)} blocks`)
+    if (blocks === MAX_FRAMES) {
+      throw new Error(`it has more than ${formatNumber(MAX_FRAMES)} blocks`)
+    }
     const count = file.readLength()
     const compressed = file.readBytes(file.readLength())
     if (!file.readBytes(SYNC_BYTES).equals(sync)) {
@@ -96,7 +98,7 @@ let last: {text: string; type: AvroType} | undefined
 
 function compile(text: string): AvroType {
   if (last?.text !== text) {
-    const document = new SchemaDocument(parseDocument('its schema', text))
+    const document = new SchemaDocument(parseJsonDocument('its schema', text))
     last = {text, type: new Compiler().compileDocument(document)}
   }
   return last.type

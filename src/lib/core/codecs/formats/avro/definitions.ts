@@ -1,11 +1,11 @@
-import type {PlainMap} from '../../plain.ts'
+import type {PlainObject} from '../../plain.ts'
 import {dropNamespace} from './types.ts'
 
 /** The JSON of a named type. */
 export type Definition = {
   /** With the namespace. */
   name: string
-  schema: PlainMap
+  schema: PlainObject
   document: SchemaDocument
   /** False if it is defined inside of another type. */
   isTopLevel: boolean
@@ -13,7 +13,7 @@ export type Definition = {
 
 const NAMED_KINDS: unknown[] = ['record', 'error', 'enum', 'fixed']
 
-export const isMap = (value: unknown): value is PlainMap =>
+export const isMap = (value: unknown): value is PlainObject =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 
 /**
@@ -54,14 +54,14 @@ export class SchemaDocument {
   }
 }
 
-export const definesType = (schema: PlainMap): boolean => NAMED_KINDS.includes(schema.type)
+export const definesType = (schema: PlainObject): boolean => NAMED_KINDS.includes(schema.type)
 
 /**
  * The full name that a schema defines, if any.
  *
  * @param namespace that of the enclosing type
  */
-export function readName(schema: PlainMap, namespace: string): string | undefined {
+export function readName(schema: PlainObject, namespace: string): string | undefined {
   if (!definesType(schema) || typeof schema.name !== 'string') return undefined
   return qualify(schema.name, typeof schema.namespace === 'string' ? schema.namespace : namespace)
 }
@@ -77,7 +77,7 @@ export const takeNamespace = (name: string): string =>
 /**
  * Whether two definitions of a name mean the same. Files often repeat a type, with other comments.
  */
-export const isSameDefinition = (a: PlainMap, b: PlainMap): boolean =>
+export const isSameDefinition = (a: PlainObject, b: PlainObject): boolean =>
   a === b || summarize(a) === summarize(b)
 
 const ESSENTIAL = [
@@ -93,7 +93,7 @@ const ESSENTIAL = [
   'scale',
 ]
 
-function summarize(schema: PlainMap): string {
+function summarize(schema: PlainObject): string {
   const shorten = (value: unknown): unknown => {
     if (typeof value === 'string') return dropNamespace(value)
     if (Array.isArray(value)) return value.map(shorten)

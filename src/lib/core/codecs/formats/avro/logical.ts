@@ -1,5 +1,5 @@
 import {MAX_DIGITS} from '../../limits.ts'
-import {type PlainMap, readUnsigned} from '../../plain.ts'
+import {type PlainObject, readUnsigned} from '../../plain.ts'
 import {Decimal} from '../decimal.ts'
 import {isMap} from './definitions.ts'
 import {TIME_TYPES} from './times.ts'
@@ -10,7 +10,7 @@ import type {LogicalType} from './types.ts'
 /**
  * Undefined for a logical type that is unknown or invalid, which the specification says to ignore.
  */
-export function readLogicalType(schema: PlainMap): LogicalType | undefined {
+export function readLogicalType(schema: PlainObject): LogicalType | undefined {
   const {logicalType, type} = schema
   const size = type === 'fixed' ? Number(schema.size) : undefined
   if (logicalType === 'decimal' && (type === 'bytes' || type === 'fixed')) {
@@ -25,7 +25,7 @@ export function readLogicalType(schema: PlainMap): LogicalType | undefined {
 const isCount = (value: unknown): value is number => Number.isInteger(value) && Number(value) >= 0
 
 function createDecimal(
-  {precision, scale = 0}: PlainMap,
+  {precision, scale = 0}: PlainObject,
   size: number | undefined,
 ): LogicalType | undefined {
   if (

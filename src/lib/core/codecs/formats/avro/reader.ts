@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {setKey} from '#core/base/objects.ts'
-import {type PlainMap, toPlainInteger, toPlainNumber} from '../../plain.ts'
+import {type PlainObject, toPlainInteger, toPlainNumber} from '../../plain.ts'
 import {BodyReader} from '../body-reader.ts'
 import {toPrintedFloat} from './scalars.ts'
 import {
@@ -138,10 +138,10 @@ export class AvroReader extends BodyReader {
     return this.readBytes(type.kind === 'fixed' ? type.size : this.readLength())
   }
 
-  private readRecord({fields}: RecordType): PlainMap {
+  private readRecord({fields}: RecordType): PlainObject {
     this.countValues(fields.length)
     this.enter()
-    const record: PlainMap = {}
+    const record: PlainObject = {}
     for (const {name, type} of fields) setKey(record, name, this.readValue(type))
     this.leave()
     return record
@@ -172,9 +172,9 @@ export class AvroReader extends BodyReader {
     for (let i = 0; i < count; i++) list.push(this.readValue(type))
   }
 
-  readMap(values: AvroType): PlainMap {
+  readMap(values: AvroType): PlainObject {
     this.enter()
-    const map: PlainMap = {}
+    const map: PlainObject = {}
     for (let count = this.readCount(); count > 0; count = this.readCount()) {
       this.expectValues(count)
       for (let i = 0; i < count; i++) {
@@ -203,9 +203,9 @@ export class AvroReader extends BodyReader {
     return isAmbiguous ? this.wrap(branch, value) : value
   }
 
-  private wrap(branch: AvroType, value: unknown): PlainMap {
+  private wrap(branch: AvroType, value: unknown): PlainObject {
     this.countValues(1)
-    const wrapped: PlainMap = {}
+    const wrapped: PlainObject = {}
     setKey(wrapped, nameBranch(branch), value)
     return wrapped
   }

@@ -1,5 +1,5 @@
 import type protobuf from 'protobufjs'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {toJson} from '#core/base/json.ts'
 import {quote, truncate} from '#core/base/text.ts'
 import {listFirst} from './list.ts'
@@ -26,7 +26,8 @@ export function createValueError(path: string, value: unknown, problem: string):
 
 /** Adds the nearest name, or else all. */
 export function suggestName(name: string, known: string[]): string {
-  const near = known.find((one) => one.toLowerCase() === name.toLowerCase()) ?? nearest(name, known)
+  const near =
+    known.find((one) => one.toLowerCase() === name.toLowerCase()) ?? findSimilarWord(name, known)
   if (near) return `; did you mean ${near}?`
   return known.length > 0 ? `; known: ${listFirst(known)}` : ''
 }

@@ -1,4 +1,4 @@
-import {type Integer, least, plus} from '#core/base/integers.ts'
+import {type Integer, minInteger, plus} from '#core/base/integers.ts'
 import type {StreamInfo} from '../streams.ts'
 
 /** The data that a server removes because of a request. */
@@ -24,9 +24,9 @@ export const NO_LOSS: Loss = {messages: 0, positions: 0}
 
 export const isLoss = ({messages, positions}: Loss): boolean => messages > 0 || positions > 0
 
-export const exactly = (messages: Integer): Loss => ({messages, positions: 0})
+export const lossOfExactly = (messages: Integer): Loss => ({messages, positions: 0})
 
-export const atMost = (messages: Integer, estimated: string): Loss =>
+export const lossOfAtMost = (messages: Integer, estimated: string): Loss =>
   messages > 0 ? {messages, estimated, positions: 0} : NO_LOSS
 
 /** Consumers that the server will delete when they are inactive. */
@@ -64,5 +64,5 @@ export function mergeLosses(losses: Loss[], stored: Integer): Loss {
   const deleting = losses.filter(({messages}) => messages > 0)
   if (deleting.length < 2) return sum
   const estimated = deleting.find((loss) => loss.estimated)?.estimated ?? 'older messages'
-  return {...sum, messages: least(sum.messages, stored), estimated}
+  return {...sum, messages: minInteger(sum.messages, stored), estimated}
 }

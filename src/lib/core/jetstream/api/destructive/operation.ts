@@ -1,5 +1,5 @@
 import type {Integer} from '#core/base/integers.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import type {ConsumerConfig} from '../consumers.ts'
 import type {StreamConfig} from '../streams.ts'
 import type {Loss} from './loss.ts'
@@ -44,14 +44,14 @@ export function describeLoss(
   const parts: string[] = []
   if (messages > 0) {
     const deleted = estimated
-      ? `${estimated}, at most ${number(messages)}`
+      ? `${estimated}, at most ${formatNumber(messages)}`
       : counted(messages, 'message')
     parts.push(`deletes ${deleted}`)
   }
 
   if (positions > 0) parts.push(describePositions(operation, positions))
   if (later > 0) {
-    parts.push(`the stream then deletes messages without interest, at most ${number(later)}`)
+    parts.push(`the stream then deletes messages without interest, at most ${formatNumber(later)}`)
   }
 
   return parts

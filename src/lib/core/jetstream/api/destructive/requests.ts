@@ -1,4 +1,4 @@
-import {type Integer, readInteger} from '#core/base/integers.ts'
+import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '../api.ts'
 import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers.ts'
@@ -71,7 +71,7 @@ export async function purgeStream(
   // everything.
   if (selection.seq !== undefined && selection.seq <= 1) return 0
   const {purged} = await api.request(`STREAM.PURGE.${stream}`, selection, timeout, canRepeat)
-  return readInteger(purged)
+  return integerOrZero(purged)
 }
 
 /** @param message.no_erase do not overwrite the message on the disk, which is faster */

@@ -20,7 +20,7 @@ import {ErrorCode} from '../../api/error-codes.ts'
 import {checkVersion, jetstreamVersion} from '../../api/requirements.ts'
 import {listStoredSubjects, type StreamConfig, streamInfo, streamNames} from '../../api/streams.ts'
 import {CONSUMER_FIELDS} from '../../config/consumer-fields.ts'
-import {configNeeds, differences, type Fields} from '../../config/fields.ts'
+import {configNeeds, type Fields, listDifferences} from '../../config/fields.ts'
 import {isFixed} from '../../config/fixed.ts'
 import {STREAM_FIELDS} from '../../config/stream-fields.ts'
 import {checkRules, exceeds, toRefusal} from '../refusal.ts'
@@ -152,7 +152,7 @@ export class DryRun {
       if (
         this.isOld &&
         before?.opt_start_time &&
-        differences(before, config, CONSUMER_FIELDS).length > 0
+        listDifferences(before, config, CONSUMER_FIELDS).length > 0
       ) {
         throw toRefusal(
           ErrorCode.ConsumerCreate,
@@ -306,7 +306,9 @@ export class DryRun {
 
   private findFixed(kind: 'stream' | 'consumer', before: Json, after: Json, fields: Fields) {
     // Servers accept a consumer that has its name, but is no longer durable.
-    const found = differences(before, after, fields).filter(({field}) => field !== 'durable_name')
+    const found = listDifferences(before, after, fields).filter(
+      ({field}) => field !== 'durable_name',
+    )
     return found.find((one) => isFixed(kind, one, this.version, after))?.field
   }
 }

@@ -1,4 +1,4 @@
-import {Args, confirmation, durationFlag} from '#core/flags/flags.ts'
+import {Args, confirmationFlags, durationFlag} from '#core/flags/flags.ts'
 
 export const peerArg = Args.string({
   description: 'Name or peer id of the server to leave; prompts in a terminal if omitted',
@@ -10,5 +10,5 @@ export const moveFlags = {
     default: 300_000,
     defaultHelp: async () => '5m',
   }),
-  ...confirmation,
+  ...confirmationFlags,
 }

@@ -2,12 +2,12 @@ import {CliError, MissingArgument, NotFoundError} from '#core/base/errors.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {ClusterInfo} from '../../api/cluster.ts'
-import {listPeers} from '../cluster-info.ts'
+import {listFollowers} from '../cluster-info.ts'
 import {toServerHash} from '../hash.ts'
 
 /** The servers of a stream or consumer, including the leader, sorted. */
 export function listServers(cluster: ClusterInfo | null | undefined): string[] {
-  const names = listPeers(cluster).map(({name}) => name)
+  const names = listFollowers(cluster).map(({name}) => name)
   if (cluster?.leader) names.push(cluster.leader)
   return [...new Set(names)].sort()
 }

@@ -1,8 +1,8 @@
-import {isTime, number} from '#core/output/human.ts'
+import {formatNumber, isTime} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem} from '../health.ts'
-import {hasPosition, INTERVAL_MS, measureAge, type Observation, subtract} from './sample.ts'
+import {hasPosition, INTERVAL_MS, measureAge, type StreamObservation, subtract} from './sample.ts'
 
 // Consumers whose position is beyond the end of their stream.
 
@@ -17,11 +17,11 @@ const measureLead = (info: StreamInfo, {delivered}: ConsumerInfo): number =>
   subtract(delivered?.stream_seq, info.state.last_seq)
 
 /** A consumer is asked after its stream, so it can seem ahead of a busy one. */
-export const mayBeAhead = ({info, consumers}: Observation): boolean =>
+export const mayBeAhead = ({info, consumers}: StreamObservation): boolean =>
   consumers.some((consumer) => isKnown(consumer) && measureLead(info, consumer) > 0)
 
 /** Finds the consumers that wait for a sequence beyond the end of their stream. */
-export function findAhead({info, consumers, earlier}: Observation): HealthProblem[] {
+export function findAhead({info, consumers, earlier}: StreamObservation): HealthProblem[] {
   const isCertain = ({name, delivered}: ConsumerInfo) => {
     const before = earlier?.consumers.find((other) => other.name === name)
     if (before) return measureLead(info, before) > 0
@@ -35,8 +35,8 @@ export function findAhead({info, consumers, earlier}: Observation): HealthProble
       (consumer) => isKnown(consumer) && measureLead(info, consumer) > 0 && isCertain(consumer),
     )
     .map((consumer) => {
-      const position = number(consumer.delivered?.stream_seq ?? 0)
-      const evidence = `is at sequence ${position}, but the stream ends at ${number(info.state.last_seq)}`
+      const position = formatNumber(consumer.delivered?.stream_seq ?? 0)
+      const evidence = `is at sequence ${position}, but the stream ends at ${formatNumber(info.state.last_seq)}`
       return {...critical('ahead', evidence), consumer: consumer.name}
     })
 }

@@ -2,7 +2,7 @@ import {covers} from '#core/message/subject.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {listStoredSubjects, type StreamInfo} from '../../api/streams.ts'
-import {countBacklog, getFilters, measureAge, type Observation, subtract} from './sample.ts'
+import {countBacklog, getFilters, measureAge, type StreamObservation, subtract} from './sample.ts'
 
 /** Messages per second between two samples. */
 export type Rates = {
@@ -34,7 +34,7 @@ export type Backlog = {
   ttl?: number
 }
 
-export function measureBacklog(observation: Observation, consumer: ConsumerInfo): Backlog {
+export function measureBacklog(observation: StreamObservation, consumer: ConsumerInfo): Backlog {
   const {info} = observation
   const rates = measureRates(observation, consumer)
   const next = observation.next?.get(consumer.name)
@@ -72,7 +72,10 @@ function countNewest({state}: StreamInfo, sequences: number): number {
   return all > 0 ? Number(state.messages) * Math.min(1, sequences / all) : 0
 }
 
-function measureRates({info, earlier}: Observation, consumer: ConsumerInfo): Rates | undefined {
+function measureRates(
+  {info, earlier}: StreamObservation,
+  consumer: ConsumerInfo,
+): Rates | undefined {
   const before = earlier?.consumers.find(({name}) => name === consumer.name)
   if (!earlier || !before?.delivered) return undefined
 

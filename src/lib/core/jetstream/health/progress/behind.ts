@@ -1,11 +1,11 @@
-import {counted, duration, isTime, number} from '#core/output/human.ts'
+import {counted, duration, formatNumber, isTime} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem, isLeftToExpire, warning} from '../health.ts'
 import {isNearLimit} from '../stream.ts'
 import {type Backlog, measureBacklog} from './backlog.ts'
 import {type Deletion, findCapacity, predictDeletion} from './deletion.ts'
-import {measureAge, type Observation} from './sample.ts'
+import {measureAge, type StreamObservation} from './sample.ts'
 
 // A number of messages says nothing about health: a fast consumer finishes a million in seconds.
 // These rules compare times.
@@ -18,7 +18,7 @@ const MAX_WAIT_MS = 30_000
 const SOON_MS = 3_600_000
 
 /** Whether one sample leaves it possible that a consumer is behind. */
-export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): boolean {
+export function mayBeBehind(observation: StreamObservation, consumer: ConsumerInfo): boolean {
   const {info} = observation
   if (!consumer.num_pending || !isTime(consumer.created)) return false
   // A connected mirror or source reports its own lag.
@@ -37,7 +37,7 @@ export function mayBeBehind(observation: Observation, consumer: ConsumerInfo): b
 }
 
 /** Finds the consumers whose messages wait too long, or are deleted before their delivery. */
-export function findBehind(observation: Observation): HealthProblem[] {
+export function findBehind(observation: StreamObservation): HealthProblem[] {
   const {info, consumers} = observation
   return consumers.flatMap((consumer) => {
     if (!mayBeBehind(observation, consumer)) return []
@@ -85,7 +85,10 @@ function describeGrowth({messages, rates}: Backlog): string {
   if (rates.growth === 0) return ' and not catching up'
 
   const speed = Math.abs(rates.growth)
-  const rate = speed < 1 ? `${number(Math.ceil(60 * speed))}/min` : `${number(Math.round(speed))}/s`
+  const rate =
+    speed < 1
+      ? `${formatNumber(Math.ceil(60 * speed))}/min`
+      : `${formatNumber(Math.round(speed))}/s`
   if (rates.growth > 0) return ` and growing by ${rate}`
   return ` and shrinking by ${rate} (${duration((1000 * messages) / speed)} to go)`
 }

@@ -1,4 +1,4 @@
-import {bytes, counted, span} from '#core/output/human.ts'
+import {bytes, counted, nanoDuration} from '#core/output/human.ts'
 import type {StreamInfo} from '../../api/streams.ts'
 import {isNearLimit} from '../stream.ts'
 import type {Backlog} from './backlog.ts'
@@ -35,7 +35,7 @@ function predictExpiry({config}: StreamInfo, {messages, age, rates, ttl}: Backlo
   const maxAge = Math.min(ttl ?? Infinity, streamAge)
   if (maxAge === Infinity) return undefined
 
-  const limit = `${maxAge < streamAge ? 'message TTL' : 'max age'} of ${span(maxAge)}`
+  const limit = `${maxAge < streamAge ? 'message TTL' : 'max age'} of ${nanoDuration(maxAge)}`
   const maxMs = maxAge / 1e6
   const left = Math.max(0, maxMs - age.ms)
   if (!rates) return isNearLimit(age.ms, maxMs) ? {limit, ms: left} : undefined

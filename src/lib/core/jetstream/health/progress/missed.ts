@@ -1,4 +1,4 @@
-import {bytes, counted, isTime, serverClock, span} from '#core/output/human.ts'
+import {bytes, counted, isTime, nanoDuration, serverClock} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
 import {hasOlderMessages, type StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem, isLeftToExpire} from '../health.ts'
@@ -108,7 +108,7 @@ const isExpired = (info: StreamInfo, time: string | undefined): boolean =>
   isTime(time) &&
   measureAge(info, time) * 1e6 >= Number(info.config.max_age)
 
-const describeAge = ({config}: StreamInfo) => `the max age is ${span(config.max_age ?? 0)}`
+const describeAge = ({config}: StreamInfo) => `the max age is ${nanoDuration(config.max_age ?? 0)}`
 
 /** Whether even the last message has expired, which no newer one can have replaced. */
 function hasExpiredAll({info, consumer}: Gap): boolean {

@@ -24,8 +24,8 @@ import {
   getFilters,
   INTERVAL_MS,
   type NextMessage,
-  type Observation,
   type Sample,
+  type StreamObservation,
 } from './sample.ts'
 import {countStuck} from './stuck.ts'
 
@@ -43,7 +43,7 @@ export async function observeStreams(
   api: JetStreamApi,
   samples: Sample[],
   reporter: Reporter,
-): Promise<Observation[]> {
+): Promise<StreamObservation[]> {
   const limiters = createLimiters()
   const observations = await mapConcurrently(samples, CONCURRENCY.requests, (one) =>
     addDetails(api, one, limiters),
@@ -76,7 +76,7 @@ async function takeSample(api: JetStreamApi, stream: string): Promise<Sample> {
 }
 
 /** For views that read streams again and again: completes each sample with an earlier one. */
-export function createObserver(api: JetStreamApi): (sample: Sample) => Promise<Observation> {
+export function createObserver(api: JetStreamApi): (sample: Sample) => Promise<StreamObservation> {
   const histories = new Map<string, Sample[]>()
   const limiters = createLimiters()
 
@@ -105,9 +105,9 @@ const createLimiters = (): Limiters => ({
 /** Looks at the messages that may have a problem, without consuming them. */
 async function addDetails(
   api: JetStreamApi,
-  observation: Observation,
+  observation: StreamObservation,
   limiters: Limiters,
-): Promise<Observation> {
+): Promise<StreamObservation> {
   const {state} = observation.info
   const findNext = createNextFinder(api.asOptional, observation.info, limiters.get)
   const next = new Map<string, NextMessage>()

@@ -19,7 +19,7 @@ export type NextMessage = {
 }
 
 /** A sample, and what else is known. Only users of the account can look at the messages. */
-export type Observation = Sample & {
+export type StreamObservation = Sample & {
   earlier?: Sample
   /** By the name of the consumer. */
   next?: Map<string, NextMessage>

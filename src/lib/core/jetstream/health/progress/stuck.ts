@@ -11,8 +11,8 @@ import {
   getFilters,
   INTERVAL_MS,
   measureAge,
-  type Observation,
   type Sample,
+  type StreamObservation,
   subtract,
 } from './sample.ts'
 
@@ -59,7 +59,7 @@ export const isQuiet = ({info, consumers}: Sample): boolean =>
   )
 
 /** The number of messages that no consumer will deliver; a lower bound for a busy queue. */
-export function countStuck(observation: Observation): number {
+export function countStuck(observation: StreamObservation): number {
   const {info, consumers, earlier} = observation
   if (!mayBeStuck(observation)) return 0
   if (consumers.length === 0 || isQuiet(observation)) return Math.max(0, countSurplus(observation))
@@ -75,7 +75,7 @@ export function countStuck(observation: Observation): number {
 }
 
 /** Finds messages of a work queue that had their last delivery, or that no filter matches. */
-export function findStuck(observation: Observation): CausedProblem[] {
+export function findStuck(observation: StreamObservation): CausedProblem[] {
   const {info, consumers} = observation
   const stuck = countStuck(observation)
   if (stuck === 0) return []
@@ -115,7 +115,7 @@ export function findStuck(observation: Observation): CausedProblem[] {
 }
 
 /** The stuck messages that no filter matches; undefined if the facts do not show how many. */
-function findUnmatched({info, consumers, subjects}: Observation, stuck: number) {
+function findUnmatched({info, consumers, subjects}: StreamObservation, stuck: number) {
   const none = {count: 0, subjects: []}
   if (consumers.some((consumer) => receivesAll(info, consumer))) return none
 

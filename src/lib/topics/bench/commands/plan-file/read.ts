@@ -1,9 +1,9 @@
 import {ExitCode, UsageError} from '#core/base/errors.ts'
-import {nearest} from '#core/base/flag-words.ts'
+import {findSimilarWord} from '#core/base/flag-words.ts'
 import {joinWithAnd, quote} from '#core/base/text.ts'
 import {YamlDocument, type YamlEntry, type YamlValue} from '#core/documents/yaml.ts'
 import {readInputText} from '#core/message/stdin.ts'
-import {bytes, counted, duration, number} from '#core/output/human.ts'
+import {bytes, counted, duration, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, type Text} from '#core/output/sanitize.ts'
 import {mergeLatencies} from '../../measure/tally.ts'
@@ -11,8 +11,8 @@ import {describeLimit} from '../../report/search.ts'
 import {isSwept, listSweeps, renderSweep} from '../../report/sweep.ts'
 import {appliesTo, parseAssertion} from '../../result/assertions.ts'
 import {
-  figure,
   formatCell,
+  getFigure,
   isUnmeasured,
   NOT_MEASURED,
   summarizeFigure,
@@ -74,7 +74,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
     const at = drafts.find(({sweeps}) => sweeps.length > 0)?.sweeps[0]?.at ?? root.at
     document.fault(
       at,
-      `sweeps produce ${number(count)} stages, but the maximum is ${number(MAX_STAGES)}; remove some values`,
+      `sweeps produce ${formatNumber(count)} stages, but the maximum is ${formatNumber(MAX_STAGES)}; remove some values`,
     )
   }
 
@@ -281,7 +281,7 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
   for (const name of names) {
     if (stages.some(hasName(name))) continue
     const known = [...new Set(stages.map(({written}) => written))]
-    const near = nearest(name, known)
+    const near = findSimilarWord(name, known)
     throw new UsageError(
       `--stage: there is no stage ${quote(name)}`,
       near ? `did you mean ${near}?` : `there are ${joinWithAnd(known)}`,
@@ -302,9 +302,9 @@ export function renderPlanFile({name, stages}: PlanFile): Text {
       plan.kind,
       plan.subject ?? plan.stream?.name ?? plan.bucket?.name ?? '',
       plan.subscribers === undefined ? `${plan.clients}` : `${plan.clients} + ${plan.subscribers}`,
-      plan.messages === undefined ? '' : number(plan.messages),
+      plan.messages === undefined ? '' : formatNumber(plan.messages),
       bytes(plan.size),
-      plan.rate === undefined ? '' : `${number(plan.rate)}/s`,
+      plan.rate === undefined ? '' : `${formatNumber(plan.rate)}/s`,
       plan.duration === undefined ? '' : duration(plan.duration),
     ]),
   )
@@ -332,7 +332,7 @@ function renderJobs(results: BenchmarkResult[]): Text {
     'p99',
     'Errors',
     'Lost',
-    ...ofWorkers.map((name) => figure(name).head),
+    ...ofWorkers.map((name) => getFigure(name).head),
     ...(hasSearch ? ['Limited by'] : []),
   ]
 
@@ -346,13 +346,13 @@ function renderJobs(results: BenchmarkResult[]): Text {
 
     return [
       name,
-      number(total('messages')),
-      number(Math.round(highest ?? rate.median)),
+      formatNumber(total('messages')),
+      formatNumber(Math.round(highest ?? rate.median)),
       bytes(total('byte_rate') / runs.length),
       time(latency?.p50),
       time(latency?.p99),
-      number(total('errors')),
-      isUnmeasured(result, 'lost') ? NOT_MEASURED : number(total('lost')),
+      formatNumber(total('errors')),
+      isUnmeasured(result, 'lost') ? NOT_MEASURED : formatNumber(total('lost')),
       ...ofWorkers.map((name) => formatCell(name, summarizeFigure(result, name)?.value)),
       ...(hasSearch ? [limit ? describeLimit(limit) : ''] : []),
     ]

@@ -1,6 +1,6 @@
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
-import {largest} from '#core/base/integers.ts'
-import {number} from '#core/output/human.ts'
+import {maxOfList} from '#core/base/integers.ts'
+import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {kinds} from '../../kinds/index.ts'
 import {clock} from '../../measure/clock.ts'
@@ -34,7 +34,7 @@ export async function runStages(
     const outcomes = await runStage(stage, {...host, observer})
     const found = outcomes.flatMap(({result}) => result ?? [])
     for (const {name, rate, highest_rate: highest} of found) {
-      reporter.notice(`${name}: ${number(Math.round(highest ?? rate.median))} msgs/sec`)
+      reporter.notice(`${name}: ${formatNumber(Math.round(highest ?? rate.median))} msgs/sec`)
     }
     warnOfSlowWorkers(found)
     results.push(...found)
@@ -53,7 +53,7 @@ function warnOfSlowWorkers(results: BenchmarkResult[]): void {
     if (backlog <= plan.clients + rate) continue
     for (const search of results.filter((result) => result.plan.findRate)) {
       search.warnings.push(
-        `The workers (${name}) fell behind, so this rate is too high for them. They finished ${number(Math.round(rate))} msgs/sec, and left a backlog of ${number(backlog)}`,
+        `The workers (${name}) fell behind, so this rate is too high for them. They finished ${formatNumber(Math.round(rate))} msgs/sec, and left a backlog of ${formatNumber(backlog)}`,
       )
     }
   }
@@ -192,7 +192,7 @@ export class Rendezvous {
 
   private release(): void {
     if (this.waiting.length === 0 || this.waiting.length < this.present) return
-    const time = this.startTime(largest(this.waiting.map(({lead}) => lead)))
+    const time = this.startTime(maxOfList(this.waiting.map(({lead}) => lead)))
     for (const {start} of this.waiting.splice(0)) start(time)
   }
 }

@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {mergePauses, type Pause} from './pauses.ts'
 import {countNumbers, type NumberRange, RangeSet} from './ranges.ts'
 import type {ClientRecord, PublisherRecord, StoredMessages, SubscriberRecord} from './records.ts'
@@ -92,7 +92,7 @@ export function checkDelivery(
 
   return {
     // Each subscriber receives the same copies.
-    totals: {lost, duplicates: largest(reports.map(({duplicates}) => duplicates)), delivery},
+    totals: {lost, duplicates: maxOfList(reports.map(({duplicates}) => duplicates)), delivery},
     lostByClient: new Map(drained.map((one) => [one.client, countMissing(publishers, [one])])),
   }
 }

@@ -1,5 +1,5 @@
-import {largest, smallest} from '#core/base/integers.ts'
-import {bytes, number} from '#core/output/human.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {planFacts} from '../../plan/plan.ts'
@@ -7,8 +7,8 @@ import {
   FIGURES,
   type Figure,
   type FigureName,
-  figure,
   formatAmount,
+  getFigure,
   isUnmeasured,
   NOT_MEASURED,
   summarizeFigure,
@@ -162,7 +162,7 @@ const differences = (before: Facts, after: Facts): string[] =>
     .map((name) => `${name} ${shown(after[name])} instead of ${shown(before[name])}`)
 
 const shown = (value: unknown) =>
-  typeof value === 'number' ? number(value) : String(value ?? 'none')
+  typeof value === 'number' ? formatNumber(value) : String(value ?? 'none')
 
 const STREAM_FIELDS = [
   'storage',
@@ -260,16 +260,16 @@ const isLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
  * must not overlap.
  */
 function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict {
-  const {combine, higherIs} = figure(name)
+  const {combine, higherIs} = getFigure(name)
   const a = before.runs
   const b = after.runs
 
   if (name === 'highest_rate') {
     const values = [before.value, after.value]
-    if (largest(values) <= SEARCH_NOISE * smallest(values)) return 'same'
+    if (maxOfList(values) <= SEARCH_NOISE * minOfList(values)) return 'same'
   } else if (combine !== 'sum') {
     if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
-    if (largest(a) >= smallest(b) && largest(b) >= smallest(a)) return 'same'
+    if (maxOfList(a) >= minOfList(b) && maxOfList(b) >= minOfList(a)) return 'same'
   }
 
   if (before.value === after.value) return 'same'
@@ -372,7 +372,7 @@ export function renderGroup({title, entries}: ResultGroup): Text {
       : formatAmount(name, summarizeFigure(result, name)?.value)
 
   const rows = [...figures, ...faults].map((name) => [
-    name === 'rate' ? 'Rate' : figure(name).head,
+    name === 'rate' ? 'Rate' : getFigure(name).head,
     cell(name, first),
     ...others.flatMap((entry) => [
       cell(name, entry),
@@ -392,7 +392,7 @@ export function renderGroup({title, entries}: ResultGroup): Text {
     ...(figures.includes('p50')
       ? [describe('Latency Of', ({runs}) => runs[0]?.latency?.of ?? '')]
       : []),
-    describe('Runs', ({runs}) => number(runs.length)),
+    describe('Runs', ({runs}) => formatNumber(runs.length)),
   ])
   if (others.length === 0) return table
 
@@ -425,6 +425,7 @@ function renderDifference(difference: Difference | undefined): string {
   const {ratio, value, first, verdict} = difference
   if (value === first) return '='
   return (
-    (ratio === undefined ? `+${number(value - first)}` : `${ratio.toFixed(2)}x`) + VERDICTS[verdict]
+    (ratio === undefined ? `+${formatNumber(value - first)}` : `${ratio.toFixed(2)}x`) +
+    VERDICTS[verdict]
   )
 }

@@ -1,6 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
-import {parseDocument} from '#core/documents/json-file.ts'
+import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {inputName, readInputText} from '#core/message/stdin.ts'
 import {KINDS} from '../../kinds/index.ts'
 import {decodeHistogram} from '../../measure/tally.ts'
@@ -21,7 +21,7 @@ const MAX_BYTES = 1024 ** 3
  */
 export async function readResults(file: string, signal: AbortSignal): Promise<Read[]> {
   const name = inputName(file)
-  const document = parseDocument(
+  const document = parseJsonDocument(
     name,
     await readInputText(file, {maxSize: MAX_BYTES, signal}),
     HINT,

@@ -1,4 +1,4 @@
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {html, type Markup, px} from './markup.ts'
 
 export type Point = [x: number, y: number]
@@ -255,6 +255,6 @@ export function short(value: number): string {
   const [size, unit] = MAGNITUDES.find(([least]) => value >= least) ?? [1, '']
   const amount = value / size
   return amount >= 1000
-    ? number(Math.round(amount)) + unit
+    ? formatNumber(Math.round(amount)) + unit
     : `${Number(amount.toPrecision(3))}${unit}`
 }

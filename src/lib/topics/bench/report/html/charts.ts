@@ -1,4 +1,4 @@
-import {largest, smallest} from '#core/base/integers.ts'
+import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {LatencyStats} from '../../measure/tally.ts'
 import {createPercentileReader} from '../../result/figures.ts'
 import {formatLatency, rate, tick} from '../../result/format.ts'
@@ -101,7 +101,7 @@ const placeTipsInTime = (seconds: number) => ({
 const positive = (value: number) => Math.max(0.001, value)
 
 const latencyAxis = (values: number[], isNarrow: boolean) =>
-  logAxis(smallest(values), largest(values), isNarrow ? 8 : 12, tick)
+  logAxis(minOfList(values), maxOfList(values), isNarrow ? 8 : 12, tick)
 
 /** The rate over time; undefined if no run was long enough. */
 export function rateChart(shown: Shown[]): Markup | undefined {
@@ -110,10 +110,10 @@ export function rateChart(shown: Shown[]): Markup | undefined {
   )
   if (curves.length === 0) return undefined
 
-  const seconds = largest(listXValues(curves))
+  const seconds = maxOfList(listXValues(curves))
   const [only] = shown.length === 1 ? shown : []
   const target = only?.result.runs[0]?.wanted_rate ?? only?.result.plan.rate
-  const max = 1.02 * largest(listYValues(curves), target)
+  const max = 1.02 * maxOfList(listYValues(curves), target)
   return drawWithTips({
     id: 'rate',
     title: 'Messages per second over time',
@@ -184,12 +184,12 @@ export function latencyTimeChart(shown: Shown[]): Markup | undefined {
   })
   if (curves.length === 0) return undefined
 
-  const seconds = largest(listXValues(curves))
+  const seconds = maxOfList(listXValues(curves))
   const values = listYValues(curves)
   return drawWithTips({
     id: 'latency-time',
     title: 'Latency over time',
-    description: `P50 and P99 from ${formatLatency(smallest(values))} to ${formatLatency(largest(values))}`,
+    description: `P50 and P99 from ${formatLatency(minOfList(values))} to ${formatLatency(maxOfList(values))}`,
     curves,
     axes: (isNarrow) => ({
       x: timeAxis(seconds, isNarrow ? 4 : 10),
@@ -252,8 +252,8 @@ export function stepChart(shown: Shown[]): Markup | undefined {
     markers,
     axes: (isNarrow) => ({
       x: logAxis(
-        smallest(rates),
-        largest(rates),
+        minOfList(rates),
+        maxOfList(rates),
         isNarrow ? 6 : 16,
         (value) => `${short(value)}/s`,
       ),
@@ -274,7 +274,7 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
   )
   if (curves.length === 0) return undefined
 
-  const end = largest(listXValues(curves))
+  const end = maxOfList(listXValues(curves))
   const descriptions = shown.flatMap(({label, result}) => {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []

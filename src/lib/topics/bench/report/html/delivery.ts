@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import type {DeliveryCheck} from '../../measure/delivery/check.ts'
 import {findLongestPause, type Pause} from '../../measure/delivery/pauses.ts'
 import type {Run} from '../../result/result.ts'
@@ -46,7 +46,7 @@ function drawPauses(
     {name: 'Deliveries', pauses: delivery.delivery_pauses},
   ]
   const ends = lanes.flatMap(({pauses}) => pauses.map(({start, duration}) => start + duration))
-  const axis = timeAxis(Math.max(run.seconds, largest(ends) / 1000), ticks)
+  const axis = timeAxis(Math.max(run.seconds, maxOfList(ends) / 1000), ticks)
   const right = width - MARGIN
   const bottom = lanes.length * LANE_HEIGHT
   const left = (seconds: number) => MARGIN + axis.at(seconds) * (right - MARGIN)

@@ -1,4 +1,4 @@
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {checkResult, parseAssertion} from '../../result/assertions.ts'
 import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
@@ -44,7 +44,7 @@ export function failuresCard(shown: Shown[]): Markup | undefined {
       if (!count) return []
       return name === 'errors'
         ? counted(count, 'error')
-        : `${number(count)} ${name.replace('_', ' ')}`
+        : `${formatNumber(count)} ${name.replace('_', ' ')}`
     })
     if (counts.length === 0) return []
 

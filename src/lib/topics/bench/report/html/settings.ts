@@ -1,4 +1,4 @@
-import {bytes, number} from '#core/output/human.ts'
+import {bytes, formatNumber} from '#core/output/human.ts'
 import {planFacts} from '../../plan/plan.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {html, type Markup} from './markup.ts'
@@ -10,7 +10,7 @@ const COMMAND = 'command'
 
 function formatSetting(name: string, value: unknown): string {
   if (typeof value !== 'number') return String(value)
-  return name === 'max-bytes' ? bytes(value) : number(value)
+  return name === 'max-bytes' ? bytes(value) : formatNumber(value)
 }
 
 export const listSettings = ({plan, command}: BenchmarkResult): Settings =>

@@ -1,4 +1,4 @@
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {formatCell, summarizeFigure} from '../../result/figures.ts'
 import {compareRates} from '../compare/compare.ts'
 import {
@@ -33,7 +33,7 @@ export function sweepCards(shown: Shown[]): Markup[] {
 function drawBars(sweep: Sweep, files: string[]): Markup {
   const readRate = (result: Shown['result']) =>
     summarizeFigure(result, getRateFigure(result))?.value ?? 0
-  const most = largest(listResults(sweep).map(readRate), 1)
+  const most = maxOfList(listResults(sweep).map(readRate), 1)
   const fields = listFields(sweep)
 
   const rows = sweep.rows.map(({values, results}) => {

@@ -1,12 +1,12 @@
 import {toJson} from '#core/base/json.ts'
-import {bytes, counted, number} from '#core/output/human.ts'
+import {bytes, counted, formatNumber} from '#core/output/human.ts'
 import type {Totals} from '../../measure/tally.ts'
 import {
   createPercentileReader,
   FAILURES,
   type FigureName,
-  figure,
   formatCell,
+  getFigure,
   isUnmeasured,
   NOT_MEASURED,
   summarizeFigure,
@@ -61,7 +61,7 @@ export function percentileTable(shown: Shown[]): Markup {
     const values = PERCENTILES.map((percentile) =>
       hasSamples(percentile) ? formatLatency(at(percentile)) : '',
     )
-    return [[label, number(count), formatLatency(min), ...values, formatLatency(max)]]
+    return [[label, formatNumber(count), formatLatency(min), ...values, formatLatency(max)]]
   })
 
   const head = [
@@ -111,7 +111,7 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
     client,
     role,
     ...(hasAgents ? [agent] : []),
-    ...columns.map((name) => formatCell(name, figure(name).read(totals))),
+    ...columns.map((name) => formatCell(name, getFigure(name).read(totals))),
   ]
 
   const head = ['Client', 'Role', ...(hasAgents ? ['Agent'] : []), ...listHeads(columns)]
@@ -122,7 +122,7 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
     row('All', `${role}s`, '', totals),
   )
   const more = run.clients.length - MAX_CLIENTS
-  return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${number(more)} more clients are listed in the JSON result.</p>`}`
+  return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${formatNumber(more)} more clients are listed in the JSON result.</p>`}`
 }
 
 const list = (entries: Record<string, string | number | undefined>): Markup =>
@@ -182,10 +182,10 @@ const machine = ({
   nats,
   ...(bun ? {Bun: bun} : {'Node.js': node}),
   System: `${platform} ${arch}`,
-  CPU: `${number(cpus)} x ${cpu || 'unknown'}`,
+  CPU: `${formatNumber(cpus)} x ${cpu || 'unknown'}`,
   Memory: bytes(memory),
   'Load at the start': load.toFixed(2),
-  Threads: number(threads),
+  Threads: formatNumber(threads),
 })
 
 export function headline(result: BenchmarkResult): Markup {
@@ -196,7 +196,7 @@ export function headline(result: BenchmarkResult): Markup {
     runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
 
   const wanted = runs[0]?.wanted_rate ?? result.plan.rate
-  const target = wanted ? `, with --rate ${number(wanted)}` : ''
+  const target = wanted ? `, with --rate ${formatNumber(wanted)}` : ''
 
   const time = (name: FigureName, title: string) => {
     const measured = summarizeFigure(result, name)
@@ -216,7 +216,7 @@ export function headline(result: BenchmarkResult): Markup {
   return html`<section class="tiles" aria-label="Headline figures">
 ${tile('Messages per second', rate(all.median), '', range && range + target, 'main')}
 ${tile('Bytes per second', size, unit, 'including headers')}
-${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${backlog && tile('Backlog', number(backlog.value), '', 'at the end')}${faultTile(result)}
+${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${backlog && tile('Backlog', formatNumber(backlog.value), '', 'at the end')}${faultTile(result)}
 </section>`
 }
 
@@ -243,9 +243,9 @@ function faultTile(result: BenchmarkResult): Markup {
   if (!first) return tile(title, 'none', '', describe(['no retries or reconnects']))
 
   const more = describe(
-    others.map(({name, count}) => `${number(count)} ${name.replaceAll('_', ' ')}`),
+    others.map(({name, count}) => `${formatNumber(count)} ${name.replaceAll('_', ' ')}`),
   )
-  return tile(title, number(first.count), first.name.replaceAll('_', ' '), more, '', 'bad')
+  return tile(title, formatNumber(first.count), first.name.replaceAll('_', ' '), more, '', 'bad')
 }
 
 /** A row. The first cell is its head. */
@@ -262,7 +262,7 @@ export const table = (caption: string, head: string[], rows: Cells[], hasTotal =
       html`<tr class="${hasTotal && i === rows.length - 1 ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,
   )}</tbody></table></div>`
 
-const listHeads = (columns: FigureName[]) => columns.map((name) => figure(name).head)
+const listHeads = (columns: FigureName[]) => columns.map((name) => getFigure(name).head)
 
 export function resultTable(shown: Shown[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)

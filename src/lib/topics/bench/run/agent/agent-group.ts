@@ -1,6 +1,6 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import type {RunOrder} from '../../kinds/client-shares.ts'
 import {machineClock} from '../../measure/clock.ts'
 import type {RunTime} from '../../plan/plan.ts'
@@ -234,6 +234,6 @@ export function estimate(rounds: Round[]) {
      * How far the other time of day is ahead: the median, because it has only whole milliseconds.
      */
     timeOffset: timesAhead[Math.floor(timesAhead.length / 2)]!,
-    slowest: largest(rounds.map(trip)),
+    slowest: maxOfList(rounds.map(trip)),
   }
 }

@@ -1,7 +1,7 @@
 import {headers, type Msg, nuid} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
-import {counted, number} from '#core/output/human.ts'
+import {counted, formatNumber} from '#core/output/human.ts'
 import {announce, Endpoint, SERVICE_GROUP, serviceError} from '#topics/service/service.ts'
 import {describeEnvironment} from '../../result/result.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
@@ -146,7 +146,7 @@ export class Agent {
       this.jobs.delete(accepted)
       if (this.jobs.size === 0) this.coordinator = undefined
 
-      const done = `${number(messages)} ${messages === 1 ? 'message' : 'messages'} in finished runs`
+      const done = `${formatNumber(messages)} ${messages === 1 ? 'message' : 'messages'} in finished runs`
       if (why === undefined) {
         log('done', `Finished the job from ${host}: ${done}`, {job, messages})
       } else {

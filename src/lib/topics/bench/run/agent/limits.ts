@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {covers} from '#core/message/subject.ts'
-import {number} from '#core/output/human.ts'
+import {formatNumber} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {assignRoles, assignShares} from '../../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
@@ -45,15 +45,15 @@ export function refusal(
   const total = (what: keyof AgentLoad) =>
     others.reduce((sum, other) => sum + other[what], load[what])
   if (limits.clients !== undefined && total('clients') > limits.clients) {
-    return `its --max-clients is ${number(limits.clients)}, but ${number(total('clients'))} are requested`
+    return `its --max-clients is ${formatNumber(limits.clients)}, but ${formatNumber(total('clients'))} are requested`
   }
 
   if (limits.rate !== undefined && load.rate > 0 && total('rate') > limits.rate) {
     const asked =
       load.rate === Infinity
         ? 'the benchmark has no --rate'
-        : `${number(total('rate'))} are requested`
-    return `its --max-rate is ${number(limits.rate)} messages per second, but ${asked}`
+        : `${formatNumber(total('rate'))} are requested`
+    return `its --max-rate is ${formatNumber(limits.rate)} messages per second, but ${asked}`
   }
 
   return forbidden(listUsedSubjects(plan), limits)
@@ -71,7 +71,7 @@ function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string
  */
 function listUsedSubjects(plan: BenchmarkPlan): string[] {
   const {kind, subject, subjects, way, stream} = plan
-  if (subject === undefined) return stream ? [] : [kinds[kind].storedOn?.(plan) ?? '>']
+  if (subject === undefined) return stream ? [] : [kinds[kind].storedSubjects?.(plan) ?? '>']
   if (way === 'publish') return [`${subject}.>`]
   return [subjects === undefined ? subject : `${subject}.*`]
 }

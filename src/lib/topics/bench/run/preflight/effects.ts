@@ -1,8 +1,8 @@
-import {type Integer, least, plus} from '#core/base/integers.ts'
+import {type Integer, minInteger, plus} from '#core/base/integers.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {type Forecast, toForecast} from '#core/jetstream/api/destructive/announcement.ts'
-import {atMost, type Loss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {type Loss, lossOfAtMost, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {estimateTemporaryConsumer} from '#core/jetstream/loss/consumers.ts'
@@ -57,7 +57,7 @@ async function estimateOverwritten(
   const {config, state} = info
   const {name: bucket, randomize} = plan.bucket!
   if (config.discard !== 'new' && Number(config.max_bytes) > 0) {
-    return atMost(state.messages, 'older messages')
+    return lossOfAtMost(state.messages, 'older messages')
   }
 
   const count = randomize || (plan.warmup ? Infinity : (plan.messages ?? Infinity))
@@ -69,14 +69,17 @@ async function estimateOverwritten(
       isUsed(Buffer.from(lastToken(name), 'base64url').toString()),
     )
     return length > 0
-      ? atMost(state.messages, `the messages of ${counted(length, 'object')} that it replaces`)
+      ? lossOfAtMost(
+          state.messages,
+          `the messages of ${counted(length, 'object')} that it replaces`,
+        )
       : NO_LOSS
   }
 
   const subjects = await listSubjects(api, info, `$KV.${bucket}.*`)
   const keys = subjects.filter(({name}) => isUsed(lastToken(name)))
   const revisions = keys.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0)
-  return atMost(revisions, `revisions of ${counted(keys.length, 'key')} that it overwrites`)
+  return lossOfAtMost(revisions, `revisions of ${counted(keys.length, 'key')} that it overwrites`)
 }
 
 export async function forecastConsuming(
@@ -88,11 +91,16 @@ export async function forecastConsuming(
   const {config, state} = info
   // The benchmark sends this request anyway.
   const existing = await ifFound(consumerInfo(api.with({need: 'ifPermitted'}), config.name, name))
-  const consumed = least(state.messages, Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER))
+  const consumed = minInteger(
+    state.messages,
+    Math.min(countMessages(plan), Number.MAX_SAFE_INTEGER),
+  )
 
   if (existing && name !== OWN_CONSUMER) {
     const loss =
-      config.retention === 'limits' ? NO_LOSS : atMost(consumed, 'the messages that it consumes')
+      config.retention === 'limits'
+        ? NO_LOSS
+        : lossOfAtMost(consumed, 'the messages that it consumes')
     const forecast = describe(info, {...loss, positions: 1})
     const skipped = `the clients of consumer ${name} do not get the messages that the benchmark consumes`
     return {...forecast, descriptions: [...describe(info, loss).descriptions, skipped]}
@@ -100,12 +108,12 @@ export async function forecastConsuming(
 
   // A consumer that an earlier benchmark left is deleted.
   if (existing && config.retention === 'interest') {
-    return describe(info, atMost(state.messages, 'messages without interest'))
+    return describe(info, lossOfAtMost(state.messages, 'messages without interest'))
   }
 
   const isQueue = config.retention === 'workqueue'
   const loss = isQueue
-    ? atMost(consumed, 'the messages that it consumes')
+    ? lossOfAtMost(consumed, 'the messages that it consumes')
     : await estimateTemporaryConsumer(api, info)
   return describe(info, loss)
 }

@@ -4,7 +4,7 @@ import {
   type LossPlan,
   toForecast,
 } from '#core/jetstream/api/destructive/announcement.ts'
-import {exactly, isLoss, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
+import {isLoss, lossOfExactly, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
@@ -140,7 +140,7 @@ function distinct(forecasts: Forecast[]): Forecast[] {
 }
 
 const describePurge = ({config: {name}, state}: StreamInfo): Forecast =>
-  toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, exactly(state.messages))
+  toForecast(`Stream ${name}`, {stream: name, action: 'purge'}, lossOfExactly(state.messages))
 
 function describeUnchecked(api: JetStreamApi, stream = ''): Forecast {
   const unchecked = `whether this deletes messages: ${describeRefusal(api, 'look at all streams')}`

@@ -1,5 +1,5 @@
 // The search for the highest rate. It knows nothing about benchmarks, so a simulation can test it.
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import type {RateLimit, RateRange, RateStep} from '../../result/result.ts'
 
 const FIRST_RATE = 100
@@ -143,7 +143,7 @@ class Search {
 
   private failsAtAnyRate(upper: Tried): boolean {
     const rates = this.latest.filter(isOnlySlow).map(({rate}) => rate)
-    return isOnlySlow(upper) && largest(rates) >= INDEPENDENT * upper.rate
+    return isOnlySlow(upper) && maxOfList(rates) >= INDEPENDENT * upper.rate
   }
 
   conclude(): Found {

@@ -1,7 +1,7 @@
 // Runs the steps of a search as ordinary benchmarks.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
-import {smallest} from '#core/base/integers.ts'
+import {minOfList} from '#core/base/integers.ts'
 import {ifFound} from '#core/jetstream/api/api.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
@@ -10,7 +10,7 @@ import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {clock, sleep} from '../../measure/clock.ts'
 import {describeUnsteady} from '../../report/search.ts'
 import {parseAssertion} from '../../result/assertions.ts'
-import {figure} from '../../result/figures.ts'
+import {getFigure} from '../../result/figures.ts'
 import {rate as formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, RateStep} from '../../result/result.ts'
 import {isCreatedByBenchmark} from '../../setup/own-stream.ts'
@@ -84,10 +84,10 @@ function findFirstRate({kind, way, batch = 1, clients, assertions = []}: Benchma
   // At a low rate, the latency of a batch is the time that it takes to fill it.
   const limits = assertions
     .map(parseAssertion)
-    .filter(({name, value}) => figure(name).unit === 'latency' && value > 0)
+    .filter(({name, value}) => getFigure(name).unit === 'latency' && value > 0)
   if (!kinds[kind].fillsBatches || limits.length === 0) return undefined
   return (
-    (2 * batch * clients) / (smallest(limits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
+    (2 * batch * clients) / (minOfList(limits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
   )
 }
 

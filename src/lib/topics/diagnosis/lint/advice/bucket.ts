@@ -1,5 +1,5 @@
 import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
-import {command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand} from '#core/jetstream/health/advice.ts'
 
 /** Flags of `stream edit`, and their names in `kv edit` and `object edit`. */
 const FLAGS = new Map([
@@ -17,5 +17,5 @@ export function toBucketCommand(words: string[]): string[] {
   // Each flag is followed by its value.
   const flags = rest.map((word, i) => (i % 2 === 0 ? FLAGS.get(word) : word))
   if (!flags.every((word) => word !== undefined)) return words
-  return command(kind.topic, verb, [stream.slice(kind.prefix.length)], ...flags)
+  return adviceCommand(kind.topic, verb, [stream.slice(kind.prefix.length)], ...flags)
 }

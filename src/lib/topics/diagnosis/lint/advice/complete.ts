@@ -1,10 +1,10 @@
 import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
-import {advise, command, formatCommands} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise, formatCommands} from '#core/jetstream/health/advice.ts'
 import type {Finding} from '#core/output/layout/findings.ts'
 import {LINT_CHECKS, type LintFinding} from '../catalog.ts'
 import type {Situation} from '../checks/check.ts'
-import type {LintSetup} from '../setup.ts'
+import type {StreamFacts} from '../setup.ts'
 import {fitToAccount} from './account.ts'
 import {toBucketCommand} from './bucket.ts'
 
@@ -12,8 +12,8 @@ const BEYOND_ACCOUNT = advise('the account allows no more replicas or storage: a
 
 const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] =>
   consumer
-    ? command('consumer', 'info', [config.name, consumer])
-    : command('stream', 'info', [config.name])
+    ? adviceCommand('consumer', 'info', [config.name, consumer])
+    : adviceCommand('stream', 'info', [config.name])
 
 /**
  * The command and the advice of a finding as they are printed, for its servers and its account.
@@ -23,7 +23,7 @@ const showInfo = ({stream: {config}, problem: {consumer}}: Situation): string[] 
  */
 export function completeAdvice(
   problem: LintFinding,
-  setup: LintSetup,
+  setup: StreamFacts,
   version: string,
   flags: string[] = [],
   account: AccountInfo = {},

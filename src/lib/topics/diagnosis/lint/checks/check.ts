@@ -1,10 +1,10 @@
 import type {Behaviour} from '#core/base/server-versions.ts'
 import type {AccountInfo} from '#core/jetstream/api/requirements.ts'
 import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
-import {type Advice, advise, command} from '#core/jetstream/health/advice.ts'
+import {type Advice, adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import type {HealthProblem, ProblemCause} from '#core/jetstream/health/health.ts'
 import type {ObjectProblem, Severity} from '#core/output/layout/findings.ts'
-import type {Consumer, LintedStream, LintSetup} from '../setup.ts'
+import type {Consumer, LintedStream, StreamFacts} from '../setup.ts'
 
 export type LintCheck = {
   /** Critical problems lose messages or process them twice. */
@@ -18,7 +18,7 @@ export type LintCheck = {
   isAlwaysWrong?: boolean
   /** Another check that describes the same warning better. */
   explainedBy?: string
-  find: (setup: LintSetup, options: FindOptions) => LintProblem[]
+  find: (setup: StreamFacts, options: FindOptions) => LintProblem[]
   /** The command of a finding that has none of its own. The default is `info`. */
   command?: (situation: Situation) => string[] | undefined
   /** What can end a problem, if its command does not. */
@@ -38,7 +38,7 @@ export type LintProblem = Omit<ObjectProblem, 'object' | 'command'> & {
 }
 
 /** A problem, with the facts that its advice depends on. */
-export type Situation = LintSetup & {
+export type Situation = StreamFacts & {
   problem: LintProblem
   /** Empty if it is not known. */
   account: AccountInfo
@@ -61,10 +61,10 @@ export const inState =
 type WithFlags = [evidence: string, ...flags: string[]]
 
 export const inStream =
-  (find: (stream: LintedStream, setup: LintSetup) => WithFlags | undefined): LintCheck['find'] =>
+  (find: (stream: LintedStream, setup: StreamFacts) => WithFlags | undefined): LintCheck['find'] =>
   (setup) => {
     const [evidence, ...flags] = find(setup.stream, setup) ?? []
-    const edit = command('stream', 'edit', [setup.stream.config.name], ...flags)
+    const edit = adviceCommand('stream', 'edit', [setup.stream.config.name], ...flags)
     return evidence ? [{evidence, commands: flags.length > 0 ? [edit] : undefined}] : []
   }
 
@@ -83,7 +83,7 @@ export const inEachConsumer =
       if (!Array.isArray(found)) return found ? [{consumer: name, ...found}] : []
 
       const [evidence, ...flags] = found
-      const edit = command('consumer', 'edit', [stream.config.name, name], ...flags)
+      const edit = adviceCommand('consumer', 'edit', [stream.config.name, name], ...flags)
       return [{consumer: name, evidence, commands: [edit]}]
     })
 
@@ -99,13 +99,13 @@ export const onConsumer = (
   {stream, consumer}: ConsumerSituation,
   verb: string,
   ...flags: string[]
-) => command('consumer', verb, [stream.config.name, consumer.name], ...flags)
+) => adviceCommand('consumer', verb, [stream.config.name, consumer.name], ...flags)
 
 /** The messages of a bucket say little, and those of an object store are chunks of any size. */
 export const showWaiting = forConsumer(({stream: {config}, consumer}) =>
   findBucketKind(config.name)
     ? undefined
-    : command('stream', 'cat', [config.name], '--consumer', consumer.name, '--limit', '5'),
+    : adviceCommand('stream', 'cat', [config.name], '--consumer', consumer.name, '--limit', '5'),
 )
 
 /** Takes the place of a command that would delete or skip messages if the diagnosis is wrong. */

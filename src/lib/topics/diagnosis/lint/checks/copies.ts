@@ -4,8 +4,8 @@ import {plus} from '#core/base/integers.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import {advise} from '#core/jetstream/health/advice.ts'
 import {covers, overlap} from '#core/message/subject.ts'
-import {conform} from '#core/system-api/conform.ts'
-import {type LintedStream, type LintSetup, ORIGIN} from '../setup.ts'
+import {fitToModel} from '#core/system-api/conform.ts'
+import {type LintedStream, ORIGIN, type StreamFacts} from '../setup.ts'
 import {adviseWithGuide, inState, type LintCheck, type LintProblem} from './check.ts'
 
 /**
@@ -13,7 +13,7 @@ import {adviseWithGuide, inState, type LintCheck, type LintProblem} from './chec
  * filters.
  */
 function doubled({config: {sources}}: LintedStream): LintProblem[] {
-  const read = sources.map((source) => conform(source as unknown, ORIGIN))
+  const read = sources.map((source) => fitToModel(source as unknown, ORIGIN))
   for (const [i, one] of read.entries()) {
     for (const [j, other] of read.entries()) {
       const a = one.filter_subject || '>'
@@ -35,7 +35,7 @@ function doubled({config: {sources}}: LintedStream): LintProblem[] {
  * Finds messages that the stream copies from another domain, although a stream of its own domain
  * stores them, too.
  */
-const twice = ({twins}: LintSetup): LintProblem[] =>
+const twice = ({twins}: StreamFacts): LintProblem[] =>
   twins.map(({subject, origin, domain, store}) => ({
     severity: 'warning',
     evidence: `copies ${subject} from ${origin} of domain ${domain}, but ${store} stores it here, too`,

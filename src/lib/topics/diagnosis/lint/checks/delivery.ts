@@ -1,6 +1,6 @@
 // Checks of how consumers deliver messages, and clients acknowledge them.
 
-import {greatest, largest, minus} from '#core/base/integers.ts'
+import {maxInteger, maxOfList, minus} from '#core/base/integers.ts'
 import {
   advise,
   adviseOnLimit,
@@ -10,8 +10,15 @@ import {
   mayBufferTooMuch,
 } from '#core/jetstream/health/advice.ts'
 import {countRedeliveries, isAcknowledging} from '#core/jetstream/health/consumer.ts'
-import {counted, duration, isTime, number, serverClock, span} from '#core/output/human.ts'
-import type {Consumer, LintSetup} from '../setup.ts'
+import {
+  counted,
+  duration,
+  formatNumber,
+  isTime,
+  nanoDuration,
+  serverClock,
+} from '#core/output/human.ts'
+import type {Consumer, StreamFacts} from '../setup.ts'
 import {
   adviseWithGuide,
   type ConsumerSituation,
@@ -29,10 +36,10 @@ const MINUTE_MS = 60_000
  * Whether the ack wait can have expired: the consumer and a message are old enough. The server does
  * not say whether it did. A backoff replaces the ack wait.
  */
-function mayHaveTimedOut(consumer: Consumer, stream: LintSetup['stream']): boolean {
+function mayHaveTimedOut(consumer: Consumer, stream: StreamFacts['stream']): boolean {
   const {config, created} = consumer
   const starts = [created, stream.state.first_ts].filter(isTime).map((time) => Date.parse(time))
-  const age = serverClock(consumer) - largest(starts)
+  const age = serverClock(consumer) - maxOfList(starts)
   return config.backoff.length === 0 && age >= Number(config.ack_wait) / 1e6
 }
 
@@ -46,7 +53,7 @@ function repeatsFinishedWork({stream: {config, state}, consumer}: ConsumerSituat
   const {delivered, ack_floor: floor, num_ack_pending: unacknowledged} = consumer
   const sequences = minus(
     delivered.stream_seq,
-    greatest(floor.stream_seq, minus(state.first_seq, 1)),
+    maxInteger(floor.stream_seq, minus(state.first_seq, 1)),
   )
   const deliveries = minus(delivered.consumer_seq, floor.consumer_seq)
   return (
@@ -144,8 +151,8 @@ export const DELIVERY_CHECKS = {
       const silence = serverClock(consumer) - Date.parse(ack_floor.last_active)
       if (!isTime(ack_floor.last_active) || silence > Math.max(MINUTE_MS, (10 * wait) / 1e6)) return
 
-      const messages = `${number(again)} of ${counted(all, 'unacknowledged message')}`
-      const evidence = `redelivered ${messages}; its ack wait is ${span(wait)}`
+      const messages = `${formatNumber(again)} of ${counted(all, 'unacknowledged message')}`
+      const evidence = `redelivered ${messages}; its ack wait is ${nanoDuration(wait)}`
       return {evidence, commands: adviseOnTimeouts(stream.config.name, consumer).commands}
     }),
     // An expired ack wait cannot be observed.
@@ -166,7 +173,7 @@ export const DELIVERY_CHECKS = {
       if (limit <= 0) return
 
       if (batch > limit) {
-        const evidence = `allows pulls of ${number(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`
+        const evidence = `allows pulls of ${formatNumber(batch)} messages, but only ${counted(limit, 'unacknowledged one')}`
         const isRisky = limit === 1 || countRedeliveries(consumer) > 0
         return isRisky ? {evidence} : [evidence, '--max-pending', String(batch)]
       }
@@ -211,7 +218,7 @@ export const DELIVERY_CHECKS = {
       const known = [consumer.created, delivered.last_active, ack_floor.last_active].filter(isTime)
       // A server forgets the time of deliveries when it restarts.
       const isKnown = delivered.consumer_seq === 0 || known.length > 1
-      const silence = serverClock(consumer) - largest(known.map((time) => Date.parse(time)))
+      const silence = serverClock(consumer) - maxOfList(known.map((time) => Date.parse(time)))
       if (!isKnown || !(silence >= idle)) return
 
       const pending = num_pending > 0 ? ` and has ${counted(num_pending, 'pending message')}` : ''

@@ -1,9 +1,9 @@
 // Checks of where a consumer is in its stream.
 
-import {largest} from '#core/base/integers.ts'
+import {maxOfList} from '#core/base/integers.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
 import {findBucketKind, KV} from '#core/jetstream/bucket/kind.ts'
-import {advise, command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {type Consumer, listOwnFilters} from '../setup.ts'
 import {
   type AdviceList,
@@ -81,7 +81,7 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
   return [
     advise(
       `This creates the consumer again. ${cost}`,
-      command(
+      adviceCommand(
         'consumer',
         'copy',
         [at, consumer.name, copy],
@@ -90,8 +90,8 @@ function adviseOnAhead(situation: ConsumerSituation): AdviceList {
         ...toTarget(`_INBOX.${copy}`),
       ),
       remove,
-      command('consumer', 'copy', [at, copy, consumer.name], ...toTarget(target)),
-      command('consumer', 'rm', [at, copy]),
+      adviceCommand('consumer', 'copy', [at, copy, consumer.name], ...toTarget(target)),
+      adviceCommand('consumer', 'rm', [at, copy]),
     ),
   ]
 }
@@ -103,7 +103,7 @@ function adviseOnClients(situation: ConsumerSituation): AdviceList {
   const {max_batch: batch, max_bytes: bytes, max_expires: expires} = consumer.config
   const isIdle = consumer.num_waiting === 0 && consumer.num_ack_pending === 0
   return [
-    isIdle && largest([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
+    isIdle && maxOfList([batch, bytes, expires]) > 0 && RAISE_PULL_LIMITS,
     isBlocked ? endLimit(situation) : advise('start more clients, or make them faster'),
   ]
 }

@@ -1,7 +1,7 @@
 // Checks of work queues, interest streams and dead letters.
 
 import type {Integer} from '#core/base/integers.ts'
-import {advise, command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
 import {covers, overlap} from '#core/message/subject.ts'
 import {counted, duration, serverClock} from '#core/output/human.ts'
@@ -50,7 +50,7 @@ function endUnmatched({stream: {config}, consumers, subjects}: Situation): Advic
     while (names.has(name)) name += '_NEW'
     names.add(name)
     const flags = ['--pull', '--filter', subject, '--defaults']
-    return command('consumer', 'add', [config.name, name], ...flags)
+    return adviceCommand('consumer', 'add', [config.name, name], ...flags)
   }
 
   return [
@@ -85,11 +85,11 @@ export const QUEUE_CHECKS = {
     why: 'No consumer will deliver them.',
     isAboutState: true,
     find: inState('stuck-messages'),
-    command: ({stream}) => command('stream', 'subjects', [stream.config.name]),
+    command: ({stream}) => adviceCommand('stream', 'subjects', [stream.config.name]),
     advice: (situation) => {
       const {stream, consumers, problem} = situation
       if (consumers.length === 0) {
-        const add = command(
+        const add = adviceCommand(
           'consumer',
           'add',
           [stream.config.name, 'WORKER'],
@@ -136,7 +136,13 @@ export const QUEUE_CHECKS = {
         .map(({evidence}) => ({
           evidence,
           commands: [
-            command('consumer', 'add', [stream.config.name, 'WORKER'], '--pull', '--defaults'),
+            adviceCommand(
+              'consumer',
+              'add',
+              [stream.config.name, 'WORKER'],
+              '--pull',
+              '--defaults',
+            ),
           ],
         })),
   },

@@ -1,4 +1,4 @@
-import {advise, command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import type {LintedStream} from '../setup.ts'
 import {inState, inStream, type LintCheck} from './check.ts'
 
@@ -62,7 +62,7 @@ export const REPLICATION_CHECKS = {
         has('moveControl') &&
         advise('The stream then stays on its old servers.', [
           'stream',
-          ...command('cluster', 'cancel-move', [stream.config.name]),
+          ...adviceCommand('cluster', 'cancel-move', [stream.config.name]),
         ]),
     ],
   },
@@ -74,7 +74,9 @@ export const REPLICATION_CHECKS = {
     find: ({stream: {config, cluster}}) => {
       if (config.num_replicas <= 1 || !isSingle(cluster)) return []
       const evidence = `has ${config.num_replicas} replicas, and its server is not in a cluster`
-      return [{evidence, commands: [command('stream', 'edit', [config.name], '--replicas', '1')]}]
+      return [
+        {evidence, commands: [adviceCommand('stream', 'edit', [config.name], '--replicas', '1')]},
+      ]
     },
   },
 

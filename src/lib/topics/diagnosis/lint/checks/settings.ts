@@ -6,9 +6,9 @@ import {
   findUnlikelyInStream,
   isOutside,
 } from '#core/jetstream/change/plausibility.ts'
-import {advise, command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {formatNames} from '../../thresholds/status.ts'
-import {type Consumer, type LintedStream, type LintSetup, listOwnFilters} from '../setup.ts'
+import {type Consumer, type LintedStream, listOwnFilters, type StreamFacts} from '../setup.ts'
 import {
   forConsumer,
   inEachConsumer,
@@ -22,7 +22,7 @@ import {
 const MAX_TOKENS = 16
 
 /** Whether the stream stores none of the subjects of a consumer. */
-function receivesNothing(consumer: Consumer, {config}: LintSetup['stream']): boolean {
+function receivesNothing(consumer: Consumer, {config}: StreamFacts['stream']): boolean {
   const wanted = listOwnFilters(consumer)
   // The consumer still has messages from before a change of the stream.
   const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
@@ -32,7 +32,7 @@ function receivesNothing(consumer: Consumer, {config}: LintSetup['stream']): boo
 const checkStream = ({config}: LintedStream): LintProblem[] =>
   findUnlikelyInStream(config).map(({text, correction}) => ({
     evidence: text,
-    commands: correction && [command('stream', 'edit', [config.name], ...correction)],
+    commands: correction && [adviceCommand('stream', 'edit', [config.name], ...correction)],
   }))
 
 /** `consumer edit` has no flag for these. */
@@ -52,7 +52,7 @@ function checkConsumer(consumer: Consumer, stream: LintedStream): LintProblem[] 
       evidence: text,
       commands:
         correction && !NOT_EDITABLE.includes(field)
-          ? [command('consumer', 'edit', names, ...correction)]
+          ? [adviceCommand('consumer', 'edit', names, ...correction)]
           : undefined,
     }))
 }
@@ -104,7 +104,7 @@ export const SETTING_CHECKS = {
         !problem.commands && advise('correct the filter with `nats consumer edit --filter`'),
         advise(
           'If the filter is right, this makes the stream store the matching subjects.',
-          command('stream', 'edit', [config.name], '--add-subject', wanted),
+          adviceCommand('stream', 'edit', [config.name], '--add-subject', wanted),
         ),
       ]
     }),

@@ -1,13 +1,20 @@
 // Checks of the limits of streams, and of what takes their storage.
 
-import {greatest, type Integer, times} from '#core/base/integers.ts'
+import {type Integer, maxInteger, times} from '#core/base/integers.ts'
 import {formatBytes, formatNanoseconds} from '#core/base/units.ts'
 import {findBucketKind, KV} from '#core/jetstream/bucket/kind.ts'
 import {DUPLICATE_WINDOW} from '#core/jetstream/config/stream-fields.ts'
-import {advise, command} from '#core/jetstream/health/advice.ts'
+import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {hasOnlyDeadLetters} from '#core/jetstream/health/dead-letters.ts'
 import {isNearLimit, isNearMaxBytes} from '#core/jetstream/health/stream.ts'
-import {bytes, counted, isTime, number, serverClock, span} from '#core/output/human.ts'
+import {
+  bytes,
+  counted,
+  formatNumber,
+  isTime,
+  nanoDuration,
+  serverClock,
+} from '#core/output/human.ts'
 import type {LintedStream} from '../setup.ts'
 import {
   type AdviceList,
@@ -24,7 +31,7 @@ const MANY_CONSUMERS = 100
 /** Fewer old revisions do not matter. */
 const MANY_REVISIONS = 1000
 
-const double = (limit: Integer, used: Integer = 0) => times(2, greatest(limit, used))
+const double = (limit: Integer, used: Integer = 0) => times(2, maxInteger(limit, used))
 
 /** The flags that double the limits on messages and bytes: all that are set, or those that are near. */
 function raiseSize({config, state}: LintedStream, which: 'all' | 'near'): string[] {
@@ -40,7 +47,7 @@ function raiseSize({config, state}: LintedStream, which: 'all' | 'near'): string
 /** Undefined without flags, and for a sealed stream, whose configuration is final. */
 const edit = ({config}: LintedStream, flags: string[]) =>
   flags.length > 0 && !config.sealed
-    ? command('stream', 'edit', [config.name], ...flags)
+    ? adviceCommand('stream', 'edit', [config.name], ...flags)
     : undefined
 
 /** Gives consumers more time. In a bucket, the TTL says how long values are valid, so it stays. */
@@ -135,7 +142,7 @@ export const STORAGE_CHECKS = {
           !consumer.config.durable_name && !consumer.push_bound && consumer.num_waiting === 0,
       )
       if (abandoned.length < MANY_CONSUMERS || config.max_consumers > 0) return
-      return [`has ${number(abandoned.length)} without a client`]
+      return [`has ${formatNumber(abandoned.length)} without a client`]
     }),
     advice: () => [
       adviseWithGuide(
@@ -159,7 +166,9 @@ export const STORAGE_CHECKS = {
       const kept =
         Math.max(0, Math.floor((serverClock(stream) - Date.parse(state.first_ts)) / 1000)) * 1e9
       if (window <= Math.max(DUPLICATE_WINDOW, kept)) return
-      return [`remembers IDs for ${span(window)}, and keeps messages for ${span(kept)}`]
+      return [
+        `remembers IDs for ${nanoDuration(window)}, and keeps messages for ${nanoDuration(kept)}`,
+      ]
     }),
     advice: () => [
       adviseWithGuide(
@@ -178,8 +187,8 @@ export const STORAGE_CHECKS = {
       const old = values - keys
       if (!config.name.startsWith('KV_') || old < MANY_REVISIONS || values < 10 * keys) return
 
-      const evidence = `keeps ${number(config.max_msgs_per_subject)} revisions of a key`
-      return [`${evidence}: ${number(old)} of its ${number(values)} values are old`]
+      const evidence = `keeps ${formatNumber(config.max_msgs_per_subject)} revisions of a key`
+      return [`${evidence}: ${formatNumber(old)} of its ${formatNumber(values)} values are old`]
     }),
     advice: () => [adviseWithGuide('a lower --history deletes the older revisions')],
   },
