@@ -131,9 +131,9 @@ export default class ServerGenerate extends NatsCommand {
   private async findOperator(flags: {operator?: string; force?: boolean}) {
     if (flags.operator !== undefined) return flags.operator
 
-    const {ignoreBroken, listOperators: operators} = await import('#topics/auth/store/store.ts')
+    const {ignoreBroken, listOperators} = await import('#topics/auth/store/store.ts')
     const {selectedOperator} = await import('#topics/auth/store/select.ts')
-    const names = operators(ignoreBroken).map(({name}) => name)
+    const names = listOperators(ignoreBroken).map(({name}) => name)
     const usual = names.find((name) => name === selectedOperator()) ?? names[0]
     if (usual === undefined) return undefined
 
