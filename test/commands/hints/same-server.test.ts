@@ -140,7 +140,7 @@ describe('the login of advice', async () => {
 
   test.each([
     ['--context admin', `--server ${url}`],
-    ['--user sys --password secret', `--server ${url}`],
+    ['--user sys --password secret', '--max-bucket-size 2200'],
     ['--context site-sys --user sys --password secret', '--context site'],
   ])('of server doctor %s is that of the account for a bucket', async (flags, advised) => {
     const {stdout} = await run(`server doctor --check full --json ${flags}`)

@@ -39,7 +39,8 @@ describe('positions', () => {
   const parse = (text: string) => parsePosition(text, '--from', now)
 
   test('a number is a sequence', () => expect(parse('1042')).toMatchObject({sequence: 1042}))
-  test('a duration is that long ago', () => expect(parse('1h30m')).toEqual({time: now - 5_400_000}))
+  test('a duration is that long ago', () =>
+    expect(parse('1h30m')).toEqual({age: 5_400_000, time: now - 5_400_000}))
   test('a time with its zone', () => {
     expect(parse('2026-11-21T21:16:59Z')).toEqual({time: Date.parse('2026-11-21T21:16:59Z')})
     expect(parse('2026-11-21T21:16:59.652847765+02:00')).toEqual({

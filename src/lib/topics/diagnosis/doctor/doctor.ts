@@ -326,6 +326,7 @@ export type OtherContexts = {system?: string; account?: string; server?: string}
 
 /** Each command of a line, up to `--` or a comment. */
 const UP_TO_FLAGS = /(^| && )nats .*?(?= -- | && | # |$)/g
+const SERVER_COMMAND = /^( && )?nats\sserver\s/
 
 /** Adds the connection flags to each suggested command, with the context that it needs. */
 export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
@@ -333,7 +334,7 @@ export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherCo
   const forAccount = chooseAccountFlags(given, others)
   const addTo = (line: string): string =>
     line.replace(UP_TO_FLAGS, (command) => {
-      const flags = /^( && )?nats server /.test(command) ? forServers : forAccount
+      const flags = SERVER_COMMAND.test(command) ? forServers : forAccount
       return [command, ...flags.map(quoteForShell)].join(' ')
     })
   const add = <T extends Note & {command: string}>(item: T): T => ({
@@ -346,12 +347,11 @@ export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherCo
 
 /** All commands but `server …` need the login of the account, not that of the system account. */
 function chooseAccountFlags(given: Json, {account, server}: OtherContexts): string[] {
-  const same = sameConnection(given)
-  if (server) return same.length > 0 ? ['--server', server] : []
-  if (!account) return same
+  if (!account && !server) return sameConnection(given)
 
-  const withoutLogin = Object.fromEntries(LOGINS.map((name) => [name, undefined]))
-  return sameConnection({...given, ...withoutLogin, tlskey: undefined, context: account})
+  const noLogin = Object.fromEntries([...LOGINS, 'tlskey'].map((name) => [name, undefined]))
+  const flags = sameConnection({...given, ...noLogin, context: account ?? given.context})
+  return server && flags.length > 0 ? ['--server', server] : flags
 }
 
 export function renderDiagnosis(diagnosis: Diagnosis, system: System): Promise<Text> {
