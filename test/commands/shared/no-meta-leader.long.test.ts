@@ -68,11 +68,17 @@ test('single messages of a stream with a leader are read without a meta leader',
       (reply) => reply.string(),
       () => '',
     )
-  for (const server of cluster.slice(0, 2)) {
-    await until(async () => (await server.nats('stream ls --timeout 1s')).stderr.includes('10008'))
+  // Each server notices the lost leader by itself. Until then, it still answers for its streams,
+  // although the other one already sends errors.
+  for (const {httpUrl} of cluster.slice(0, 2)) {
+    await until(async () => {
+      const jsz = (await (await fetch(`${httpUrl}/jsz`)).json()) as {
+        meta_cluster: {leader?: string}
+      }
+      return !jsz.meta_cluster.leader
+    })
   }
   await until(async () => /"cluster":(?!.*"leader")/.test(await ask('STREAM.INFO.SPLIT')))
-  // Either server can have sent the error above, and each notices the lost leader by itself.
   for (const stream of ['HITS', 'INDIRECT', 'KV_CONFIG', 'OBJ_FILES']) {
     await until(async () => (await ask(`STREAM.MSG.GET.${stream}`, '{"seq": 1}')).includes('10008'))
   }
