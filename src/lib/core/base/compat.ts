@@ -16,31 +16,33 @@ export function checkCompatVariable(): void {
   )
 }
 
-/** What a command declares about its counterpart in the Go client. */
+/** How a command differs from the same command of the Go client. It declares this as `goClient`. */
 export type GoCompatibility = {
   /**
-   * Failures for which the Go client exits with 0. Only for commands that store and delete nothing.
+   * The exit codes and kinds of failures for which the Go client exits with 0. Only for commands
+   * that store and delete nothing.
    */
   successes?: readonly (number | EndingKind)[]
   /** Monitoring systems read its exit codes as OK, warning, critical and unknown. */
   isCheck?: boolean
-  /** A signal does not kill it. */
+  /** The Go client handles signals in this command and exits with 0. In others, it is killed. */
   drains?: boolean
   /**
    * A warning for when all these flags are given: the result then differs from that of the Go
    * client without an error.
    */
   difference?: {flags: readonly string[]; text: string}
-  /** The flags and arguments in which it reads a time without a zone as UTC. */
+  /** The flags and arguments in which the Go client reads a time without a zone as UTC. */
   times?: readonly string[]
 }
 
 /** How a command line ended. */
 export type Ending = {
   exitCode: number
+  /** What the command declares about the Go client. */
   goClient?: GoCompatibility
   kind?: EndingKind
-  /** 128 + the number of the signal after which the command drained. */
+  /** 128 + the number of the signal, if the command stopped its work for one and then succeeded. */
   signalCode?: number
   /** Whether SIGINT has arrived, also if the command left it to a program. */
   gotSigint?: boolean
@@ -49,17 +51,21 @@ export type Ending = {
 }
 
 const {Done, Failed} = ExitCode
-const CRITICAL = 2
+const CHECK_CRITICAL = 2
 const LAST_CODE_WITHOUT_SIGNAL = 128
 
-/** The exit code of the process, or of a line in `nats shell`. */
+/**
+ * The exit code of the process, or of a line in `nats shell`. With NATS_COMPAT=go, it is the code
+ * of the Go client, which has 1 for nearly every failure.
+ */
 export function chooseExitCode(ending: Ending): number {
   const {exitCode, goClient = {}, kind, signalCode} = ending
   if (!followsGoClient() || kind === 'passed on') return exitCode
 
   if (exitCode === Done) return goClient.drains ? Done : (signalCode ?? Done)
   if (exitCode > LAST_CODE_WITHOUT_SIGNAL) return exitCode
-  if (kind === 'thresholds') return CRITICAL
+  // A check keeps its status, except after these two mistakes in its command line.
+  if (kind === 'thresholds') return CHECK_CRITICAL
   if (kind === 'usage') return Failed
   if (goClient.isCheck) return exitCode
 
@@ -67,7 +73,11 @@ export function chooseExitCode(ending: Ending): number {
   return isSuccess ? Done : Failed
 }
 
-/** @throws CliError (1) with NATS_COMPAT=go: the Go client fails if no connection matches */
+/**
+ * Call this if a report of client connections has found none.
+ *
+ * @throws CliError (1) only with NATS_COMPAT=go, because the Go client fails in that case
+ */
 export function refuseNoConnections(): void {
   if (followsGoClient()) throw new CliError('did not get results from any servers')
 }

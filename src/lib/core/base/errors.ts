@@ -18,6 +18,7 @@ export const ExitCode = {
 
 /** What an exit code alone does not say, and `chooseExitCode` needs to know. */
 export type EndingKind =
+  /** The command line is invalid. */
   | 'usage'
   /** The code is that of another program or command. */
   | 'passed on'
@@ -75,13 +76,16 @@ export class UsageError extends CliError {
   }
 }
 
-/** Its hint gets the usage line of the command. */
+/** When it is printed, the usage line of the command is added to its hint. */
 export class MissingArgument extends UsageError {}
 
-/** Its hint gets the usage line and the `argumentAdvice` of the command. */
+/** Like `MissingArgument`, and `argumentAdvice.invalid` of the command is added too. */
 export class InvalidArgument extends UsageError {}
 
-/** An invalid subject in a place where wildcards are not allowed either. */
+/**
+ * An invalid subject in a place where wildcards are not allowed either. It keeps its own hint: the
+ * advice that the shell may have taken a `>` would be wrong here.
+ */
 export class InvalidLiteralSubject extends UsageError {}
 
 /** A missing context, stream, key, …: exit code 3. */
@@ -124,14 +128,17 @@ export class PassedOnExit extends Exit {
   readonly kind = 'passed on'
 }
 
-/** A server reports only the lowest of these limits. */
+/** The end of a hint. It names all payload limits, because a server reports only the lowest. */
 export const PAYLOAD_LIMITS =
   'the payload limit of the user or the account (`nats auth explain FILE.creds`), or max_payload of the server'
 
 /** The hint for messages that are too large. */
 export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
 
-/** For hints that ask for another login. These do not get the flags of the refused one. */
+/**
+ * Part of each hint that asks for another login. `addConnectionFlags` searches for this text, and
+ * then does not advise the flags of the login that was refused.
+ */
 export const LOGIN_FLAGS = '(--context, --creds, --user)'
 
 export const PERMISSION_HINT = `request the permission (\`nats help permissions\`), or use other credentials ${LOGIN_FLAGS}`
@@ -170,7 +177,7 @@ const FILE_PROBLEMS: Record<string, string> = {
 }
 
 function describeExpected(error: Thrown): ErrorDescription | undefined {
-  // main.cjs has its own copy of the class.
+  // Not `instanceof`: the build bundles main.ts separately, with its own copy of the class.
   if (error.name === 'UsageError') {
     const {detail, hint, exitCode} = error as UsageError
     return {message: detail, hint, exitCode}
@@ -242,10 +249,11 @@ function describeDenial({message, operation, subject = ''}: Thrown): ErrorDescri
       ? 'replies arrive on this inbox; use --inbox-prefix or the context to set a prefix that you may subscribe to'
       : PERMISSION_HINT
   const action = isSubscription ? 'subscribe to' : 'publish to'
-  // Scripts search for the sentence of the server. nats.js finds no subject in that for a reply.
-  const sentence = message.replace(/^'|'$/g, '')
-  const denied = subject && `not permitted to ${action} "${subject}": `
-  return {message: denied + sentence, hint, exitCode: ExitCode.Auth}
+  // Scripts search for the sentence of the server, so it stays. If the server has refused a reply
+  // subject, nats.js reports no subject, and the prefix is empty.
+  const serverSentence = message.replace(/^'|'$/g, '')
+  const prefix = subject && `not permitted to ${action} "${subject}": `
+  return {message: prefix + serverSentence, hint, exitCode: ExitCode.Auth}
 }
 
 function describeSystemError(error: Thrown): ErrorDescription | undefined {
@@ -295,8 +303,9 @@ export function isUnanswered(error: unknown): boolean {
 }
 
 /**
- * The error for a change that may be on its way, for example in a route that is interrupted. This
- * is a part of the message, because hints are replaced.
+ * The error for an unanswered change that may still be on its way, for example in a route that is
+ * interrupted. It changes a given CliError in place. The warning goes into the message, because
+ * other code may replace the hint.
  */
 export function toPendingChange(cause: unknown): CliError {
   const error = cause instanceof CliError ? cause : toCliError(cause)

@@ -1,7 +1,9 @@
+// The words of a command line, for code that runs before a command is loaded, too: the written
+// forms of flags, and suggestions for mistyped words.
 import {isSecretName} from './secrets.ts'
 import {truncate} from './text.ts'
 
-/** The parts of a flag's declaration that are needed to skip it. */
+/** The parts of a flag's declaration that say how it is written, and whether it takes a value. */
 export type FlagShape = {
   type: 'boolean' | 'option'
   char?: string
@@ -12,16 +14,18 @@ export type FlagShape = {
 
 /** One way to write a flag. */
 export type FlagForm = {
+  /** The declared name, also if this form is an alias. */
   name: string
   type: FlagShape['type']
   /** `--no-ack` */
   isNegated?: boolean
+  /** A name that help and completion do not show. */
   isHiddenAlias?: boolean
 }
 
+/** Flags by their written form: `--server`, `-s`, `--no-tlsfirst`. */
 export type FlagTable = Map<string, FlagForm>
 
-/** Flags by their written form: `--server`, `-s`, `--no-tlsfirst`. */
 export function flagTable(flags: {[name: string]: FlagShape}): FlagTable {
   const table: FlagTable = new Map()
   for (const name in flags) {
@@ -37,9 +41,7 @@ export function flagTable(flags: {[name: string]: FlagShape}): FlagTable {
   return table
 }
 
-/**
- * Flags whose value may contain a secret. If it contains spaces, the next words may belong to it.
- */
+/** Flags whose value may contain a secret. */
 const SECRET_FLAGS = new Set([
   'password',
   'token',
@@ -52,14 +54,15 @@ const SECRET_FLAGS = new Set([
   'socks-proxy',
   'http-proxy',
 ])
+/** Whether errors must hide the value of a flag. The name has no dashes. */
 export const isSecretFlag = (name: string): boolean => SECRET_FLAGS.has(name) || isSecretName(name)
 
 /** The name of an unknown flag without an attached secret: `--passwordSECRET`. */
 export function shownFlag(written: string): string {
-  const glued = [...SECRET_FLAGS].find(
+  const secretFlag = [...SECRET_FLAGS].find(
     (name) => written.startsWith(`--${name}`) && written !== `--${name}`,
   )
-  return glued ? `--${glued}…` : truncate(written, 50)
+  return secretFlag ? `--${secretFlag}…` : truncate(written, 50)
 }
 
 /**
@@ -72,8 +75,9 @@ export function findSimilarWord(word: string, known: string[]): string | undefin
     .map((name) => ({name, distance: editDistance(word, name)}))
     .sort((a, b) => a.distance - b.distance)
   const [best] = ranked
-  const allowed = word.length > 4 ? 2 : Math.min(1, word.length - 1)
-  if (best && best.distance <= allowed) return best.name
+  // A single letter must match exactly: with one error, it would match every other letter.
+  const allowedErrors = word.length > 4 ? 2 : Math.min(1, word.length - 1)
+  if (best && best.distance <= allowedErrors) return best.name
   return word.length > 1 ? known.find((name) => name.startsWith(word)) : undefined
 }
 
@@ -90,18 +94,25 @@ export function didYouMean(name: string, names: string[] = []): string | undefin
   return near && near !== name ? `did you mean ${near}?` : undefined
 }
 
-/** Two swapped letters count as one error. */
+/**
+ * The number of inserted, deleted, replaced or swapped letters that turn `a` into `b` (the optimal
+ * string alignment distance).
+ */
 export function editDistance(a: string, b: string): number {
-  let earlier: number[] = []
+  // `row[j]` is the distance between the first `i` letters of `a` and the first `j` letters of `b`.
+  let rowBefore: number[] = []
   let row = Array.from({length: b.length + 1}, (_, i) => i)
   for (let i = 0; i < a.length; i++) {
-    const next = [i + 1]
+    const nextRow = [i + 1]
     for (let j = 0; j < b.length; j++) {
-      const swapped = a[i] === b[j - 1] && a[i - 1] === b[j] ? earlier[j - 1]! + 1 : Infinity
-      next.push(Math.min(row[j]! + (a[i] === b[j] ? 0 : 1), row[j + 1]! + 1, next[j]! + 1, swapped))
+      // For a first letter, the index -1 gives undefined, which equals no letter.
+      const bySwap = a[i] === b[j - 1] && a[i - 1] === b[j] ? rowBefore[j - 1]! + 1 : Infinity
+      nextRow.push(
+        Math.min(row[j]! + (a[i] === b[j] ? 0 : 1), row[j + 1]! + 1, nextRow[j]! + 1, bySwap),
+      )
     }
-    earlier = row
-    row = next
+    rowBefore = row
+    row = nextRow
   }
   return row[b.length]!
 }

@@ -1,18 +1,24 @@
+// The only reader of JSON from outside. It avoids two problems of JSON.parse, and uses the slower
+// JsonParser only for a text that has one of them:
+// - Whole numbers above 2^53 are rounded, but the server's sequences and limits have 64 bits.
+// - Bun, the runtime of the executable, allocates up to 12 KB for an object with a key such as
+//   "999". Such keys and objects are called costly: a small text with many could exhaust memory.
 import {parseInteger} from './integers.ts'
 import {JsonParser, type ParserOptions} from './json-parser.ts'
-
-// The only reader of JSON from outside. Its memory grows with the size of a text, whatever the keys.
 
 /** An object as it was sent, including fields that are unknown here. */
 export type Json = {[field: string]: unknown}
 
 /** Numbers with this many digits may lose precision. */
-const LONG = /\d{16,}/g
+const LONG_NUMBERS = /\d{16,}/g
 
 const isDigit = (code: number) => code >= 48 && code <= 57
 
-/** Whether LONG matches. Checking only each 16th character first is much faster. */
-function hasLong(text: string): boolean {
+/**
+ * Whether LONG_NUMBERS matches, but much faster. Any 16 digits in a row include one of every 16th
+ * character, so only those are examined first. The 15 and 16 here follow from that pattern.
+ */
+function hasLongNumber(text: string): boolean {
   for (let i = 15; i < text.length; i += 16) {
     if (!isDigit(text.charCodeAt(i))) continue
     let first = i
@@ -24,10 +30,7 @@ function hasLong(text: string): boolean {
   return false
 }
 
-/**
- * The start of a key from "10" to "999", whose digits may be escaped. In the executable, JSON.parse
- * allocates up to 12 KB for an object with such a key.
- */
+/** The opening quote of a costly key: "10" to "999", whose digits may be escaped. */
 const COSTLY_KEYS = /"(?=(?:\d|\\u003\d){2,3}"\s*:)/g
 /** The end of any key that may be costly. This search is three times as fast. */
 const DIGIT_IN_KEY = /\d"\s*:/
@@ -37,16 +40,22 @@ const CHARACTERS_PER_COSTLY_OBJECT = 256
 const MAX_COSTLY_OBJECTS = 1000
 
 /**
- * A `brief` value is dropped before the next text is read. It may take 12 MB whatever its size,
- * which saves the search for costly keys in most messages.
+ * How long the caller holds a parsed value. Pass `brief` if it is dropped before the next text is
+ * parsed. Then even a short text may have MAX_COSTLY_OBJECTS (12 MB), so that most messages need no
+ * search for costly keys. For `kept` values, which add up, the limit depends on the size.
  */
 type Lifetime = 'kept' | 'brief'
 
 /** Whether JSON.parse may need far more memory than the size of a text explains. */
 export function isCostly(text: string, lifetime: Lifetime = 'kept'): boolean {
-  const bySize = lifetime === 'kept' ? text.length / CHARACTERS_PER_COSTLY_OBJECT : Infinity
-  const allowed = Math.min(bySize, MAX_COSTLY_OBJECTS)
-  return hasMoreBraces(text, allowed) && DIGIT_IN_KEY.test(text) && hasMoreCostlyKeys(text, allowed)
+  const allowedBySize = lifetime === 'kept' ? text.length / CHARACTERS_PER_COSTLY_OBJECT : Infinity
+  const allowedObjects = Math.min(allowedBySize, MAX_COSTLY_OBJECTS)
+  // Each test is slower and more exact than the one before it.
+  return (
+    hasMoreBraces(text, allowedObjects) &&
+    DIGIT_IN_KEY.test(text) &&
+    hasMoreCostlyKeys(text, allowedObjects)
+  )
 }
 
 function hasMoreBraces(text: string, limit: number): boolean {
@@ -71,7 +80,7 @@ function hasMoreCostlyKeys(text: string, limit: number): boolean {
  * @throws SyntaxError for invalid JSON, before any option is called
  */
 export function parseJsonWith(text: string, options: ParserOptions): unknown {
-  // This checks the syntax, with a letter before each costly key.
+  // JSON.parse is called only for its SyntaxError. A `k` before each costly key makes that cheap.
   JSON.parse(DIGIT_IN_KEY.test(text) ? text.replace(COSTLY_KEYS, '"k') : text)
   return new JsonParser(text, options, JSON.parse).parse()
 }
@@ -93,7 +102,9 @@ export function parsePlainJson(text: string, lifetime?: Lifetime): unknown {
  */
 export function parseJson(text: string, lifetime?: Lifetime): unknown {
   const isExact = (digits: string) => String(Number(digits)) === digits
-  if (!hasLong(text) || text.match(LONG)!.every(isExact)) return parsePlainJson(text, lifetime)
+  if (!hasLongNumber(text) || text.match(LONG_NUMBERS)!.every(isExact)) {
+    return parsePlainJson(text, lifetime)
+  }
   return parseJsonWith(text, {parseNumber: (number) => parseInteger(number) ?? Number(number)})
 }
 
@@ -111,7 +122,7 @@ export function toJson(value: unknown, indent?: number): string {
   try {
     return JSON.stringify(value, undefined, indent)
   } catch (error) {
-    // The value contains a bigint, or a cycle, which stringify reports too.
+    // The value contains a bigint. A cycle is a TypeError too, and overflows the stack below.
     if (!(error instanceof TypeError)) throw error
     return toJsonWithBigInts(value, indent)
   }
@@ -123,30 +134,30 @@ export function toJsonWithBigInts(value: unknown, indent = 0): string {
 }
 
 /**
- * @param outer the line break and indentation of the value
+ * @param outerBreak the line break and indentation of the value
  * @returns undefined for what JSON leaves out
  */
-function stringify(given: unknown, step: string, outer: string): string | undefined {
+function stringify(given: unknown, indentStep: string, outerBreak: string): string | undefined {
   const value = isObject(given) && typeof given.toJSON === 'function' ? given.toJSON() : given
   if (typeof value === 'bigint') return String(value)
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
 
   // Unlike `join`, adding texts does not copy them, which would happen once for each level.
-  const inner = outer + step
+  const innerBreak = outerBreak + indentStep
   let entries = ''
   if (Array.isArray(value)) {
     for (const item of value) {
-      entries += (entries && ',') + inner + (stringify(item, step, inner) ?? 'null')
+      entries += (entries && ',') + innerBreak + (stringify(item, indentStep, innerBreak) ?? 'null')
     }
-    return entries ? `[${entries}${outer}]` : '[]'
+    return entries ? `[${entries}${outerBreak}]` : '[]'
   }
 
-  const colon = step ? ': ' : ':'
+  const colon = indentStep ? ': ' : ':'
   for (const key of Object.keys(value)) {
-    const member = stringify(value[key], step, inner)
-    if (member) entries += (entries && ',') + inner + JSON.stringify(key) + colon + member
+    const member = stringify(value[key], indentStep, innerBreak)
+    if (member) entries += (entries && ',') + innerBreak + JSON.stringify(key) + colon + member
   }
-  return entries ? `{${entries}${outer}}` : '{}'
+  return entries ? `{${entries}${outerBreak}}` : '{}'
 }
 
 export function isObject(value: unknown): value is Json {

@@ -1,16 +1,19 @@
-// Builds objects with keys from outside. For a key such as "999", engines allocate an array of 8 to
-// 14 KB, unless the object has had a much higher one. Spreading and Object.fromEntries do so, too.
+// Builds objects with keys from outside. For a numeric key such as "999", JavaScript engines
+// allocate an array of 8 to 14 KB, also when spreading and in Object.fromEntries. Once an object
+// has had a very high key, they store its numeric keys sparsely instead, in a hash table.
 
 type Fields<T = unknown> = {[key: string]: T}
 
+/** The array for keys up to this one is small. */
 const MAX_DENSE_KEY = 16
 /** Engines allocate no array for such a key, unless they can fill much of it. */
 const MIN_SPARSE_KEY = 10_000
-const HIGH_KEY = 2 ** 30
+const SPARSE_MAKING_KEY = 2 ** 30
 
+/** A quick test: the first character is not above `9`. It is also true for some punctuation. */
 const mayBeNumber = (key: string) => key.charCodeAt(0) <= 0x39
 
-function needsHighKey(key: string | number): boolean {
+function wouldAllocateArray(key: string | number): boolean {
   if (typeof key === 'string' && !mayBeNumber(key)) return false
   return Number(key) > MAX_DENSE_KEY && Number(key) < MIN_SPARSE_KEY
 }
@@ -27,9 +30,11 @@ export function setKey(object: Fields, key: string | number, value: unknown): vo
     return
   }
 
-  if (needsHighKey(key) && !(HIGH_KEY in object)) {
-    object[HIGH_KEY] = undefined
-    delete object[HIGH_KEY]
+  // Setting and deleting the high key leaves the object sparse. If the data has that very key, the
+  // object is sparse already, and the key must stay.
+  if (wouldAllocateArray(key) && !(SPARSE_MAKING_KEY in object)) {
+    object[SPARSE_MAKING_KEY] = undefined
+    delete object[SPARSE_MAKING_KEY]
   }
   object[key] = value
 }
@@ -43,9 +48,9 @@ export function toObject<T>(entries: Iterable<readonly [string, T]>): Fields<T> 
 
 /** Like `{...object}`. */
 export function copyObject<T extends object>(object: T): T {
-  // Numbers come before all other keys.
-  for (const first in object) {
-    if (mayBeNumber(first)) return toObject(Object.entries(object)) as T
+  // Numeric keys are enumerated first, so only the first key is examined.
+  for (const firstKey in object) {
+    if (mayBeNumber(firstKey)) return toObject(Object.entries(object)) as T
     break
   }
   return {...object}

@@ -1,14 +1,19 @@
+/** What is shown in place of a secret. */
 export const MASK = '***'
 
+/** An nkey seed: S, a letter for the kind of key, and base32. */
 const SEED = /\bS[UAOCNX][A-Z2-7]{40,}\b/g
 
 export const maskSeeds = (text: string): string => text.replace(SEED, MASK)
 
-/** Patterns of secrets. They are bounded so that long texts are searched in linear time. */
+/** Patterns with their replacements. They are bounded so that a search takes linear time. */
 const SECRETS: [RegExp, string][] = [
+  // A PEM block or a block of a credentials file, also if its end is missing.
   [/-----BEGIN.*?(?:-----END[^-]*-+|$)/gs, MASK],
   [SEED, MASK],
+  // A JWT: `eyJ` is `{"` in base64.
   [/\beyJ[\w-]{8,200}\.[\w-]{8,}(?:\.[\w-]*)?/g, MASK],
+  // The content of a data: URL.
   [/(\bdata:[^\s,]{0,100},)[\w+/=%-]+/g, `$1${MASK}`],
 ]
 
@@ -16,14 +21,19 @@ const SECRETS: [RegExp, string][] = [
  * Parts of the names of flags, variables, headers and fields with secrets: `--pass`, `API_TOKEN`,
  * `Authorization`.
  */
-const NAMES = 'pass|pwd|token|secret|seed|jwt|api-?key|authorization|cookie'
-const SECRET_NAME = new RegExp(NAMES, 'i')
-const SECRET_FLAG = new RegExp(`(?:^|\\s)--?(?:[\\w-]{0,40}(?:${NAMES})|user\\b|nkey\\b)`, 'i')
-const SECRET_VALUE = new RegExp(`(?:${NAMES})[\\w-]{0,40}["']?\\s{0,9}[:=]`, 'i')
+const SECRET_NAME_PARTS = 'pass|pwd|token|secret|seed|jwt|api-?key|authorization|cookie'
+const SECRET_NAME = new RegExp(SECRET_NAME_PARTS, 'i')
+/** A flag anywhere in a command line: `--db-password`, `--user`. */
+const SECRET_FLAG = new RegExp(
+  `(?:^|\\s)--?(?:[\\w-]{0,40}(?:${SECRET_NAME_PARTS})|user\\b|nkey\\b)`,
+  'i',
+)
+/** A name before a value: `API_TOKEN=`, `"password":`. */
+const SECRET_VALUE = new RegExp(`(?:${SECRET_NAME_PARTS})[\\w-]{0,40}["']?\\s{0,9}[:=]`, 'i')
 
 /**
- * Whether the value of a flag is a secret, by the name of the flag. test/conventions/contract.test.ts checks
- * this for all flags.
+ * Whether the value of a flag is a secret, by the name of the flag.
+ * test/conventions/contract.test.ts checks this for all flags.
  */
 export const isSecretName = (flag: string): boolean => SECRET_NAME.test(flag)
 
@@ -37,36 +47,48 @@ export const hasSecret = (line: string): boolean =>
 /** Masks secrets by their form: nkey seeds, JWTs, credentials, and logins and queries in URLs. */
 export function maskSecrets(text: string): string {
   const masked = SECRETS.reduce((rest, [secret, shown]) => rest.replace(secret, shown), text)
-  return masked.includes('://') ? masked.replace(/[^\s,]+/g, maskUrl) : masked
+  return masked.includes('://') ? masked.replace(/[^\s,]+/g, maskUrlInWord) : masked
 }
 
 /**
  * Masks the login in a URL, except for the user name before a password, and the query of a
- * websocket URL.
+ * websocket URL. The word comes from any text, and is unchanged if it has no `://`.
  */
-function maskUrl(word: string): string {
-  const start = word.indexOf('://') + 3
-  if (start < 3) return word
+function maskUrlInWord(word: string): string {
+  const afterScheme = word.indexOf('://') + 3
+  if (afterScheme < 3) return word
 
-  const at = word.lastIndexOf('@')
-  const user = word.slice(start, at).match(/^[^:@/]*:/)?.[0] ?? ''
-  const withoutLogin = at > start ? word.slice(0, start) + user + MASK + word.slice(at) : word
-  const query = withoutLogin.indexOf('?', start)
-  if (query < 0 || !/wss?$/i.test(word.slice(0, start - 3))) return withoutLogin
+  const atSign = word.lastIndexOf('@')
+  const userAndColon = word.slice(afterScheme, atSign).match(/^[^:@/]*:/)?.[0] ?? ''
+  const withoutLogin =
+    atSign > afterScheme
+      ? word.slice(0, afterScheme) + userAndColon + MASK + word.slice(atSign)
+      : word
+  const queryStart = withoutLogin.indexOf('?', afterScheme)
+  if (queryStart < 0 || !/wss?$/i.test(word.slice(0, afterScheme - 3))) return withoutLogin
 
-  const end = withoutLogin.indexOf('"', query)
-  return withoutLogin.slice(0, query + 1) + MASK + (end < 0 ? '' : withoutLogin.slice(end))
+  // In a message or in JSON, the URL can be in quotes. The closing quote and the rest are kept.
+  const closingQuote = withoutLogin.indexOf('"', queryStart)
+  return (
+    withoutLogin.slice(0, queryStart + 1) +
+    MASK +
+    (closingQuote < 0 ? '' : withoutLogin.slice(closingQuote))
+  )
 }
 
 /**
- * Masks a list of servers or a proxy: `nats://user:***@host`, or `nats://***@host` for a token. An
- * invalid port is masked too, because it may be part of a password.
+ * Masks a list of servers or a proxy: `nats://user:***@host`, or `nats://***@host` for a token.
+ * Unlike `maskSecrets`, it needs no scheme. An invalid port is masked too, because it may be part
+ * of a password.
  */
 export function maskUrls(urls: string): string {
   const masked = urls.split(',').map((url) => {
     if (url.includes('@')) {
+      // Keeps the scheme ($1) and `user:` ($2), if any, and masks the rest up to the last `@`.
       return url.replace(/^(\s*(?:[a-z][a-z\d+.-]*:\/\/)?)([^:@/]*:)?.*@/is, `$1$2${MASK}@`)
     }
+    // Keeps the scheme and `host:` ($1), and masks what follows. The lookahead spares a valid port:
+    // digits up to a path, a query, a fragment or the end.
     return url.replace(
       /^((?:[a-z][a-z\d+.-]*:\/\/)?[^:@/[\]]+:)(?!\d*(?:[/?#]|\s*$))[^/?#:]+/i,
       `$1${MASK}`,
@@ -81,8 +103,10 @@ export function maskUrls(urls: string): string {
  */
 export function mayBeSecret(value: string): boolean {
   if (/[\r\n]/.test(value) || maskSecrets(value) !== value) return true
+  // It begins like a path, whose folders may have long, random names.
   if (/^(\/|\.{1,2}\/|~|file:|[a-z]:\\)/i.test(value)) return false
   const runs = value.replace(/\s/g, '').match(/[\w+=]{16,}/g) ?? []
+  // A run of base32 may be part of a seed. Other runs must be longer, and unlike a plain word.
   return runs.some(
     (run) => /^[A-Z2-7]+$/.test(run) || (run.length >= 20 && /\d|[a-z][A-Z]|[A-Z]{2}/.test(run)),
   )

@@ -1,42 +1,52 @@
 import {compareVersions, parseVersion} from './versions.ts'
 
 /**
- * What differs between versions of nats-server, with the first version that has it. A fix that
- * reached several series has a first version for each, in ascending order; later series have it
- * from their start. The first version of a configuration field is `since` in its table of fields.
+ * What differs between versions of nats-server, with the first version that has it. A series is
+ * all versions with the same first two numbers; '2.15' and '2.15.0' compare as equal, and differ
+ * only in messages. A fix that reached several series has a first version for each, in ascending
+ * order; later series have it from their start. The first version of a configuration field is
+ * `since` in its table of fields.
  */
 const BEHAVIOURS = {
   // Features
   authCallout: ['2.10.0'],
+  /** A request can say whether it creates or updates a consumer. */
   consumerActions: ['2.10.0'],
   firstSequence: ['2.10.0'],
   metadata: ['2.10.0'],
+  /** A consumer can have several filter subjects. */
   severalFilters: ['2.10.0'],
   batchedGet: ['2.11.0'],
   consumerPause: ['2.11.0'],
   messageTtl: ['2.11.0'],
+  /** A request to step down can name the next leader. */
   preferredLeader: ['2.11.0'],
   tracing: ['2.11.0'],
   atomicBatch: ['2.12.0'],
   counters: ['2.12.0'],
   persistMode: ['2.12.0'],
   schedules: ['2.12.0'],
+  /** A request for a backup can set its window size. */
   snapshotWindow: ['2.12.5'],
   consumerReset: ['2.14.0'],
   fastBatch: ['2.14.0'],
   repeatingSchedules: ['2.14.0'],
+  /** The header Nats-Schedule-Source. */
   scheduleSource: ['2.14.0'],
+  /** Restores backups in the archive format of 2.15. */
   newArchive: ['2.15'],
   /** Evacuating servers, cancelling moves and rescuing a cluster. */
   moveControl: ['2.15'],
   /** The system account has the API of other domains than that of the connected server. */
   systemDomains: ['2.15'],
 
-  // Updates
+  // Updates: what a server changes, or refuses to change, in an existing stream or consumer
   changesRepublish: ['2.10.0'],
   changesRetention: ['2.10.0'],
+  /** An added source can start at the time of the stream's last message, and skip older ones. */
   startsSourcesByTime: ['2.10.0'],
   enablesTtlLater: ['2.11.2'],
+  /** A mirror can become an ordinary stream. */
   promotesMirror: ['2.12.0'],
   changesMaxConsumers: ['2.12.5'],
   refusesConsumerStorageChange: ['2.14.4'],
@@ -47,14 +57,15 @@ const BEHAVIOURS = {
   // Checks of a configuration
   /** Allows any filter, a change of it and a backoff without a limit; checks updates, too. */
   revisedConsumerChecks: ['2.10.0'],
+  /** Subjects of a stream that overlap with the JetStream or system API need `no_ack`. */
   refusesApiSubjects: ['2.10.27'],
   refusesDuplicateSources: ['2.10.27'],
   refusesPushPriorityGroups: ['2.11.7'],
   /** Schedules with `discard: new`, or with counters. */
   refusesScheduleConflicts: ['2.12.10', '2.14.2'],
 
-  // Limits of an account
-  /** The limit of a tier is for one replica. Without tiers, see `countsOwnReplicas`. */
+  // Limits of an account. A `may…` entry is the first version for which the old rule is uncertain.
+  /** The limit of a tier is for one replica. Earlier versions count each replica against it. */
   limitsPerReplica: ['2.10.0'],
   /**
    * In the limit of an account, each stream may count with its own replicas. Earlier versions count
@@ -66,8 +77,9 @@ const BEHAVIOURS = {
    * known for 2.11 to 2.14.
    */
   mayIgnoreUnsetConsumerLimits: ['2.11.0'],
-  /** Without tiers, each replica of the requested stream counts, as before `limitsPerReplica`. */
+  /** In an account without tiers, each replica of the requested stream counts against the limit. */
   countsOwnReplicas: ['2.12.9', '2.14.1'],
+  /** The size of a backup must fit into the limits before it is restored. */
   checksRestoreSize: ['2.10.0'],
   /** A restore needs no room for its files in addition to the size limit of the stream. */
   reservesRestoreOnce: ['2.15.0'],
@@ -77,26 +89,33 @@ const BEHAVIOURS = {
   keepsWithDiscardNew: ['2.10.27'],
   /** Other consumers that come and go do not make an interest stream delete dead messages. */
   keepsDeadMessages: ['2.10.27'],
-  /** An interest stream with several replicas deletes them in every version. */
+  /** A work queue with replicas keeps dead messages. Such an interest stream never does. */
   replicatedQueueKeepsDeadMessages: ['2.12.5'],
   /** Raises the TTL of a message to the marker TTL, unless a subject has only one message. */
   raisesTtlToMarker: ['2.11.2'],
+  /** A stream with only sources can have a duplicate window of 0. */
   sourcesWithoutDuplicateWindow: ['2.14.0'],
+  /** Purges a memory stream correctly, also if it keeps messages, or up to a deleted sequence. */
   purgesMemoryWithGaps: ['2.15.0'],
   /** A source copies an origin from its start if that was created again, or restored. */
   detectsRecreatedSource: ['2.15'],
-  /** A fault: a new replica of an interest stream can lack unread messages. */
+
+  // Faults in moving an interest stream
+  /** A new replica can lack unread messages. */
   losesInterestInMoves: ['2.15.0'],
-  /** It nearly always does, because it starts without the consumers. */
+  /** A new replica starts without the consumers, so it nearly always lacks unread messages. */
   movesConsumersLate: ['2.15.1'],
-  /** The first version that was not tried. */
+  /** The first version in which these faults were not measured. */
   mayHaveFixedMoves: ['2.15.5'],
 
   // Reading
+  /** The pending count is right for a consumer that starts in the middle of a stream. */
   countsPendingFromMiddle: ['2.10.0'],
   /** Earlier versions omit messages for some combinations of several filters. */
   matchesSeveralFilters: ['2.11.17', '2.12.15', '2.14.0'],
+  /** A follower of a consumer reports its current position, not one that it had earlier. */
   followersReportPosition: ['2.10.0'],
+  /** Redelivers the right messages to a pull request with a limit in bytes. */
   redeliversWithByteLimit: ['2.10.0'],
   /** Finds a time in a stream without gaps, and does not crash in one with gaps. */
   searchesByTime: ['2.10.0'],
@@ -104,11 +123,13 @@ const BEHAVIOURS = {
   pendingExcludesOwn: ['2.12.0'],
   /** The ack floor of a new consumer is just before its start. Not known for 2.11 to 2.14. */
   reportsStartAsFloor: ['2.15'],
+  /** Finds a time also in a stream with deleted messages. */
   searchesByTimeWithGaps: ['2.15.0'],
 } as const satisfies {[name: string]: readonly [string, ...string[]]}
 
 export type Behaviour = keyof typeof BEHAVIOURS
 
+/** The oldest version that this program supports. */
 export const OLDEST_VERSION = '2.9.0'
 /** The newest series whose fields are all known here. */
 export const NEWEST_SERIES = '2.15'
@@ -131,13 +152,14 @@ export const getSeries = (version: string): string => parseVersion(version).slic
 
 const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0
 
+/** Whether a server of this version has a behaviour. */
 export function serverHas(version: string, behaviour: Behaviour): boolean {
-  const firsts: readonly string[] = BEHAVIOURS[behaviour]
-  const own = firsts.find((first) => getSeries(first) === getSeries(version))
-  return isAtLeast(version, own ?? firsts.at(-1)!)
+  const firstVersions: readonly string[] = BEHAVIOURS[behaviour]
+  const firstOfSeries = firstVersions.find((first) => getSeries(first) === getSeries(version))
+  return isAtLeast(version, firstOfSeries ?? firstVersions.at(-1)!)
 }
 
-/** The version from which all servers have a behaviour. */
+/** The version from which all servers have a behaviour: that of the newest series in its entry. */
 export const firstVersion = (behaviour: Behaviour): string => BEHAVIOURS[behaviour].at(-1)!
 
 /** A feature that older servers lack: its flag or name, and the version that introduced it. */
@@ -151,6 +173,7 @@ export const toRequirement = (what: string, behaviour: Behaviour): Requirement =
 export const meetsRequirement = (server: string, {version}: Requirement): boolean =>
   isAtLeast(server, version)
 
+/** Whether a server of this version has a configuration field. */
 export const knowsField = (server: string, {since}: {since?: string}): boolean =>
   since === undefined || isAtLeast(server, since)
 

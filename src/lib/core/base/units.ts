@@ -30,7 +30,7 @@ const isUnit = (text: string): text is keyof typeof NANOSECONDS => Object.hasOwn
 
 const UNITS = Object.keys(NANOSECONDS).join('|')
 const DURATION = new RegExp(`^([+-]?)((?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:${UNITS}))+$`)
-const PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNITS})`, 'g')
+const DURATION_PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNITS})`, 'g')
 
 /**
  * Parses `1h30m`, `500ms`, `1.5s` or `2d` exactly, in nanoseconds. As in Go, only 0 needs no unit.
@@ -39,27 +39,28 @@ export function parseNanoseconds(text: string): Integer | undefined {
   if (text === '0') return 0
   if (!DURATION.test(text)) return undefined
   let total = 0n
-  for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(PART)) {
+  for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(DURATION_PART)) {
     if (!isUnit(unit)) return undefined
     total += (BigInt(whole + fraction) * NANOSECONDS[unit]) / 10n ** BigInt(fraction.length)
   }
   return toInteger(text.startsWith('-') ? -total : total)
 }
 
-const WRITTEN = ['d', 'h', 'm', 's', 'ms', 'us', 'ns'] as const
+/** The units that durations are written with. They must be in descending order. */
+const FORMAT_UNITS = ['d', 'h', 'm', 's', 'ms', 'us', 'ns'] as const
 
-/** The units that programs in Go accept. */
-export const GO_UNITS = WRITTEN.slice(1)
+/** FORMAT_UNITS without days, which programs in Go do not accept. */
+export const GO_UNITS = FORMAT_UNITS.slice(1)
 
 /** Formats nanoseconds without loss: `1d12h`, `1m30s`, `1s500ms`, `0s`. */
 export function formatNanoseconds(
   nanoseconds: Integer,
-  units: readonly (typeof WRITTEN)[number][] = WRITTEN,
+  units: readonly (typeof FORMAT_UNITS)[number][] = FORMAT_UNITS,
 ): string {
-  let left = BigInt(nanoseconds)
+  let remaining = BigInt(nanoseconds)
   const parts = units.map((unit) => {
-    const amount = left / NANOSECONDS[unit]
-    left -= amount * NANOSECONDS[unit]
+    const amount = remaining / NANOSECONDS[unit]
+    remaining -= amount * NANOSECONDS[unit]
     return amount === 0n ? '' : `${amount}${unit}`
   })
   return parts.join('') || '0s'
@@ -71,19 +72,19 @@ export function parseDuration(text: string): number | undefined {
   return nanoseconds === undefined ? undefined : Number(nanoseconds) / NS_PER_MS
 }
 
-const COUNT_POWER: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 12}
+const POWER_OF_TEN_BY_SUFFIX: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 12}
 /** Larger numbers are mistakes, and slow to print. */
 const MAX_POWER = 30
 
-const joinDigits = (text: string): string => text.replace(/(?<=\d)_(?=\d)/g, '')
+const removeUnderscores = (text: string): string => text.replace(/(?<=\d)_(?=\d)/g, '')
 
 /** Parses `1000`, `1_000`, `1e3`, `1e+03`, `10k` or `1.5M` exactly, if it is a whole number. */
 export function parseCount(text: string): Integer | undefined {
-  const match = /^(\d+)(?:\.(\d+))?(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(joinDigits(text))
+  const match = /^(\d+)(?:\.(\d+))?(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(removeUnderscores(text))
   if (!match) return undefined
 
   const [, whole = '', fraction = '', exponent = '0', suffix = ''] = match
-  const suffixPower = COUNT_POWER[suffix.toLowerCase()]
+  const suffixPower = POWER_OF_TEN_BY_SUFFIX[suffix.toLowerCase()]
   if (suffixPower === undefined) return undefined
 
   const power = Number(exponent) + suffixPower
@@ -97,13 +98,13 @@ export function parseCount(text: string): Integer | undefined {
 /** Like parseCount, but accepts fractions: `0.5`, `1.2345k`. */
 export function parseDecimal(text: string): number | undefined {
   const [, digits, exponent = '0', suffix = ''] =
-    /^(\d+(?:\.\d+)?)(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(joinDigits(text)) ?? []
-  const suffixPower = COUNT_POWER[suffix.toLowerCase()]
+    /^(\d+(?:\.\d+)?)(?:e\+?(\d{1,2}))?([kmgbt]?)$/i.exec(removeUnderscores(text)) ?? []
+  const suffixPower = POWER_OF_TEN_BY_SUFFIX[suffix.toLowerCase()]
   if (digits === undefined || suffixPower === undefined) return undefined
   return Number(`${digits}e${Number(exponent) + suffixPower}`)
 }
 
-const BYTE_POWER: Record<string, number> = {'': 0, k: 1, m: 2, g: 3, t: 4, p: 5}
+const POWER_OF_1024_BY_SUFFIX: Record<string, number> = {'': 0, k: 1, m: 2, g: 3, t: 4, p: 5}
 
 /**
  * Parses `512`, `10k`, `1Gi`, `1MB` or `1.5GiB` in bytes, rounded. All suffixes are powers of 1024,
@@ -113,7 +114,7 @@ export function parseBytes(text: string): Integer | undefined {
   const match = /^(-?)(\d+)(?:\.(\d+))?\s*(?:([kmgtp])i?b?|b)?$/i.exec(text)
   if (!match) return undefined
   const [, sign, whole = '', fraction = '', suffix = ''] = match
-  const power = BYTE_POWER[suffix.toLowerCase()]
+  const power = POWER_OF_1024_BY_SUFFIX[suffix.toLowerCase()]
   if (power === undefined) return undefined
 
   const divisor = 10n ** BigInt(fraction.length)
@@ -124,7 +125,7 @@ export function parseBytes(text: string): Integer | undefined {
 
 const TIME =
   /^(\d{4})[-:](\d\d)[-:](\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:?\d\d)?)?$/i
-/** With more digits, it is in milliseconds. */
+/** More than ten digits are refused, because such a number is probably in milliseconds. */
 const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
 
 /**
@@ -134,6 +135,7 @@ const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
  * `@1797709129` is a Unix time in seconds, as for `date`.
  *
  * @returns undefined for other text and invalid dates
+ * @throws for a time without a zone, whatever the check from `setLocalTimeCheck` throws
  */
 export function toRfc3339(text: string): string | undefined {
   const unix = UNIX_TIME.exec(text)
@@ -155,13 +157,16 @@ export function toRfc3339(text: string): string | undefined {
 
 let checkLocalTime: ((text: string, time: Date) => void) | undefined
 
-/** Sets the check for each time without a zone that `toRfc3339` reads. It may throw. */
-export function useZoneCheck(check: typeof checkLocalTime): void {
+/**
+ * Sets a check that `toRfc3339` calls for each time without a zone. Each command sets its own,
+ * which warns or throws if the runtime and the system disagree about the time zone.
+ */
+export function setLocalTimeCheck(check: typeof checkLocalTime): void {
   checkLocalTime = check
 }
 
-const formatUtc = (seconds: Date, fraction: string | undefined): string =>
-  seconds.toISOString().replace('.000Z', fraction ? `.${fraction}Z` : 'Z')
+const formatUtc = (wholeSeconds: Date, fraction: string | undefined): string =>
+  wholeSeconds.toISOString().replace('.000Z', fraction ? `.${fraction}Z` : 'Z')
 
 /** Like toRfc3339, to the millisecond. */
 export function parseTime(text: string): Date | undefined {
@@ -171,6 +176,7 @@ export function parseTime(text: string): Date | undefined {
 
 /** Formats nanoseconds since the epoch as RFC 3339. */
 export function nanoTime(time: bigint): string {
+  // Before 1970, `%` is negative, but the fraction must count forwards from a whole second.
   const fraction = ((time % SECOND) + SECOND) % SECOND
   const seconds = new Date(Number((time - fraction) / SECOND) * 1000)
     .toISOString()
@@ -192,7 +198,7 @@ export function parseNanoTime(text: string): bigint | undefined {
 let lastTime = Number.NaN
 let lastText = ''
 
-/** Formats milliseconds since the epoch. Cached, because many messages have the same time. */
+/** Formats milliseconds since the epoch as RFC 3339. Cached: many messages have the same time. */
 export function isoTime(time: number): string {
   if (time !== lastTime) {
     lastTime = time

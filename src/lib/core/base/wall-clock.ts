@@ -12,6 +12,8 @@ export function readWallClock(): number {
   const {performance: clock} = globalThis
   const steady = clock.timeOrigin + clock.now()
   const calendar = Date.now()
+  // The steady clock gives the fraction, but the result must stay within the millisecond of
+  // `Date.now()`. A correction is kept in `clockShift`, so the next call continues from this time.
   const time = Math.min(Math.max(steady + clockShift, calendar), calendar + MAX_FRACTION_MS)
   clockShift = time - steady
   return time

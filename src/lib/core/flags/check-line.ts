@@ -1,5 +1,5 @@
 import {followsGoClient, type GoCompatibility} from '#core/base/compat.ts'
-import {useZoneCheck} from '#core/base/units.ts'
+import {setLocalTimeCheck} from '#core/base/units.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {ParsedLine} from './parse-words.ts'
 import type {RedundantFlags} from './redundant.ts'
@@ -50,8 +50,8 @@ export async function checkLocalTimes(
   isDeleting: boolean,
   reporter: Reporter,
 ): Promise<void> {
-  useZoneCheck(undefined)
+  setLocalTimeCheck(undefined)
   if (!isDeleting && !words.some((word) => /\d{4}[-:]\d\d/.test(word))) return
   const {createZoneCheck} = await import('#core/os/time-zone.ts')
-  useZoneCheck(createZoneCheck(isDeleting, reporter))
+  setLocalTimeCheck(createZoneCheck(isDeleting, reporter))
 }
