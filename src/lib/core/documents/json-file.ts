@@ -13,63 +13,70 @@ export function parseJsonDocument(
   hint?: string,
   exitCode?: number,
 ): unknown {
-  const fail = (problem: string) => new CliError(`${name} ${problem}`, {hint, exitCode})
-  if (text.trim() === '') throw fail('is empty')
+  const createError = (problem: string) => new CliError(`${name} ${problem}`, {hint, exitCode})
+  if (text.trim() === '') throw createError('is empty')
   // JSON.parse takes seconds for millions of levels.
-  if (isTooDeep(text)) throw fail(`is not JSON: ${jsonProblem(text)}`)
+  if (isTooDeep(text)) throw createError(`is not JSON: ${jsonProblem(text)}`)
 
   try {
     return parseJson(text)
   } catch {
-    throw fail(`is not JSON: ${jsonProblem(text)}`)
+    throw createError(`is not JSON: ${jsonProblem(text)}`)
   }
 }
 
 const SPACE = /[\t\n\r ]*/y
-const CHARACTERS = /[^"\\\u0000-\u001f]{1,65536}|\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y
+/** Inside a string: a limited run of plain characters, or one escape. */
+const STRING_PART = /[^"\\\u0000-\u001f]{1,65536}|\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y
 const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[Ee][+-]?\d+)?|true|false|null/y
 
 /**
  * Finds the position where a text stops being JSON (RFC 8259), and whether a complete value
- * precedes it.
+ * precedes it. Each `consume…` function advances `at` over what it accepts, and returns false if
+ * that is missing or incomplete. Nothing is undone, so `at` ends at the error.
  */
-function locate(text: string): {at: number; isComplete: boolean} {
+function findEndOfValidJson(text: string): {at: number; isComplete: boolean} {
   let at = 0
-  const take = (pattern: RegExp) => {
+  const consumeMatch = (pattern: RegExp) => {
     pattern.lastIndex = at
     const length = pattern.exec(text)?.[0].length
     at += length ?? 0
     return length !== undefined
   }
 
-  const sign = (wanted: string) => {
-    take(SPACE)
+  /** Skips white space also if the sign does not follow. */
+  const consumeSign = (wanted: string) => {
+    consumeMatch(SPACE)
     const isFound = text[at] === wanted
     if (isFound) at++
     return isFound
   }
 
-  const string = () => {
-    if (!sign('"')) return false
-    while (take(CHARACTERS));
-    return text[at] === '"' && sign('"')
+  const consumeString = () => {
+    if (!consumeSign('"')) return false
+    while (consumeMatch(STRING_PART));
+    return text[at] === '"' && consumeSign('"')
   }
 
-  const series = (end: string, item: () => boolean) => {
-    if (sign(end)) return true
-    do if (!item()) return false
-    while (sign(','))
-    return sign(end)
+  /** The items of an array or object after its opening sign, with their commas. */
+  const consumeItems = (closingSign: string, consumeItem: () => boolean) => {
+    if (consumeSign(closingSign)) return true
+    do if (!consumeItem()) return false
+    while (consumeSign(','))
+    return consumeSign(closingSign)
   }
 
-  const value = (): boolean => {
-    if (sign('{')) return series('}', () => string() && sign(':') && value())
-    if (sign('[')) return series(']', value)
-    return text[at] === '"' ? string() : take(SCALAR)
+  const consumeValue = (): boolean => {
+    if (consumeSign('{')) {
+      return consumeItems('}', () => consumeString() && consumeSign(':') && consumeValue())
+    }
+    if (consumeSign('[')) return consumeItems(']', consumeValue)
+    // The attempts above have skipped the white space before the value.
+    return text[at] === '"' ? consumeString() : consumeMatch(SCALAR)
   }
 
-  const isComplete = value()
-  if (isComplete) take(SPACE)
+  const isComplete = consumeValue()
+  if (isComplete) consumeMatch(SPACE)
   return {at, isComplete}
 }
 
@@ -80,18 +87,18 @@ function locate(text: string): {at: number; isComplete: boolean} {
 export function jsonProblem(text: string): string {
   if (isTooDeep(text)) return `it is nested more than ${MAX_DEPTH} levels deep`
 
-  const {at, isComplete} = locate(text)
+  const {at, isComplete} = findEndOfValidJson(text)
   // Splitting would take gigabytes for a body of line breaks.
   let line = 1
-  let start = 0
+  let lineStart = 0
 
   for (let i = 0; i < at; i++) {
     if (text[i] !== '\n') continue
     line++
-    start = i + 1
+    lineStart = i + 1
   }
 
-  return `line ${line}, column ${at - start + 1}: ${describeJsonError(text, at, isComplete)}`
+  return `line ${line}, column ${at - lineStart + 1}: ${describeJsonError(text, at, isComplete)}`
 }
 
 /**
@@ -111,11 +118,11 @@ export function describeJsonError(text: string, at = 0, isComplete = false): str
   }
   if (found === "'") return 'use double quotes'
   if (isComplete && /[{[]/.test(found)) return 'there is more than one JSON document'
-  return `unexpected ${visible(found)}`
+  return `unexpected ${showCharacter(found)}`
 }
 
 /** A character in quotes, or its code point if it is not printable. */
-const visible = (character: string) =>
+const showCharacter = (character: string) =>
   /^[\x21-\x7e]/.test(character)
     ? JSON.stringify(character)
     : `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`
@@ -137,7 +144,9 @@ export function isTooDeep(json: string): boolean {
   let depth = 0
   for (let i = 0; i < json.length; i++) {
     const code = json.charCodeAt(i)
+    // The brackets differ from the braces only in the bit 0x20, so one comparison finds either.
     if (code === QUOTE) {
+      // Skips the string, whose brackets do not count.
       while (++i < json.length && json.charCodeAt(i) !== QUOTE) {
         if (json.charCodeAt(i) === BACKSLASH) i++
       }
@@ -145,6 +154,7 @@ export function isTooDeep(json: string): boolean {
       // { or [
       if (++depth > MAX_DEPTH) return true
     } else if ((code | 0x20) === 0x7d) {
+      // } or ]
       depth--
     }
   }

@@ -1,3 +1,6 @@
+// Reads the YAML files that users write, in three layers: `parseYaml` makes the library safe for
+// any text, `YamlDocument` checks the structure and collects faults, and the functions at the end
+// read a field like a flag. A fault is an error in the file; `at` is always an offset in its text.
 import {
   Composer,
   Document,
@@ -20,6 +23,7 @@ import {joinWithAnd, quote} from '#core/base/text.ts'
 import {MAX_DEPTH} from './json-file.ts'
 import {replaceAliases} from './yaml-aliases.ts'
 
+/** Ends the parser at the offset where the nesting has become too deep. */
 class TooDeep extends Error {
   readonly at: number
 
@@ -47,7 +51,7 @@ export function parseYaml(text: string, options: Options): Document.Parsed {
   const [document, second] = parseYamlDocuments(text, options)
   if (second) {
     document!.errors.push(
-      problem(second.range[0], 'there is more than one YAML document', 'MULTIPLE_DOCS'),
+      createParseError(second.range[0], 'there is more than one YAML document', 'MULTIPLE_DOCS'),
     )
   }
   return document!
@@ -62,25 +66,27 @@ export function parseYaml(text: string, options: Options): Document.Parsed {
  */
 function parseYamlDocuments(written: string, options: Options): Document.Parsed[] {
   // The library does not support a single CR as the end of a line, nor joined files with byte order
-  // marks or JSON.
+  // marks or JSON. So each further JSON object gets a separator that makes it a YAML document.
   const text = written
     .replace(/\r(?!\n)/g, '\n')
     .replace(/^\uFEFF/gm, '')
-    .replace(BETWEEN_OBJECTS, `}$1${SEPARATOR}{`)
-  const fence = text.search(/\S/)
-  if (text.startsWith('```', fence)) {
-    return [failed(fence, 'remove the lines with ``` around the YAML')]
+    .replace(BETWEEN_OBJECTS, `}$1${INSERTED_SEPARATOR}{`)
+  const firstCharacter = text.search(/\S/)
+  if (text.startsWith('```', firstCharacter)) {
+    return [createFailedDocument(firstCharacter, 'remove the lines with ``` around the YAML')]
   }
 
   // Columns in errors do not count the inserted separator.
   const addLine = (start: number) =>
     options.lineCounter?.addNewLine(
-      text.startsWith(SEPARATOR, start) ? start + SEPARATOR.length : start,
+      text.startsWith(INSERTED_SEPARATOR, start) ? start + INSERTED_SEPARATOR.length : start,
     )
   const parser = new LimitedParser(addLine)
 
   try {
+    // `replaceAliases` reports repeated keys, much faster than the library.
     const composer = new Composer({...options, uniqueKeys: false})
+    // With `true`, even an empty text gives a document.
     const documents = [
       ...composer.compose(parser.parse(text), true, text.length),
     ] as Document.Parsed[]
@@ -90,17 +96,19 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
         if (NEEDS_QUOTES.includes(error.code)) error.message += '; put it in quotes'
       }
 
-      replaceAliases(document, (at, message) => document.errors.push(problem(at, message)))
-      const space = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
-      if (space >= 0) {
-        document.errors.unshift(problem(space, 'replace this no-break space with an ordinary one'))
+      replaceAliases(document, (at, message) => document.errors.push(createParseError(at, message)))
+      const noBreakSpace = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
+      if (noBreakSpace >= 0) {
+        document.errors.unshift(
+          createParseError(noBreakSpace, 'replace this no-break space with an ordinary one'),
+        )
       }
     }
 
     return documents
   } catch (error) {
     if (!(error instanceof TooDeep)) throw error
-    return [failed(error.at, `it is nested more than ${MAX_DEPTH} levels deep`)]
+    return [createFailedDocument(error.at, `it is nested more than ${MAX_DEPTH} levels deep`)]
   }
 }
 
@@ -109,8 +117,8 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
  * several commands. Within a document, they are separated by a comma.
  */
 const BETWEEN_OBJECTS = /\}(\s*\n)\{/g
-/** Starts a document. People write a space or a line end instead of the tab. */
-const SEPARATOR = '---\t'
+/** Starts a document. The tab tells it from a `---` of the user, which rarely has one. */
+const INSERTED_SEPARATOR = '---\t'
 
 /** A no-break space in text copied from a web page: after a key, or as indentation. */
 const NO_BREAK_SPACE = /\u00a0(?<=^[ -]*([\w-]+:)?\u00a0)/m
@@ -118,12 +126,12 @@ const NO_BREAK_SPACE = /\u00a0(?<=^[ -]*([\w-]+:)?\u00a0)/m
 /** Errors in a text that begins with a special character, such as * or >. */
 const NEEDS_QUOTES: ErrorCode[] = ['BAD_ALIAS', 'BAD_SCALAR_START']
 
-const problem = (at: number, message: string, code: ErrorCode = 'IMPOSSIBLE') =>
+const createParseError = (at: number, message: string, code: ErrorCode = 'IMPOSSIBLE') =>
   new YAMLParseError([at, at + 1], code, message)
 
-function failed(at: number, message: string): Document.Parsed {
+function createFailedDocument(at: number, message: string): Document.Parsed {
   const document = new Document() as Document.Parsed
-  document.errors.push(problem(at, message))
+  document.errors.push(createParseError(at, message))
   return document
 }
 
@@ -143,11 +151,12 @@ const MAX_SHOWN = 10
 export class YamlDocument {
   private readonly lines = new LineCounter()
   private readonly documents: Document.Parsed[]
-  private readonly faults = new Map<string, number>()
-  private readonly written: string
+  /** The keys are the texts of the faults, with their file, line and column. */
+  private readonly offsetsByFault = new Map<string, number>()
+  private readonly source: string
   private readonly file: string
   private readonly hint: string
-  private json?: boolean
+  private isJsonCache?: boolean
 
   /**
    * @param file the name in errors
@@ -160,7 +169,7 @@ export class YamlDocument {
     hint: string,
     parse: (text: string, options: Options) => Parsed = parseYaml,
   ) {
-    this.written = text
+    this.source = text
     this.file = file
     this.hint = hint
     this.documents = [
@@ -168,7 +177,9 @@ export class YamlDocument {
     ].flat()
 
     for (const {errors} of this.documents) {
-      for (const {pos, message} of errors) this.fault(pos[0], `not YAML: ${withoutQuotes(message)}`)
+      for (const {pos, message} of errors) {
+        this.fault(pos[0], `not YAML: ${withoutExcerpts(message)}`)
+      }
     }
 
     this.throwFaults()
@@ -189,8 +200,8 @@ export class YamlDocument {
 
   /** Whether the text consists of JSON, and so was probably written by a program. */
   get isJson(): boolean {
-    this.json ??= isJson(this.written)
-    return this.json
+    this.isJsonCache ??= isJson(this.source)
+    return this.isJsonCache
   }
 
   /** The file, line and column of an offset. */
@@ -199,17 +210,17 @@ export class YamlDocument {
     return `${this.file}:${Math.max(line, 1)}:${Math.max(col, 1)}`
   }
 
-  /** Adds an error at an offset. Repeated errors, as in the stages of a sweep, are added once. */
-  fault(at: number, problem: string): void {
-    this.faults.set(`${this.place(at)}: ${problem}`, at)
+  /** Adds a fault at an offset. If a value is read several times, the same fault is kept once. */
+  fault(at: number, message: string): void {
+    this.offsetsByFault.set(`${this.place(at)}: ${message}`, at)
   }
 
-  /** All errors in order, each with file, line and column. */
+  /** All faults in the order of the file, each with file, line and column. */
   get problems(): string[] {
-    return [...this.faults].toSorted(([, a], [, b]) => a - b).map(([text]) => text)
+    return [...this.offsetsByFault].toSorted(([, a], [, b]) => a - b).map(([text]) => text)
   }
 
-  /** @throws UsageError with the first errors */
+  /** @throws UsageError with the first faults, if there are any */
   throwFaults(): void {
     const sorted = this.problems
     if (sorted.length === 0) return
@@ -261,7 +272,7 @@ export class YamlDocument {
   /**
    * Returns the items of a list. If the value is not a list, adds an error and returns none.
    *
-   * @param example a valid list; without one, the list may be empty
+   * @param example a valid list, for the error. If it is given, an empty list is an error too.
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
     if (!isSeq<Node | null>(node)) {
@@ -334,20 +345,20 @@ export class YamlDocument {
    * Adds an error for each unknown key, with the closest known one.
    *
    * @param what the owner of the keys: `a stage`
-   * @param others describes the known keys, if there are not too many
+   * @param knownText lists the known keys if none is similar; pass '' if there are too many
    * @param findMeant finds a known key with the same meaning
    */
   checkKeys(
     entries: Map<string, YamlEntry>,
     known: readonly string[],
     what: string,
-    others = joinWithAnd(known),
+    knownText = joinWithAnd(known),
     findMeant?: (key: string) => string | undefined,
   ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
       const near = findMeant?.(key) ?? findSimilarWord(key, [...known])
-      const advice = near ? `did you mean ${near}?` : others && `it has ${others}`
+      const advice = near ? `did you mean ${near}?` : knownText && `it has ${knownText}`
       this.fault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
     }
   }
@@ -368,10 +379,14 @@ export class YamlDocument {
   }
 }
 
-/** Removes quotations of the file from an error of the library, because they may be secrets. */
-const withoutQuotes = (message: string) =>
+/**
+ * Removes excerpts of the file from an error of the library, because they may be secrets. They
+ * follow a colon, or are the name of a tag.
+ */
+const withoutExcerpts = (message: string) =>
   message.split(': ', 1)[0]!.replace(/^The .* tag/s, 'the tag')
 
+/** Several objects in a row also count as JSON. */
 function isJson(text: string): boolean {
   try {
     parsePlainJson(`[${text.replace(BETWEEN_OBJECTS, '},$1{')}]`)
@@ -407,14 +422,14 @@ export async function flagValue(
   if (flag.multiple) {
     const items = document.isList(field) ? document.items(field, key, '[a, b]') : [field]
     const values = await Promise.all(
-      items.map((item) => oneValue(document, {...field, ...item}, flag)),
+      items.map((item) => readOneValue(document, {...field, ...item}, flag)),
     )
     return values.length > 0 && values.every((value) => value !== undefined) ? values : undefined
   }
-  return oneValue(document, field, flag)
+  return readOneValue(document, field, flag)
 }
 
-async function oneValue(
+async function readOneValue(
   document: YamlDocument,
   field: YamlEntry,
   flag: YamlFlag,
@@ -441,24 +456,24 @@ async function oneValue(
     return await flag.parse(text, {}, {...flag, name: key})
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    document.fault(at, inFields(error))
+    document.fault(at, describeForFields(error))
     return undefined
   }
 }
 
-/** Converts an error about flags to one about fields, which have no dashes. */
-const inFields = ({detail, hint}: UsageError) =>
+/** The message and hint of an error about flags, for the fields of a file, which have no dashes. */
+const describeForFields = ({detail, hint}: UsageError) =>
   [detail, hint]
     .filter(Boolean)
     .join('; ')
     .replaceAll(/(^|[\s(])--(?=[a-z])/g, '$1')
 
 /**
- * Returns the result of `make`. If the fields contradict each other, adds an error and returns
- * undefined.
+ * Returns the result of `make`. If that throws a UsageError, as for fields that contradict each
+ * other, adds a fault at the field that the error begins with, and returns undefined.
  *
  * @param fields by flag name
- * @param at the offset of the mapping
+ * @param at the offset of the mapping, for an error that begins with no field
  */
 export function validFields<T>(
   document: YamlDocument,
@@ -470,8 +485,10 @@ export function validFields<T>(
     return make()
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    const named = [...fields].find(([name]) => new RegExp(`^(--)?${name}\\b`).test(error.detail))
-    document.fault(named?.[1].at ?? at, inFields(error))
+    const blamedField = [...fields].find(([name]) =>
+      new RegExp(`^(--)?${name}\\b`).test(error.detail),
+    )
+    document.fault(blamedField?.[1].at ?? at, describeForFields(error))
     return undefined
   }
 }
