@@ -1,5 +1,5 @@
-// Hidden aliases: the names that users guess from fields and similar commands. Unlike declared
-// names, they can be the value of another flag: `--password -y7x`.
+// Hidden aliases: the names that users guess from fields and similar commands. Help does not show
+// them. The parser marks them, so that in `--password -y7x` the alias -y stays part of the value.
 import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
 import type {DeclaredFlags} from './facts.ts'
 
@@ -9,6 +9,7 @@ const OTHER_NAMES = {since: 'from', from: 'since', count: 'limit', limit: 'count
 /** Like `flagTable`, with the hidden aliases. A name that the command declares is never one. */
 export function flagTableWithAliases(flags: DeclaredFlags): FlagTable {
   const table = flagTable(flags)
+  /** Does nothing if `declared` is not in the table. It can be an alias that was added before. */
   const add = (alias: string, declared: string) => {
     const form = table.get(declared)
     if (form && !table.has(alias)) table.set(alias, {...form, isHiddenAlias: true})
@@ -18,6 +19,7 @@ export function flagTableWithAliases(flags: DeclaredFlags): FlagTable {
     if (flags[name]?.type === 'option' && !flags[name].hidden) add(`--${other}`, `--${name}`)
   }
 
+  // In this order: -y copies --yes, which the first line may have added.
   if (flags.force?.onlySkipsQuestion) add('--yes', '--force')
   if (flags.yes || flags.force?.onlySkipsQuestion) add('-y', '--yes')
 
@@ -25,7 +27,7 @@ export function flagTableWithAliases(flags: DeclaredFlags): FlagTable {
     const {hiddenAliases, allowNo} = flags[name]!
     if (!hiddenAliases) continue
     for (const alias of hiddenAliases) {
-      // The field no_ack is the opposite of --ack.
+      // The aliases include names of configuration fields, and `no_ack` is the opposite of --ack.
       const isOpposite = alias === `no_${name}`
       add(`--${alias}`, isOpposite ? `--no-${name}` : `--${name}`)
       if (allowNo && !isOpposite) add(`--no-${alias}`, `--no-${name}`)

@@ -15,48 +15,62 @@ import {type Notice, toWarning} from '#core/output/reporter.ts'
 import type {Syntax} from './syntax.ts'
 import type {Token} from './tokens.ts'
 
-/** A `pattern` is a subject that is expected to have wildcards. A key is a `subject`. */
+/**
+ * What a word is used for, which decides which alterations are looked for:
+ * - `pattern`: a subject that is expected to have wildcards
+ * - `subject`: any other subject, or the key of a bucket
+ * - `setting`: a name, a number or a choice, which never begins with a quote
+ * - `surplus`: an argument that the command does not take
+ * - `text`: anything else, such as a body
+ */
 type Role = 'pattern' | 'subject' | 'setting' | 'surplus' | 'text'
 type Word = {text: string; role: Role; isArgument: boolean}
 
+/** A word that the user has probably typed differently. */
 type Alteration = {
   word: string
   /** Makes sense without the word, which may be a secret. */
   advice: string
+  /** What to type instead. */
   meant?: string
-  /** The subject is invalid, so the advice is for the error that follows. */
-  isInvalid?: boolean
+  /** The subject ends in a dot and is invalid, so the advice is for the error that follows. */
+  isLostWildcard?: boolean
 }
 
-/** The placeholders of values that do not begin with a quote on purpose. */
-const SETTING = /^(NAME|STREAM|CONSUMER|BUCKET|URL|DURATION|COUNT|BYTES|SEQUENCE|EXPRESSION)$/
+/** The placeholders in help (`helpValue`) of the flags whose role is `setting`. */
+const SETTING_PLACEHOLDER =
+  /^(NAME|STREAM|CONSUMER|BUCKET|URL|DURATION|COUNT|BYTES|SEQUENCE|EXPRESSION)$/
 
+/** Each kind of advice is returned once, for the first word that needs it. */
 export function findAlterations(tokens: Token[], command: Syntax, table: FlagTable): Alteration[] {
   const words = listWords(tokens, command)
   const found = [
-    ...words.map((word) => findDash(word, table)),
-    ...words.map(findQuote),
-    ...words.map((_, i) => findFiles(words, i)),
+    ...words.map((word) => findTypographicDash(word, table)),
+    ...words.map(findTypographicQuote),
+    ...words.map((_, i) => findExpandedStar(words, i)),
     ...words.map(findLostWildcard),
   ].filter((one) => one !== undefined)
   return found.filter(({advice}, i) => i === found.findIndex((other) => other.advice === advice))
 }
 
-/** For a line that is accepted. */
-export function addAlterations<Line extends {tokens: Token[]; warnings: Notice[]}>(
+/**
+ * Adds a warning for each alteration to a line that was parsed without an error. A lost wildcard is
+ * returned separately, to become the hint of the error that the command will probably end with.
+ */
+export function withAlterationWarnings<Line extends {tokens: Token[]; warnings: Notice[]}>(
   line: Line,
   command: Syntax,
   table: FlagTable,
 ) {
   const found = findAlterations(line.tokens, command, table)
-  const lost = found.find(({isInvalid}) => isInvalid)
+  const lostWildcard = found.find(({isLostWildcard}) => isLostWildcard)
   const warnings = found
-    .filter((one) => one !== lost)
+    .filter((one) => one !== lostWildcard)
     .map((one) => toWarning(describeAlteration(one)))
   return {
     ...line,
     warnings: [...line.warnings, ...warnings],
-    lostWildcard: lost && describeAlteration(lost),
+    lostWildcard: lostWildcard && describeAlteration(lostWildcard),
   }
 }
 
@@ -75,14 +89,17 @@ function listWords(tokens: Token[], {id, args = {}, flags = {}}: Syntax): Word[]
     if (token.kind !== 'option' || token.value === undefined) return []
 
     const {name} = token.flag
+    // `flags` lacks the global flags. The placeholder NAME gives three of them the role `setting`.
     const flag = flags[name] ?? {helpValue: /^(server|context|timeout)$/.test(name) ? 'NAME' : ''}
     return [{text: token.value, role: findFlagRole(id, name, flag), isArgument: false}]
   })
 }
 
+/** @param name undefined for a word after the last declared argument */
 function findArgumentRole(id: string, name: string | undefined): Role {
   if (name === undefined) return 'surplus'
   if (name === 'subjects' || name === 'filter') return 'pattern'
+  // These commands subscribe to their subject, or use it as a filter or permission.
   if (name === 'subject') return /^(reply|bench:sub|counter:list|auth:)/.test(id) ? 'pattern' : name
   if (name === 'key' && id.startsWith('kv:')) return 'subject'
   if (name === 'source' && id.includes('mappings')) return 'pattern'
@@ -96,15 +113,16 @@ function findFlagRole(
 ): Role {
   if (name === 'key' && id === 'server:check:kv') return 'subject'
   if (name === 'subjects' || /^SUBJECTS?$/.test(String(helpValue))) {
+    // These flags name a subject that messages are sent to.
     return /^(reply|target|to)$|^schedule|destination$/.test(name) ? 'subject' : 'pattern'
   }
-  return options || SETTING.test(String(helpValue)) ? 'setting' : 'text'
+  return options || SETTING_PLACEHOLDER.test(String(helpValue)) ? 'setting' : 'text'
 }
 
 const isSubject = ({role}: Word) => role === 'subject' || role === 'pattern'
 
 /** `—count` and `–s`. Other text may begin with a dash. */
-function findDash({text, isArgument}: Word, table: FlagTable): Alteration | undefined {
+function findTypographicDash({text, isArgument}: Word, table: FlagTable): Alteration | undefined {
   if (!isArgument || !TYPOGRAPHIC_DASH.test(text)) return undefined
   const [name = ''] = text.replace(TYPOGRAPHIC_DASH, '').split('=')
   const meant = [`--${name}`, `-${name}`].find((flag) => table.has(flag) || flag === '--help')
@@ -112,11 +130,12 @@ function findDash({text, isArgument}: Word, table: FlagTable): Alteration | unde
 }
 
 /** A text in such quotes is split at its spaces, and its end is then a surplus argument. */
-function findQuote(word: Word): Alteration | undefined {
+function findTypographicQuote(word: Word): Alteration | undefined {
   const {text, role} = word
   const isQuoted = (role === 'surplus' ? CLOSING_QUOTE : OPENING_QUOTE).test(text)
   if (role === 'text' || !isQuoted) return undefined
 
+  // These quotes do not protect a final `>`, so the shell has probably removed one after the dot.
   const plain = withoutQuotes(text).replace(/\.$/, '.>')
   return {
     word: text,
@@ -133,15 +152,16 @@ function findLostWildcard(word: Word): Alteration | undefined {
     word: text,
     advice: 'if you typed > after the dot, the shell read it as a redirection; put it in quotes',
     meant: quoteForShell(`${text}>`),
-    isInvalid: true,
+    isLostWildcard: true,
   }
 }
 
 /**
- * Subjects and keys are often named like one file (`kv put CONFIG app.json < app.json`), or like
- * some folders (`sub orders payments`).
+ * Finds a `*` that the shell has replaced with file names, beginning with the word at `start`. Not
+ * every file name is suspect: subjects and keys are often named like one file
+ * (`kv put CONFIG app.json < app.json`), or like some folders (`sub orders payments`).
  */
-function findFiles(words: Word[], start: number): Alteration | undefined {
+function findExpandedStar(words: Word[], start: number): Alteration | undefined {
   const first = words[start]!
   if (!isSubject(first) || !isFileName(first.text)) return undefined
 
@@ -168,7 +188,10 @@ function listFolder(): string[] {
   }
 }
 
-/** A `>` that is a word by itself leaves no trace in the line, but takes the flag after it. */
+/**
+ * Returns advice if stdout is a file that is named like a flag. The shell removes an unquoted `>`
+ * from the line, and takes the next word for a file: `sub > --count 1` writes to `--count`.
+ */
 export function explainRedirection(): string | undefined {
   const files = listFolder().filter((name) => /^--?[a-z]/i.test(name))
   const file = files.find(

@@ -5,7 +5,9 @@ import type {ParsedLine} from './parse-words.ts'
 import type {RedundantFlags} from './redundant.ts'
 import {type Contradictions, refuseContradictions} from './usage.ts'
 
+/** The static declarations of a command. */
 type FlagRules = {
+  /** The declared flags, not their values. */
   flags?: {decode?: unknown}
   contradictions: readonly Contradictions<ParsedLine['flags']>[]
   redundantFlags: readonly RedundantFlags[]
@@ -13,28 +15,30 @@ type FlagRules = {
 }
 
 /**
- * Prints the warnings about a command line, and drops the flags that have no effect.
+ * Prints the warnings about a command line. With NATS_COMPAT=go, it removes the flags that have no
+ * effect from `line.flags`.
  *
- * @throws UsageError for flags that exclude each other
+ * @throws UsageError for flags that exclude each other, or otherwise have no effect
  */
 export async function checkFlags(
   line: ParsedLine,
-  rules: FlagRules,
+  command: FlagRules,
   reporter: Reporter,
 ): Promise<void> {
   const {flags, warnings} = line
   warnings.forEach(reporter.report)
 
-  if (rules.redundantFlags.some((rule) => rule.flags.some((name) => name in flags))) {
-    const {dropRedundantFlags} = await import('./redundant.ts')
-    dropRedundantFlags(rules.redundantFlags, flags, reporter)
+  if (command.redundantFlags.some((rule) => rule.flags.some((name) => name in flags))) {
+    const {dropOrRefuseRedundantFlags} = await import('./redundant.ts')
+    dropOrRefuseRedundantFlags(command.redundantFlags, flags, reporter)
   }
   if (followsGoClient()) {
     const {warnOfDifferences} = await import('./go-differences.ts')
-    warnOfDifferences(rules.goClient, line, reporter)
+    warnOfDifferences(command.goClient, line, reporter)
   }
-  refuseContradictions(flags, ...rules.contradictions)
-  if (flags.format === 'json' && rules.flags?.decode) {
+  refuseContradictions(flags, ...command.contradictions)
+  // Commands with --decode print messages, and their --format is a template. Others have formats.
+  if (flags.format === 'json' && command.flags?.decode) {
     reporter.inform(
       '--format takes a template, so this prints the word "json"; did you mean --json?',
     )
@@ -50,6 +54,7 @@ export async function checkLocalTimes(
   isDeleting: boolean,
   reporter: Reporter,
 ): Promise<void> {
+  // In `nats shell`, the check of the previous command would still be set.
   setLocalTimeCheck(undefined)
   if (!isDeleting && !words.some((word) => /\d{4}[-:]\d\d/.test(word))) return
   const {createZoneCheck} = await import('#core/os/time-zone.ts')

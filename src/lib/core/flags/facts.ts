@@ -5,12 +5,12 @@ import type {OptionToken, Token} from './tokens.ts'
 export type FlagFacts = {
   /** Other names, which help and completion do not show. */
   hiddenAliases?: string[]
-  /** A flag `force` that overrides no refusal, so that it can be given as -y or --yes. */
+  /** This --force only skips a prompt, and disables no check. So -y and --yes are its aliases. */
   onlySkipsQuestion?: boolean
   /** The command gets `false` for `=false`, although the switch has no `--no-` form. */
   canBeOff?: boolean
-  /** The next word is never the value of this switch. */
-  isNoSetting?: boolean
+  /** In a command with `takesPrintedValues`, a `true` after this switch is still an argument. */
+  neverTakesNextWord?: boolean
   /** Its value is one subject, in which a comma separates nothing. */
   isOneSubject?: boolean
   /** For help: the environment variable that is read without the flag. */
@@ -18,12 +18,14 @@ export type FlagFacts = {
   /** For help: what applies without the switch. */
   fallback?: string
 
+  // The rest serves commands with `takesPrintedValues`, which accept what `info` and --json print.
+  /** A `duration` can then be given in nanoseconds, and a `number` with commas. */
   quantity?: 'duration' | 'number'
-  /** -1 means no limit. */
+  /** -1 means no limit, and can be written as `unlimited`. */
   canBeUnlimited?: boolean
-  /** A duration that deletes something if it is too short. */
+  /** Too short a duration deletes data, so only whole minutes are accepted in nanoseconds. */
   isLifetime?: boolean
-  /** Values by other words for them, in lower case. */
+  /** Other words, in lower case, and the values that they stand for: `{disk: 'file'}`. */
   spellings?: {[word: string]: string}
   /** Replaces, keeps or drops a flag before its value is parsed, or throws a UsageError. */
   translate?: (token: OptionToken & {value: string}, line: Token[]) => Token[] | 'keep' | 'drop'

@@ -1,3 +1,7 @@
+// The kinds of flags and arguments that commands declare. An export is one of three things:
+// - a finished flag, which is used as it is: `force`, `header`, `readOnly`
+// - a function that creates one: `countFlag({summary})`, `durationLimit({summary})`, `textFlag(…)`
+// - a function that returns such a function: `numberFlag(…)({summary})`, `sizeLimit(-1)({summary})`
 import type {Interfaces} from '@oclif/core'
 import {custom as customArg} from '@oclif/core/args'
 import {boolean, custom, string} from '@oclif/core/flags'
@@ -16,11 +20,13 @@ export type FlagValues<F extends Interfaces.FlagInput> = Partial<Interfaces.Infe
 /*
  * Empty text is most often an unset shell variable. test/conventions/values.slow.test.ts checks
  * this rule for every flag and argument:
- * - Empty text is refused where it would widen or change what a command does: what to delete, purge, edit or name
- *   (usage.ts).
+ * - Empty text is refused where it would widen or change what a command does: what to delete,
+ *   purge, edit or name (usage.ts).
  * - `mayBeEmpty`: empty text is a value, such as an empty message body or a removed description.
- * - `emptyMeansNotGiven`: the flag counts as not given, as in the Go client, where scripts pass `--filter ''` for "no filter".
- * - Empty connection flags count as not given (connection/settings/settings.ts); `context add` then clears the setting.
+ * - `emptyMeansNotGiven`: the flag counts as not given, as in the Go client, where scripts pass
+ *   `--filter ''` for "no filter".
+ * - Empty connection flags count as not given (connection/settings/settings.ts); `context add` then
+ *   clears the setting.
  */
 
 /** Spread into a flag or argument that accepts empty text as a value. */
@@ -29,9 +35,10 @@ export const mayBeEmpty = {mayBeEmpty: true}
 /** Spread into a flag that counts as not given if its value is empty. */
 export const emptyMeansNotGiven = {emptyMeansNotGiven: true}
 
+/** Adds declarations that the types of oclif do not allow. */
 export const withFacts = <F extends object>(flag: F, facts: FlagFacts): F => ({...flag, ...facts})
 
-/** Names the environment variable that is read without a flag. */
+/** Names in help the environment variable that applies without the flag. It does not read it. */
 export const withVariable = <F extends {summary?: string}>(
   variable: string,
   flag: F,
@@ -42,30 +49,34 @@ export const withVariable = <F extends {summary?: string}>(
   summary: `${flag.summary} [env: ${variable}${value && `=${value}`}]`,
 })
 
-const DURATION = {quantity: 'duration'} as const
-const NUMBER = {quantity: 'number'} as const
+const DURATION_FACTS = {quantity: 'duration'} as const
+const NUMBER_FACTS = {quantity: 'number'} as const
 
 type Named = {name: string}
 
 /**
- * Creates a parser for a flag or argument. `read` returns undefined for invalid text; `wanted`
- * describes valid values.
+ * Creates the `parse` function of oclif for a flag or argument.
+ *
+ * @param dashes `--` for a flag; empty for an argument, whose error also gets the usage line
+ * @param wanted describes valid values, and continues `"x" is not …`
+ * @param read returns undefined for invalid text
  */
-const reading =
+const createParser =
   <T>(dashes: '--' | '', wanted: string, read: (text: string) => T | undefined) =>
   async (input: string, _context: unknown, options: unknown): Promise<T> => {
     const value = read(input)
     if (value !== undefined) return value
-    const error = unreadable(`${dashes}${(options as Named).name}`, input, wanted)
+    const error = createInvalidValueError(`${dashes}${(options as Named).name}`, input, wanted)
     throw dashes ? error : new InvalidArgument(error.detail)
   }
 
+/** Defines a kind of flag with a numeric value. `wanted` and `read` are as for `createParser`. */
 export const numberFlag = (
   helpValue: string,
   wanted: string,
   read: (text: string) => number | undefined,
   facts?: FlagFacts,
-) => custom<number>({...facts, helpValue, parse: reading('--', wanted, read)})
+) => custom<number>({...facts, helpValue, parse: createParser('--', wanted, read)})
 
 /** A flag for whole numbers of any size. */
 const integerFlag = (
@@ -73,9 +84,9 @@ const integerFlag = (
   wanted: string,
   read: (text: string) => Integer | undefined,
   facts: FlagFacts,
-) => custom<Integer>({...facts, helpValue, parse: reading('--', wanted, read)})
+) => custom<Integer>({...facts, helpValue, parse: createParser('--', wanted, read)})
 
-function unreadable(where: string, input: string, wanted: string): UsageError {
+function createInvalidValueError(where: string, input: string, wanted: string): UsageError {
   return new UsageError(`${where}: ${quote(input)} is not ${wanted}`)
 }
 
@@ -84,35 +95,35 @@ const A_COUNT = 'a count; give a whole number from 0 up, for example 1000 or 10k
 const A_SEQUENCE = 'a sequence; give a whole number from 0 up'
 const A_SIZE = 'a size; give a number of bytes, for example 512, 10k or 1MiB'
 
-/** Reads a number from 0 to `largest`. */
-const upTo =
+/** Restricts `read`: the returned function also gives undefined below 0 and above `largest`. */
+const fromZeroTo =
   <T extends Integer>(largest: Integer, read: (text: string) => T | undefined) =>
   (text: string) => {
     const value = read(text)
     return value !== undefined && value >= 0 && value <= largest ? value : undefined
   }
-const parseNumber = upTo(Number.MAX_SAFE_INTEGER, parseCount) as (
+const parseNumber = fromZeroTo(Number.MAX_SAFE_INTEGER, parseCount) as (
   text: string,
 ) => number | undefined
-const parseSequence = upTo(MAX_UINT64, parseCount)
+const parseSequence = fromZeroTo(MAX_UINT64, parseCount)
 /** Reads a duration in nanoseconds. */
-export const readNanoseconds = upTo(MAX_INT64, parseNanoseconds)
+export const readNanoseconds = fromZeroTo(MAX_INT64, parseNanoseconds)
 
 /** A duration in milliseconds. */
 export const durationFlag = numberFlag(
   'DURATION',
   A_DURATION,
-  upTo(Infinity, parseDuration),
-  DURATION,
+  fromZeroTo(Infinity, parseDuration),
+  DURATION_FACTS,
 )
 
 /** Refuses 0 and less with the words of the Go client. */
 export const positiveDuration = custom<number>({
-  ...DURATION,
+  ...DURATION_FACTS,
   helpValue: 'DURATION',
   async parse(input, _context, {name}) {
     const value = parseDuration(input)
-    if (value === undefined) throw unreadable(`--${name}`, input, A_DURATION)
+    if (value === undefined) throw createInvalidValueError(`--${name}`, input, A_DURATION)
     if (value <= 0) throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
     return value
   },
@@ -122,28 +133,31 @@ export const positiveDuration = custom<number>({
 export const bytesFlag = numberFlag(
   'BYTES',
   A_SIZE,
-  upTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
-  NUMBER,
+  fromZeroTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
+  NUMBER_FACTS,
 )
 
 /** A duration in nanoseconds, like the server's. */
-export const durationNsFlag = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION)
+export const durationNsFlag = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION_FACTS)
 
 /** A whole number from 0; accepts `10k` and `1M`. */
-export const countFlag = numberFlag('COUNT', A_COUNT, parseNumber, NUMBER)
+export const countFlag = numberFlag('COUNT', A_COUNT, parseNumber, NUMBER_FACTS)
 
 /** A stream sequence, exact to 64 bits. */
-export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER)
+export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER_FACTS)
 
-export const countArg = customArg<number>({parse: reading('', A_COUNT, parseNumber)})
+export const countArg = customArg<number>({parse: createParser('', A_COUNT, parseNumber)})
 
 export const durationArg = customArg<number>({
-  parse: reading('', A_DURATION, upTo(Infinity, parseDuration)),
+  parse: createParser('', A_DURATION, fromZeroTo(Infinity, parseDuration)),
 })
 
-export const sequenceArg = customArg<Integer>({parse: reading('', A_SEQUENCE, parseSequence)})
+export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENCE, parseSequence)})
 
-/** The summary of a flag as the description of a setting, without remarks about the flag. */
+/**
+ * The summary of a flag as the description of a setting. It removes the remarks that `toLimitFlag`,
+ * `repeatable` and `withDefaultInHelp` append.
+ */
 export const aboutFlag = (flag: {summary?: string} | undefined): string | undefined =>
   flag?.summary?.replace(/ \((-1 for [^)]*|repeatable|default [^)]*)\)/g, '')
 
@@ -151,7 +165,7 @@ export const aboutFlag = (flag: {summary?: string} | undefined): string | undefi
  * Spread into an option to show a default in its help only: unlike oclif's `default`, it does not
  * set the flag. oclif requires `defaultHelp` to be a function.
  */
-const fallback = (value: string) => ({defaultHelp: async () => value})
+const defaultInHelp = (value: string) => ({defaultHelp: async () => value})
 
 /** The same for a switch. oclif shows defaults of options only. */
 export const withDefaultInHelp = <F extends {summary?: string}>(value: string, flag: F): F => ({
@@ -160,6 +174,7 @@ export const withDefaultInHelp = <F extends {summary?: string}>(value: string, f
   summary: `${flag.summary} (default ${value})`,
 })
 
+/** Shows defaults in the help of several options and switches, without setting them. */
 export function withDefaultsInHelp<F extends Interfaces.FlagInput>(
   flags: F,
   fallbacks: {[name in keyof F]?: string},
@@ -168,7 +183,7 @@ export function withDefaultsInHelp<F extends Interfaces.FlagInput>(
     const flag = flags[name]!
     return [
       name,
-      flag.type === 'boolean' ? withDefaultInHelp(value, flag) : {...flag, ...fallback(value)},
+      flag.type === 'boolean' ? withDefaultInHelp(value, flag) : {...flag, ...defaultInHelp(value)},
     ]
   })
   return {...flags, ...Object.fromEntries(entries)}
@@ -199,20 +214,23 @@ export const header = string({
   summary: 'Header to send; can be given more than once',
 })
 
+/** The usual --force, which only skips the confirmation prompt. */
 export const force = withFacts(boolean({char: 'f', summary: 'Skip the confirmation'}), {
   onlySkipsQuestion: true,
-  isNoSetting: true,
+  neverTakesNextWord: true,
 })
 
-export const dryRunFlag = (summary: string) => withFacts(boolean({summary}), {isNoSetting: true})
+/** The flag --dry-run. */
+export const dryRunFlag = (summary: string) =>
+  withFacts(boolean({summary}), {neverTakesNextWord: true})
 
 /**
- * A flag `force` that overrides a refusal, such as that to replace a file. Unlike with a prompt,
- * --yes is no alias of this flag.
+ * A --force that allows what the command refuses otherwise, such as replacing a file. Unlike with
+ * `force`, --yes is no alias of it.
  */
 export const forceOverrideFlag = (summary: string) => boolean({char: 'f', summary})
 
-/** For a command that asks, and whose --force also overrides a refusal. */
+/** Declare this beside `forceOverrideFlag` if the command also prompts: it skips only that. */
 export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
 
 /**
@@ -225,15 +243,15 @@ export const ignoredAll = boolean({
 })
 
 /**
- * Flags of a command that deletes something. With --dry-run it returns `this.preview(…)` instead of
- * asking.
+ * Flags of a command that always asks before it deletes. With --dry-run, the command must show the
+ * change instead.
  */
 export const confirmationFlags = {
   force,
   'dry-run': dryRunFlag('Show what would change; the exit code is 10 if anything would'),
 }
 
-/** Flags of a command that deletes something only in some configurations: see `announceLoss`. */
+/** Flags of a command that asks only if its change deletes messages as a side effect. */
 export const lossFlags = {
   force: {...force, summary: 'Skip the confirmation if this deletes messages'},
   'dry-run': dryRunFlag('Show what this would delete, and change nothing; the exit code is 10'),
@@ -247,91 +265,95 @@ export const readOnly = withVariable(
   }),
 )
 
-function connection(summary: string, env?: string) {
+function connectionHelp(summary: string, env?: string) {
   const help = {summary, helpGroup: 'CONNECTION'}
   return env ? withVariable(env, help) : help
 }
-const connectionText = (helpValue: string, summary: string, env?: string) =>
-  custom<string>()({helpValue, ...connection(summary, env)})
+const connectionFlag = (helpValue: string, summary: string, env?: string) =>
+  custom<string>()({helpValue, ...connectionHelp(summary, env)})
 
-/** The global flags. lib/core/connection combines them with variables, the context and defaults. */
+/**
+ * The global flags. lib/core/connection combines them with variables, the context and defaults. A
+ * location says where a secret is read from, such as `env://NAME`.
+ */
 export const globalFlags = {
   server: custom<string>()({
     char: 's',
     helpValue: 'URL',
-    ...connection('Server URLs, separated by commas', 'NATS_URL'),
+    ...connectionHelp('Server URLs, separated by commas', 'NATS_URL'),
   }),
-  user: connectionText('NAME', 'User name, or a token if there is no password', 'NATS_USER'),
-  password: connectionText('PASSWORD', 'Password of the user, or its location', 'NATS_PASSWORD'),
-  token: connectionText('TOKEN', 'Authentication token, or its location', 'NATS_TOKEN'),
-  creds: connectionText(
+  user: connectionFlag('NAME', 'User name, or a token if there is no password', 'NATS_USER'),
+  password: connectionFlag('PASSWORD', 'Password of the user, or its location', 'NATS_PASSWORD'),
+  token: connectionFlag('TOKEN', 'Authentication token, or its location', 'NATS_TOKEN'),
+  creds: connectionFlag(
     'LOCATION',
     'Credentials file; also nsc://OPERATOR/ACCOUNT/USER',
     'NATS_CREDS',
   ),
-  nkey: connectionText('LOCATION', 'NKEY seed of the user', 'NATS_NKEY'),
-  jwt: connectionText('JWT', 'User JWT, or its location', 'NATS_JWT'),
-  seed: connectionText('SEED', 'NKEY seed for the JWT, or its location', 'NATS_SEED'),
-  tlscert: connectionText('LOCATION', 'TLS client certificate (PEM)', 'NATS_CERT'),
-  tlskey: connectionText('LOCATION', 'Private key of the client certificate (PEM)', 'NATS_KEY'),
-  tlsca: connectionText(
+  nkey: connectionFlag('LOCATION', 'NKEY seed of the user', 'NATS_NKEY'),
+  jwt: connectionFlag('JWT', 'User JWT, or its location', 'NATS_JWT'),
+  seed: connectionFlag('SEED', 'NKEY seed for the JWT, or its location', 'NATS_SEED'),
+  tlscert: connectionFlag('LOCATION', 'TLS client certificate (PEM)', 'NATS_CERT'),
+  tlskey: connectionFlag('LOCATION', 'Private key of the client certificate (PEM)', 'NATS_KEY'),
+  tlsca: connectionFlag(
     'LOCATION',
     'TLS certificate authority to trust (PEM); requires TLS',
     'NATS_CA',
   ),
-  tlsname: connectionText('HOST', "Name that the server's certificate must have; requires TLS"),
+  tlsname: connectionFlag('HOST', "Name that the server's certificate must have; requires TLS"),
   tlsfirst: boolean({
     allowNo: true,
     aliases: ['tls-first'],
-    ...connection('Start TLS before the server sends INFO'),
+    ...connectionHelp('Start TLS before the server sends INFO'),
   }),
-  'socks-proxy': connectionText('URL', 'SOCKS5 proxy to connect through', 'NATS_SOCKS_PROXY'),
-  'http-proxy': connectionText('URL', 'HTTP proxy to connect through', 'NATS_HTTP_PROXY'),
+  'socks-proxy': connectionFlag('URL', 'SOCKS5 proxy to connect through', 'NATS_SOCKS_PROXY'),
+  'http-proxy': connectionFlag('URL', 'HTTP proxy to connect through', 'NATS_HTTP_PROXY'),
   timeout: custom<string>()({
     helpValue: 'DURATION',
-    ...fallback('5s'),
-    ...connection('Timeout for connections and replies', 'NATS_TIMEOUT'),
+    ...defaultInHelp('5s'),
+    ...connectionHelp('Timeout for connections and replies', 'NATS_TIMEOUT'),
   }),
-  'connection-name': connectionText('NAME', 'Connection name shown in server reports'),
-  'inbox-prefix': connectionText('PREFIX', 'Prefix for inbox subjects (default _INBOX)'),
+  'connection-name': connectionFlag('NAME', 'Connection name shown in server reports'),
+  'inbox-prefix': connectionFlag('PREFIX', 'Prefix for inbox subjects (default _INBOX)'),
   'js-domain': custom<string>()({
     helpValue: 'DOMAIN',
     aliases: ['domain'],
-    ...connection('JetStream domain'),
+    ...connectionHelp('JetStream domain'),
   }),
-  'js-api-prefix': connectionText(
+  'js-api-prefix': connectionFlag(
     'PREFIX',
     'Subject prefix of the JetStream API (default $JS.API)',
   ),
-  'js-event-prefix': connectionText('PREFIX', 'Subject prefix of JetStream events and advisories'),
+  'js-event-prefix': connectionFlag('PREFIX', 'Subject prefix of JetStream events and advisories'),
   'minimal-requests': boolean({
     allowNo: true,
-    ...connection(
+    ...connectionHelp(
       'Omit optional requests, which servers may log as permission violations. This disables hints, cleanup and some checks for lost messages; reads may come from a replica that is behind',
       'NATS_MINIMAL_REQUESTS',
     ),
   }),
-  context: connectionText('NAME', 'Saved context to use, or a .json file', 'NATS_CONTEXT'),
-  'no-context': boolean(connection('Ignore the selected context')),
+  context: connectionFlag('NAME', 'Saved context to use, or a .json file', 'NATS_CONTEXT'),
+  'no-context': boolean(connectionHelp('Ignore the selected context')),
   colors: custom<string>()({
     helpValue: 'SCHEME',
     options: ['blue', 'cyan', 'double', 'green', 'magenta', 'red', 'rounded', 'yellow'],
-    ...connection('Color scheme of tables', 'NATS_COLOR'),
+    ...connectionHelp('Color scheme of tables', 'NATS_COLOR'),
   }),
-  trace: boolean(connection('Print requests and replies to stderr, without secrets')),
+  trace: boolean(connectionHelp('Print requests and replies to stderr, without secrets')),
   json: boolean({char: 'j', summary: 'Print JSON'}),
 }
 
-/** -1 means no limit, or the server's default. Other negative numbers are refused. */
-const orUnlimited = (none: -1 | 0, read: (text: string) => Integer | undefined) => (text: string) =>
-  text === '-1' ? none : upTo(MAX_INT64, read)(text)
-const LIMIT = ', or -1 for no limit'
+/** Extends `read`, so that `-1` gives `noLimitValue`. Other negative numbers are refused. */
+const orUnlimited =
+  (noLimitValue: -1 | 0, read: (text: string) => Integer | undefined) => (text: string) =>
+    text === '-1' ? noLimitValue : fromZeroTo(MAX_INT64, read)(text)
+const OR_NO_LIMIT = ', or -1 for no limit'
 
-/** Reads a limit, exact to 64 bits. `none` is the API's value for -1. */
-export const readLimit = (none: -1 | 0) => orUnlimited(none, parseCount)
+/** Returns a reader of a limit, exact to 64 bits. `noLimitValue` is the API's value for -1. */
+export const readLimit = (noLimitValue: -1 | 0) => orUnlimited(noLimitValue, parseCount)
 
-/** Reads a limit in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
-export const readSizeLimit = (none: -1 | 0) => orUnlimited(none, parseBytes)
+/** Like `readLimit`, in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
+export const readSizeLimit = (noLimitValue: -1 | 0) => orUnlimited(noLimitValue, parseBytes)
 
 /** Reads a limit in nanoseconds; no limit is 0 in the API. `-1s` is a default of the Go client. */
 export const readDurationLimit = (text: string): Integer | undefined =>
@@ -341,41 +363,42 @@ type LimitOptions = FlagFacts & {
   summary: string
   helpValue?: string
   aliases?: string[]
+  /** What help says that -1 means. Only without this can -1 be written as `unlimited`. */
   meaning?: string
 }
 
-/** A flag that accepts -1; its help explains what that means. */
-const limitFlag =
-  (define: ReturnType<typeof integerFlag>) =>
+/** Wraps a function that creates flags which accept -1, so that their help says what it means. */
+const toLimitFlag =
+  (createFlag: ReturnType<typeof integerFlag>) =>
   ({summary, meaning, ...options}: LimitOptions) =>
-    withFacts(define({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`}), {
+    withFacts(createFlag({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`}), {
       canBeUnlimited: meaning === undefined,
     })
 
 /**
  * A limit on a number.
  *
- * @param none the API's value for no limit, or for the server's default
+ * @param noLimitValue what the command gets for -1: the API's value for no limit, or its default
  */
-export const limit = (none: -1 | 0) =>
-  limitFlag(integerFlag('COUNT', A_COUNT + LIMIT, readLimit(none), NUMBER))
+export const limit = (noLimitValue: -1 | 0) =>
+  toLimitFlag(integerFlag('COUNT', A_COUNT + OR_NO_LIMIT, readLimit(noLimitValue), NUMBER_FACTS))
 
 /** A limit in bytes. */
-export const sizeLimit = (none: -1 | 0) =>
-  limitFlag(integerFlag('BYTES', A_SIZE + LIMIT, readSizeLimit(none), NUMBER))
+export const sizeLimit = (noLimitValue: -1 | 0) =>
+  toLimitFlag(integerFlag('BYTES', A_SIZE + OR_NO_LIMIT, readSizeLimit(noLimitValue), NUMBER_FACTS))
 
 /** A limit in nanoseconds; no limit is 0 in the API. */
-export const durationLimit = limitFlag(
-  integerFlag('DURATION', A_DURATION + LIMIT, readDurationLimit, DURATION),
+export const durationLimit = toLimitFlag(
+  integerFlag('DURATION', A_DURATION + OR_NO_LIMIT, readDurationLimit, DURATION_FACTS),
 )
 
 /** Like `durationLimit`, for settings where -1 and 0 differ. */
-export const durationOrDefault = limitFlag(
+export const durationOrDefault = toLimitFlag(
   integerFlag(
     'DURATION',
-    A_DURATION + LIMIT,
+    A_DURATION + OR_NO_LIMIT,
     (text) => (text === '-1' ? -1 : readDurationLimit(text)),
-    DURATION,
+    DURATION_FACTS,
   ),
 )
 
@@ -423,6 +446,7 @@ type TextOptions = FlagFacts & {
   mayBeEmpty?: boolean
 }
 
+/** A flag with any text. `helpValue` is its placeholder in help: `NAME`. */
 export const textFlag = (helpValue: string, summary: string, options: TextOptions = {}) =>
   string({helpValue, summary, ...options})
 

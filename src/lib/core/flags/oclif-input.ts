@@ -2,18 +2,24 @@ import type {Interfaces} from '@oclif/core'
 import type {FlagFacts} from './facts.ts'
 import {isFlagToken, isSwitchedOn, looksLikeFlag, type Token} from './tokens.ts'
 
-/** oclif refuses a value that looks like a flag, even after `=`. No process gets this in a word. */
+/**
+ * oclif refuses a value that looks like a flag, even after `=`, so this is put before such a value.
+ * The user cannot have typed it: the arguments of a process never contain NUL.
+ */
 const ESCAPE = '\0'
 
 export const unescapeValue = (text: string): string =>
   text.startsWith(`${ESCAPE}-`) ? text.slice(1) : text
 
-/** Writes tokens as words that have only one reading, and declares the flags for these words. */
+/**
+ * Writes tokens as words that oclif can read in only one way. Also returns the declarations that
+ * oclif needs for these words, some of them adapted.
+ */
 export function toOclifInput(
   tokens: Token[],
   declared: Interfaces.FlagInput,
 ): {words: string[]; flags: Interfaces.FlagInput} {
-  // oclif takes time for each flag that it knows.
+  // oclif takes time for each flag that it knows, so it gets only those that affect the result.
   const given = tokens.filter(isFlagToken).map(({flag}) => flag.name)
   const flags: Interfaces.FlagInput = {}
   for (const name in declared) {
@@ -23,7 +29,7 @@ export function toOclifInput(
     if (hasValue || isChecked) flags[name] = flag
   }
 
-  function writeSwitch(name: string): string[] {
+  function declareAndWriteSwitch(name: string): string[] {
     if (isSwitchedOn(tokens, name)) return [`--${name}`]
 
     const flag = declared[name] as Interfaces.BooleanFlag<unknown> & FlagFacts
@@ -33,8 +39,9 @@ export function toOclifInput(
     return [`--no-${name}`]
   }
 
-  function writeOption(name: string, value = ''): string {
+  function declareAndWriteOption(name: string, value = ''): string {
     const flag = declared[name] as Interfaces.OptionFlag<unknown>
+    // oclif compares a value with `options` before it calls `parse`, which would remove the escape.
     if (!looksLikeFlag(value) || flag.options) return `--${name}=${value}`
 
     const parse: typeof flag.parse = (text, ...rest) => flag.parse(unescapeValue(text), ...rest)
@@ -43,8 +50,8 @@ export function toOclifInput(
   }
 
   const words = tokens.flatMap((token) => {
-    if (token.kind === 'switch') return writeSwitch(token.flag.name)
-    if (token.kind === 'option') return writeOption(token.flag.name, token.value)
+    if (token.kind === 'switch') return declareAndWriteSwitch(token.flag.name)
+    if (token.kind === 'option') return declareAndWriteOption(token.flag.name, token.value)
     if (token.kind === 'unknown') return token.word
     return token.kind === 'argument' ? token.value : '--'
   })

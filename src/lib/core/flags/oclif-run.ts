@@ -1,4 +1,5 @@
-// Runs a command for stock oclif, whose `execute` and `run` call the static `run` of its class.
+// bin/nats.js does not use this file. It serves oclif's own `execute` and `run`, and programs that
+// import a command: these call the static `run` of its class.
 import {statSync} from 'node:fs'
 import {chooseExitCode, type Ending} from '#core/base/compat.ts'
 
@@ -6,8 +7,9 @@ type CommandClass = {id: string; name: string; execute(id: string, argv: string[
 
 export async function runForOclif(command: CommandClass, argv: string[]): Promise<unknown> {
   const ending = await command.execute(findId(command), argv)
-  // If the last file that Node has examined was a pipe, such as stdout, `require` does not resolve
-  // links. The next command, from the link dist/commands, would not find its chunks.
+  // This call is made only for its effect on Node: if the last file that Node has examined was a
+  // pipe, such as stdout, `require` does not resolve symbolic links. oclif loads commands through
+  // the link dist/commands, so the next one would not find the shared files beside its real folder.
   statSync(process.execPath)
 
   const exit = chooseExitCode(ending)

@@ -15,20 +15,26 @@ import {type ExplainSetting, suggestCommonFlags, suggestFlag} from './suggest-fl
 import {joinHints, type Syntax, withUsage} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type Token, type UnknownToken} from './tokens.ts'
 
+/**
+ * An error from parsing. Those of oclif have `oclif`, and for wrong arguments also `args`: the
+ * surplus words as strings, or the declarations of the missing arguments.
+ */
 type ParseError = Error & {oclif?: unknown; args?: (string | {name: string})[]}
 type Line = {words: string[]; tokens: Token[]; table: FlagTable}
 
 /** Arguments whose text can contain spaces, and begin with a dash. */
 const TEXT_ARGS = ['body', 'payload', 'value', 'pattern']
 
-/** The arguments after a secret, which may be part of it. */
-function listBehindSecret(tokens: Token[]): string[] {
+/** The arguments after a flag with a secret: the shell splits an unquoted secret at its spaces. */
+function listPossibleSecretParts(tokens: Token[]): string[] {
   const found: string[] = []
-  let isSecret = false
+  let followsSecret = false
   for (const token of tokens) {
-    if (token.kind === 'argument' && isSecret) found.push(token.value)
+    if (token.kind === 'argument' && followsSecret) found.push(token.value)
     // A header can contain a secret, too: `-H Authorization:Bearer SECRET`.
-    if (isFlagToken(token)) isSecret = isSecretFlag(token.flag.name) || hasSecret(token.value ?? '')
+    if (isFlagToken(token)) {
+      followsSecret = isSecretFlag(token.flag.name) || hasSecret(token.value ?? '')
+    }
   }
   return found
 }
@@ -48,27 +54,33 @@ export function toUsageError(
 
   for (const token of line.tokens) {
     const word = line.words[token.at] ?? ''
+    // A long flag with one dash: `-json`.
     if (token.kind !== 'argument' && word.length > 2 && line.table.has(`-${word}`)) {
       return new UsageError(`unknown flag '${word}'`, `did you mean -${word}?`)
     }
     if (token.kind === 'unknown') {
-      return refuseFlag(token, line, command, explainSetting)
+      return createUnknownFlagError(token, line, command, explainSetting)
     }
   }
 
-  const secrets = listBehindSecret(line.tokens)
-  const altered = findAlterations(line.tokens, command, line.table).map((found) =>
-    secrets.some((word) => word.startsWith(found.word)) ? found.advice : describeAlteration(found),
+  const secretParts = listPossibleSecretParts(line.tokens)
+  // Advice on a part of a secret must not quote it.
+  const alterationHints = findAlterations(line.tokens, command, line.table).map((found) =>
+    secretParts.some((word) => word.startsWith(found.word))
+      ? found.advice
+      : describeAlteration(found),
   )
-  const usageError = error instanceof UsageError ? error : explain(error, command, line.tokens)
+  const usageError =
+    error instanceof UsageError ? error : describeOclifError(error, command, line.tokens)
   addUsage(usageError, command)
   const isSurplus = typeof error.args?.[0] === 'string'
-  const hint = altered.length > 0 && isSurplus ? withUsage(command) : usageError.hint
-  const shown = secrets.reduce(
+  // An alteration explains a surplus argument better than the guess of `adviseOnSurplus`.
+  const hint = alterationHints.length > 0 && isSurplus ? withUsage(command) : usageError.hint
+  const maskedMessage = secretParts.reduce(
     (text, word) => text.replaceAll(quote(word), `"${MASK}"`),
     withTypedNames(usageError.detail, line.tokens),
   )
-  return new UsageError(shown, joinHints([...altered, hint]) || undefined)
+  return new UsageError(maskedMessage, joinHints([...alterationHints, hint]) || undefined)
 }
 
 /** Names a flag as the user has typed it: `--since` in place of `--from`. */
@@ -91,7 +103,7 @@ export function addUsage(error: UsageError, command: Syntax): void {
 
 const findTextArg = ({args = {}}: Syntax) => TEXT_ARGS.find((name) => name in args)?.toUpperCase()
 
-function refuseFlag(
+function createUnknownFlagError(
   {word, written, value, end}: UnknownToken,
   {words, tokens}: Line,
   command: Syntax,
@@ -106,38 +118,47 @@ function refuseFlag(
     suggestFlag({name, value, hasUser}, command, globalFlags, explainSetting)
   const name = written.replace(/^--?/, '')
 
-  // After one dash, the letters can be a long flag, a short one with its value, or any text.
-  const [, letters] = /^-([a-z][\w-]+)(=|$)/i.exec(word) ?? []
-  const isText = !/^--?[a-z][\w.-]*(=|$)/i.test(word)
-  const near = isText
+  // After one dash, the letters can be a long flag, a short one with its value, or any text. They
+  // are tried as a whole first, and then only the first, which is `name`.
+  const [, lettersAfterOneDash] = /^-([a-z][\w-]+)(=|$)/i.exec(word) ?? []
+  const cannotBeFlag = !/^--?[a-z][\w.-]*(=|$)/i.test(word)
+  const suggestion = cannotBeFlag
     ? undefined
-    : (letters && suggest(letters)) || suggest(name, value ?? words[end])
+    : (lettersAfterOneDash && suggest(lettersAfterOneDash)) || suggest(name, value ?? words[end])
 
-  const mayBeText = isText || (findTextArg(command) && (letters || !near))
+  const mayBeArgument =
+    cannotBeFlag || (findTextArg(command) && (lettersAfterOneDash || !suggestion))
   const hints = [
-    near ?? (!isText && suggestCommonFlags(command)),
-    mayBeText && 'if an argument begins with a dash, put all flags first, and -- before it',
+    suggestion ?? (!cannotBeFlag && suggestCommonFlags(command)),
+    mayBeArgument && 'if an argument begins with a dash, put all flags first, and -- before it',
   ]
   return new UsageError(`unknown flag '${shownFlag(written)}'`, joinHints(hints))
 }
 
+/** Guesses why there is a surplus argument, mainly from the flag that it may belong to. */
 function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string | undefined {
   const {flags = {}} = command
   const position = tokens.findLastIndex(
     (token) => token.kind === 'argument' && token.value === word,
   )
-  const stray = tokens.find((token) => token.kind === 'switch' && hasStrayValue(token))
-  const before = stray ?? tokens[position - 1]
-  if (before?.kind === 'switch' && (stray || /^(true|false|yes|no|\d+)$/i.test(word))) {
-    return `${before.written} takes only =true or =false`
+  // The text of `--force=text` becomes an argument, so this switch is the cause wherever it is.
+  const switchWithStrayValue = tokens.find(
+    (token) => token.kind === 'switch' && hasStrayValue(token),
+  )
+  const suspectedFlag = switchWithStrayValue ?? tokens[position - 1]
+  if (
+    suspectedFlag?.kind === 'switch' &&
+    (switchWithStrayValue || /^(true|false|yes|no|\d+)$/i.test(word))
+  ) {
+    return `${suspectedFlag.written} takes only =true or =false`
   }
 
   const [name] = word.split('=')
   if (name === 'json' || flagTable(flags).has(`--${name}`)) return `did you mean --${name}?`
 
-  if (before?.kind === 'option' && before.flag.name in flags) {
-    const canRepeat = flags[before.flag.name]?.multiple
-    return `--${before.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : 'put it in quotes if it has spaces'}`
+  if (suspectedFlag?.kind === 'option' && suspectedFlag.flag.name in flags) {
+    const canRepeat = flags[suspectedFlag.flag.name]?.multiple
+    return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : 'put it in quotes if it has spaces'}`
   }
 
   const text = findTextArg(command)
@@ -146,15 +167,15 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
     : (command.argumentAdvice?.invalid ?? suggestCommonFlags(command))
 }
 
-function explain(error: ParseError, command: Syntax, tokens: Token[]): UsageError {
-  const [first] = error.args ?? []
-  if (typeof first === 'string') {
-    const hint = withUsage(command, adviseOnSurplus(first, command, tokens))
-    return new UsageError(`unexpected argument ${quote(first)}`, hint)
+function describeOclifError(error: ParseError, command: Syntax, tokens: Token[]): UsageError {
+  const [argument] = error.args ?? []
+  if (typeof argument === 'string') {
+    const hint = withUsage(command, adviseOnSurplus(argument, command, tokens))
+    return new UsageError(`unexpected argument ${quote(argument)}`, hint)
   }
-  if (first) {
+  if (argument) {
     const hint = command.argumentAdvice?.missing
-    return new MissingArgument(`required argument '${first.name}' not provided`, hint)
+    return new MissingArgument(`required argument '${argument.name}' not provided`, hint)
   }
 
   const given = tokens.filter(isFlagToken).map(({flag}) => flag.name)

@@ -8,7 +8,7 @@ import {forwardTo, type Notice, toWarning} from '#core/output/reporter.ts'
 import {flagTableWithAliases} from './aliases.ts'
 import type {DeclaredFlags} from './facts.ts'
 import {toOclifInput, unescapeValue} from './oclif-input.ts'
-import {acceptWords, assignWords} from './repeated-argument.ts'
+import {assignRepeatedArgument, hideRepeatedArgument} from './repeated-argument.ts'
 import type {ExplainSetting} from './suggest-flag.ts'
 import type {Syntax} from './syntax.ts'
 import {
@@ -21,12 +21,15 @@ import {
 } from './tokens.ts'
 import {dropEmpty, refuseEmpty} from './usage.ts'
 
+/** The static members of a command class that parsing needs. */
 type Declaration = Omit<Syntax, 'flags' | 'args'> & {
   flags?: Interfaces.FlagInput
   baseFlags?: Interfaces.FlagInput
   args?: Interfaces.ArgInput
   strict?: boolean
+  /** Its flags take values as `info` and --json print them: `unlimited`, `1,000`. */
   takesPrintedValues?: boolean
+  /** It starts from an existing stream or consumer, and keeps the settings that have no flag. */
   keepsSettings?: boolean
 }
 
@@ -50,9 +53,10 @@ export async function parseWords(
 ): Promise<ParsedLine> {
   const flags = {...command.baseFlags, ...command.flags}
   const table = flagTableWithAliases(flags)
-  const typed = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
-  let tokens = typed
+  const typedTokens = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
+  let tokens = typedTokens
   const warnings: Notice[] = []
+  // This list becomes part of the result, so later warnings reach it too.
   const reporter = forwardTo((notice) => warnings.push(notice))
 
   try {
@@ -62,17 +66,18 @@ export async function parseWords(
       tokens = readPrintedValues(tokens, flags, command, reporter)
     }
 
-    warnings.push(...tokens.flatMap((token) => checkValue(token, flags) ?? []).map(toWarning))
+    warnings.push(...tokens.flatMap((token) => findValueWarning(token, flags) ?? []).map(toWarning))
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
     if (hasEmptyPlacement(command, parsed)) reporter.warn(EMPTY_PLACEMENT)
     if (command.keepsSettings && followsGoClient()) {
       const {dropGoDefaults} = await import('./go-defaults.ts')
-      dropGoDefaults(typed, parsed.flags, reporter)
+      // The typed values count: `unlimited` has become -1 in `tokens`, but must not be dropped.
+      dropGoDefaults(typedTokens, parsed.flags, reporter)
     }
     if (!tokens.some(mayBeAltered)) return parsed
 
-    const {addAlterations} = await import('./altered-words.ts')
-    return addAlterations(parsed, command, table)
+    const {withAlterationWarnings} = await import('./altered-words.ts')
+    return withAlterationWarnings(parsed, command, table)
   } catch (error) {
     const {toUsageError} = await import('./parse-error.ts')
     const hints = await loadHints?.()
@@ -83,11 +88,16 @@ export async function parseWords(
 const EMPTY_PLACEMENT =
   'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
 
+/** Whether an edit has `--tag ''` or `--cluster ''`. Only `raw` still has these empty values. */
 const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>
   /^(stream|kv|object):edit$/.test(id) &&
   raw.some((one) => one.type === 'flag' && /^(tags?|cluster)$/.test(one.flag) && one.input === '')
 
-/** Most lines need not load altered-words.ts. */
+/**
+ * A quick test, so that most lines need not load altered-words.ts. A shell or a word processor may
+ * have changed a value that begins with a character beyond ASCII (a typographic dash or quote),
+ * ends in a dot (a lost `>`), or is the name of a file here (an expanded `*`).
+ */
 function mayBeAltered(token: Token): boolean {
   const {value = ''} = token as {value?: string}
   return /^-?[^ -~]|\.$/.test(value) || (!/[\\/]/.test(value) && existsSync(value))
@@ -103,18 +113,18 @@ async function parseValues(
   for (const arg of Object.values(args)) arg.ignoreStdin = true
 
   const {words, flags} = toOclifInput(tokens, allFlags)
-  const parsed = await parse(words, acceptWords({flags, args, strict}))
+  const parsed = await parse(words, hideRepeatedArgument({flags, args, strict}))
   for (const token of parsed.raw) {
     if (token.type === 'flag') token.input = unescapeValue(token.input)
   }
 
-  assignWords(args, parsed)
+  assignRepeatedArgument(args, parsed)
   refuseEmpty(parsed.raw, ownFlags, args)
   dropEmpty(parsed.flags, ownFlags)
   return parsed
 }
 
-/** `--help=false` */
+/** `--help=false`, which is dropped. No command declares --help, so its token is unknown. */
 function isHelpOff(token: Token): boolean {
   if (token.kind !== 'unknown') return false
   const help = readToken([token.word], flagTable(HELP_FLAGS))
@@ -147,6 +157,7 @@ function hasValue({value, at, end}: OptionToken, table: FlagTable): boolean {
   if (end === at + 1) return true
 
   const flag = table.get(value.startsWith('--') ? value : value.slice(0, 2))
+  // Only a declared name counts, so that a value such as `-y7x` is not taken for the alias -y.
   return !flag || flag.isHiddenAlias === true
 }
 
@@ -155,7 +166,7 @@ function hasValue({value, at, end}: OptionToken, table: FlagTable): boolean {
  *
  * @throws UsageError for a stray value of a short switch or hidden alias
  */
-function checkValue(token: Token, flags: DeclaredFlags): string | undefined {
+function findValueWarning(token: Token, flags: DeclaredFlags): string | undefined {
   if (
     token.kind === 'option' &&
     flags[token.flag.name]?.isOneSubject &&

@@ -1,4 +1,5 @@
-// The values of settings as `info`, --json and `export` print them: `WorkQueue`, `unlimited`, `1,000`.
+// Lets flags take the values of settings as `info`, --json and `export` print them: `WorkQueue`,
+// `unlimited`, `1,000`. These are replaced in the tokens, before oclif parses the values.
 
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
@@ -9,7 +10,8 @@ import type {Syntax} from './syntax.ts'
 import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
 
 /**
- * Replaces printed values with those that the flags declare.
+ * Replaces printed values with those that the flags declare, and joins a switch with a following
+ * `true` or `false` if that is meant as its value.
  *
  * @throws UsageError that says what to type for a printed value that has no certain replacement
  */
@@ -20,37 +22,41 @@ export function readPrintedValues(
   reporter: Reporter,
 ): Token[] {
   const tokens = given.flatMap((token) =>
-    token.kind === 'option' ? readOption(token, flags[token.flag.name]!, given) : token,
+    token.kind === 'option' ? replacePrintedValue(token, flags[token.flag.name]!, given) : token,
   )
 
   // In `kv add --compress true`, true is the name of the bucket. It is the value of the switch only
   // if the line is invalid otherwise, or has other values or names of a configuration.
-  const takesNextWords =
-    isInvalid(tokens, command) ||
+  const switchesTakeNextWord =
+    hasSurplusOrContradiction(tokens, command) ||
     tokens.some((token, i) => token !== given[i] || isWrittenAsField(token, flags))
 
   const joined: Token[] = []
   for (const token of tokens) {
-    const last = joined.at(-1)
+    const previous = joined.at(-1)
     joined.push(token)
-    if (token.kind !== 'argument' || last?.kind !== 'switch') continue
+    if (token.kind !== 'argument' || previous?.kind !== 'switch') continue
 
-    const isTrue = readSwitch(flags[last.flag.name]!, token.value)
-    const hasValue = last.value !== undefined && last.rest === undefined
-    if (isTrue === undefined || hasValue || !last.written.startsWith('--')) continue
+    const isTrue = readSwitchValue(flags[previous.flag.name]!, token.value)
+    const hasValue = previous.value !== undefined && previous.rest === undefined
+    if (isTrue === undefined || hasValue || !previous.written.startsWith('--')) continue
 
-    if (takesNextWords) {
-      joined.splice(-2, 2, setSwitch({...last, value: token.value, end: token.end}, isTrue))
+    if (switchesTakeNextWord) {
+      joined.splice(-2, 2, setSwitch({...previous, value: token.value, end: token.end}, isTrue))
     } else {
       reporter.warn(
-        `${quote(token.value)} is read as a name; if it is a value, write ${last.written}=${token.value}`,
+        `${quote(token.value)} is read as a name; if it is a value, write ${previous.written}=${token.value}`,
       )
     }
   }
   return joined
 }
 
-function isInvalid(tokens: Token[], {args = {}, contradictions = []}: Syntax): boolean {
+/** Whether a line has too many arguments, or flags that exclude each other. */
+function hasSurplusOrContradiction(
+  tokens: Token[],
+  {args = {}, contradictions = []}: Syntax,
+): boolean {
   const isGiven = (name: string) =>
     tokens.some((token) => isFlagToken(token) && token.flag.name === name && !token.flag.isNegated)
   return (
@@ -61,39 +67,52 @@ function isInvalid(tokens: Token[], {args = {}, contradictions = []}: Syntax): b
   )
 }
 
+/**
+ * Whether a flag is written like a field of a configuration: by a hidden alias (`--max_age`), or as
+ * a switch with a value that it understands (`--compress=s2`).
+ */
 function isWrittenAsField(token: Token, flags: DeclaredFlags): boolean {
   if (isFlagToken(token) && token.flag.isHiddenAlias) return true
   if (token.kind !== 'switch' || token.value === undefined) return false
-  return !hasStrayValue(token) || readSwitch(flags[token.flag.name]!, token.value) !== undefined
+  return (
+    !hasStrayValue(token) || readSwitchValue(flags[token.flag.name]!, token.value) !== undefined
+  )
 }
 
-/** A value without what differs between its printed forms. */
+/** Removes what differs between printed forms: `Work Queue` is `workqueue`, `S2 Compression` s2. */
 export const simplify = (value: string): string =>
   value.toLowerCase().replaceAll(/[\s_-]|compression$/g, '')
 
-function respell({spellings = {}}: DeclaredFlag, value: string): string | undefined {
+function toDeclaredSpelling({spellings = {}}: DeclaredFlag, value: string): string | undefined {
   const word = simplify(value)
   return Object.hasOwn(spellings, word) ? spellings[word] : word
 }
 
-function readSwitch(flag: DeclaredFlag, value: string): boolean | undefined {
-  const word = flag.isNoSetting ? undefined : respell(flag, value)
+/** Undefined if the word is no value of this switch. */
+function readSwitchValue(flag: DeclaredFlag, value: string): boolean | undefined {
+  const word = flag.neverTakesNextWord ? undefined : toDeclaredSpelling(flag, value)
   return word === 'true' || word === 'false' ? word === 'true' : undefined
 }
 
-function readOption(token: OptionToken, flag: DeclaredFlag, line: Token[]): Token[] {
+/** Returns the same token object if nothing is replaced. */
+function replacePrintedValue(token: OptionToken, flag: DeclaredFlag, line: Token[]): Token[] {
   const {written, value = ''} = token
   const translated = flag.translate?.({...token, value}, line) ?? 'keep'
   if (translated === 'drop') return []
   if (translated !== 'keep') return translated
 
   const declared = flag.options
-    ? flag.options.find((option) => simplify(option) === respell(flag, value))
-    : readNumber(written, flag, value)
+    ? flag.options.find((option) => simplify(option) === toDeclaredSpelling(flag, value))
+    : findNumberReplacement(written, flag, value)
   return [declared === undefined || declared === value ? token : {...token, value: declared}]
 }
 
-function readNumber(written: string, flag: DeclaredFlag, value: string): string | undefined {
+/** The text that the flag accepts for a printed number or duration; undefined to keep the value. */
+function findNumberReplacement(
+  written: string,
+  flag: DeclaredFlag,
+  value: string,
+): string | undefined {
   if (flag.canBeUnlimited && simplify(value) === 'unlimited') return '-1'
   if (flag.quantity === 'duration') return readJsonDuration(written, flag, value)
 
@@ -101,17 +120,22 @@ function readNumber(written: string, flag: DeclaredFlag, value: string): string 
   return hasCommas ? value.replaceAll(',', '') : undefined
 }
 
-/** JSON has nanoseconds. A number that is not round in this unit may be milliseconds. */
+/**
+ * Gives a unit to a duration from JSON, which is in nanoseconds. A number that is not round in this
+ * unit may be in milliseconds, and is refused.
+ */
 function readJsonDuration(
   written: string,
   {isLifetime}: DeclaredFlag,
   value: string,
 ): string | undefined {
+  // From a millisecond to the length of a 64-bit number. The flag reports other values itself.
   if (!/^[1-9]\d{6,18}$/.test(value)) return undefined
 
   const number = BigInt(value)
-  const round = isLifetime ? 60n * NANOSECONDS.s : NANOSECONDS.s
-  if (number % round === 0n) return formatNanoseconds(number)
+  // If milliseconds were taken for nanoseconds, a lifetime would be far too short: be stricter.
+  const roundUnit = isLifetime ? 60n * NANOSECONDS.s : NANOSECONDS.s
+  if (number % roundUnit === 0n) return formatNanoseconds(number)
   throw new UsageError(
     `${written}: ${value} has no unit`,
     `write ${formatNanoseconds(number)} if it is nanoseconds, as in JSON, or ${formatNanoseconds(number * 1_000_000n)} if it is milliseconds`,

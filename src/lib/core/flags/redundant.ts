@@ -11,6 +11,7 @@ type Redundancy = {
   when: string
   /** The error without NATS_COMPAT=go. */
   refusal: string
+  /** The hint of that error. */
   why: string
 }
 
@@ -31,16 +32,20 @@ export function dropOrRefuse(
   reporter.inform(`--${flag} is ignored ${when}, as in the Go client`)
 }
 
-/** Flags that have no effect beside any of some flags, or unless they have one that they need. */
+/** A rule of a command about flags that can have no effect. It has either `beside` or `needs`. */
 export type RedundantFlags = {
   flags: readonly string[]
+  /** They have no effect if one of these flags is given. */
   beside?: readonly string[]
+  /** They have no effect without one of the flags `anyOf`. Messages call these `what`. */
   needs?: {what: string; anyOf: string[]}
+  /** The hint of the error. */
   why: string
-  /** The default of the Go client, which scripts may pass although it has no effect. */
+  /** A value that is accepted anyway: the default of the Go client, which scripts may pass. */
   except?: unknown
 }
 
+/** The `needs` of a rule, for a single flag. */
 export const needFlag = (name: string) => ({what: `--${name}`, anyOf: [name]})
 
 function findRedundancy(
@@ -49,9 +54,9 @@ function findRedundancy(
   flags: Flags,
 ): Redundancy | undefined {
   const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
-  const other = beside?.find(isGiven)
+  const overridingFlag = beside?.find(isGiven)
   if (flags[flag] === except) return undefined
-  if (!isGiven(flag) || (beside && !other) || needs?.anyOf.some(isGiven)) return undefined
+  if (!isGiven(flag) || (beside && !overridingFlag) || needs?.anyOf.some(isGiven)) return undefined
 
   if (needs) {
     return {flag, why, when: `without ${needs.what}`, refusal: `--${flag} needs ${needs.what}`}
@@ -59,13 +64,13 @@ function findRedundancy(
   return {
     flag,
     why,
-    when: `with --${other}`,
-    refusal: `--${other} and --${flag} contradict each other`,
+    when: `with --${overridingFlag}`,
+    refusal: `--${overridingFlag} and --${flag} contradict each other`,
   }
 }
 
 /** Calls `dropOrRefuse` for each flag of a command line that has no effect. */
-export function dropRedundantFlags(
+export function dropOrRefuseRedundantFlags(
   rules: readonly RedundantFlags[],
   flags: Flags,
   reporter: Reporter,

@@ -15,10 +15,16 @@ import {
 } from '#core/base/synonyms.ts'
 import {type Syntax, withUsage} from './syntax.ts'
 
-/** A flag that a command does not have. `name` is without dashes. */
-type UnknownFlag = {name: string; value?: string; hasUser?: boolean}
+/** A flag that a command does not have. */
+type UnknownFlag = {
+  /** Without dashes. */
+  name: string
+  value?: string
+  /** Whether the line has --user. Then -p is meant as the password. */
+  hasUser?: boolean
+}
 
-/** Returns a hint if the name is that of a setting. */
+/** Returns a hint if the name is that of a field of a stream's or consumer's configuration. */
 export type ExplainSetting = (name: string, command: Syntax) => string | undefined
 
 const MAX_SUGGESTIONS = 3
@@ -39,27 +45,32 @@ export function suggestFlag(
 ): string | undefined {
   if (hasUser && name === 'p') return offer(['--password'])
 
-  const own = listLongFlags(command.flags)
-  const all = [...own, ...listLongFlags(globals)]
-  const isFormat = hasWord('o output format', name) && hasWord('json yaml raw csv name', value)
-  if (isFormat) {
+  const ownFlags = listLongFlags(command.flags)
+  const allFlags = [...ownFlags, ...listLongFlags(globals)]
+  // `-o json` and `--format yaml` of other programs. `hasWord` tests whether a list has a name, in
+  // any of its spellings.
+  const asksForFormat = hasWord('o output format', name) && hasWord('json yaml raw csv name', value)
+  if (asksForFormat) {
     const hint =
-      offer(all.filter((flag) => isSameName(flag, value))) ??
+      offer(allFlags.filter((flag) => isSameName(flag, value))) ??
       suggestValue(value, command) ??
       findAdvice(value, command)
     if (hint) return hint
   }
 
+  // From the most certain guess to the least. Synonyms of global flags come late: they always fit.
   return (
-    offer(all.filter((flag) => isSameName(flag, name)).slice(0, 1)) ??
+    // The same name in another spelling: `--maxMsgs`.
+    offer(allFlags.filter((flag) => isSameName(flag, name)).slice(0, 1)) ??
     findAdvice(name, command) ??
     explainSetting?.(name, command) ??
     suggestArgument(name, command) ??
-    suggestSynonym(name, command, own) ??
+    suggestSynonym(name, command, ownFlags) ??
     suggestValue(name, command) ??
-    offer(own.filter((flag) => flag[2] === name.toLowerCase() && !isNegated(flag))) ??
-    suggestSynonym(name, command, all) ??
-    suggestSpelling(name, own, all)
+    // A single letter: the flags that begin with it, after their two dashes.
+    offer(ownFlags.filter((flag) => flag[2] === name.toLowerCase() && !isNegated(flag))) ??
+    suggestSynonym(name, command, allFlags) ??
+    suggestSpelling(name, ownFlags, allFlags)
   )
 }
 
@@ -79,6 +90,7 @@ function listLongFlags(flags: Syntax['flags'] = {}): string[] {
 
 const isNegated = (name: string) => splitName(name)[0] === 'no'
 
+/** Undefined without flags, and if there are too many to help. */
 function offer(flags: string[]): string | undefined {
   if (flags.length === 0 || flags.length > MAX_SUGGESTIONS) return undefined
   return `did you mean ${flags.join(' or ')}?`
@@ -104,10 +116,12 @@ function suggestArgument(name: string, command: Syntax): string | undefined {
   return arg && withUsage(command, `give ${arg.toUpperCase()} as an argument, without a flag`)
 }
 
+/** Offers the first synonym that is among `flags`, or an argument of the command. */
 function suggestSynonym(name: string, command: Syntax, flags: string[]): string | undefined {
-  for (const ours of findSynonyms(FLAG_SYNONYMS, name)) {
-    const [first = ''] = ours.split(' ')
-    if (flags.includes(first)) return offer([ours])
+  for (const replacement of findSynonyms(FLAG_SYNONYMS, name)) {
+    // A replacement can be a flag, a flag with a value, or the name of an argument.
+    const [first = ''] = replacement.split(' ')
+    if (flags.includes(first)) return offer([replacement])
     if (command.args?.[first.toLowerCase()]) return suggestArgument(first, command)
   }
 }
@@ -116,10 +130,10 @@ function suggestSynonym(name: string, command: Syntax, flags: string[]): string 
  * Corrects a typing error, or finds the flags with more or fewer words: `--max-age` for `--max` and
  * for `--age`, and `--sort` for `--sort-by`.
  */
-function suggestSpelling(name: string, own: string[], all: string[]): string | undefined {
+function suggestSpelling(name: string, ownFlags: string[], allFlags: string[]): string | undefined {
   // --no-force must not lead to --force.
   const isCandidate = (flag: string) => isNegated(flag) === isNegated(name)
-  const names = all.filter(isCandidate).map((flag) => flag.slice(2))
+  const names = allFlags.filter(isCandidate).map((flag) => flag.slice(2))
   const near = findSimilarWord(
     name,
     names.filter((flag) => isMistyped(name, flag)),
@@ -132,10 +146,12 @@ function suggestSpelling(name: string, own: string[], all: string[]): string | u
   const endsWithName = (flag: string) =>
     splitName(flag).join('-').endsWith(ending) &&
     !NEEDS_FIRST_WORD.some((pattern) => pattern.test(flag))
+  // For `--age`, a flag that ends with it; for `--max`, one that begins with it; for `--sort-by`,
+  // one that it begins with.
   return (
-    offer(own.filter((flag) => isCandidate(flag) && endsWithName(flag))) ??
-    offer(own.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
-    offer(all.filter((flag) => isCandidate(flag) && beginsWith(name, flag)))
+    offer(ownFlags.filter((flag) => isCandidate(flag) && endsWithName(flag))) ??
+    offer(ownFlags.filter((flag) => isCandidate(flag) && beginsWith(flag, name))) ??
+    offer(allFlags.filter((flag) => isCandidate(flag) && beginsWith(name, flag)))
   )
 }
 

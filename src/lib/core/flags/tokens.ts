@@ -1,4 +1,6 @@
-// The only code that splits the words of a command line into flags, values and arguments.
+// The only code that splits the words of a command line into flags, values and arguments. An option
+// is a flag with a value (`--count 5`), and a switch is one without (`--force`). A switch can have
+// `=true` or `=false`; any other text after its `=` is called a stray value.
 import type {FlagForm, FlagTable} from '#core/base/flag-words.ts'
 
 type Place = {
@@ -21,7 +23,10 @@ export type SwitchToken = Written & {
   kind: 'switch'
   flag: FlagForm
   isOn: boolean
-  /** What is read next, like a word: `-f` of `-af`, or `text` of `--force=text`. */
+  /**
+   * The part of the word that this switch has not used, which is read next like a word of its own:
+   * the further letters `-f` of `-af`, or the stray value `text` of `--force=text`.
+   */
   rest?: string
 }
 
@@ -54,6 +59,7 @@ export function* readTokens(words: string[], flags: Flags): Generator<Token> {
     const token = readToken(words, flags, at, rest)
     yield token
     rest = token.kind === 'switch' ? token.rest : undefined
+    // With a rest, the next token comes from the same word.
     if (rest === undefined) at = token.end
     if (token.kind === '--') break
   }
@@ -64,27 +70,32 @@ export function* readTokens(words: string[], flags: Flags): Generator<Token> {
   }
 }
 
-/** Reads the first token, or the one at a position. */
+/**
+ * Reads the first token, or the one at a position.
+ *
+ * @param word the `rest` of a switch, to read in place of the whole word at that position
+ */
 export function readToken(words: string[], flags: Flags, at = 0, word = words[at] ?? ''): Token {
   const end = at + 1
   if (word === '--') return {kind: '--', at, end}
   if (!looksLikeFlag(word)) return {kind: 'argument', value: word, at, end}
 
+  // A long flag ends at `=`. A short one has one letter, and the rest is attached: `-sHOST`, `-af`.
   const [written = ''] = word[1] === '-' ? word.split('=', 1) : [word.slice(0, 2)]
-  const tail = word.slice(written.length)
-  const hasEquals = tail[0] === '='
-  const value = hasEquals ? tail.slice(1) : tail || undefined
+  const attached = word.slice(written.length)
+  const hasEquals = attached[0] === '='
+  const value = hasEquals ? attached.slice(1) : attached || undefined
   const flag = flags.get(written)
   if (!flag) return {kind: 'unknown', word, written, value, at, end}
 
   if (flag.type === 'option') {
-    return tail
+    return attached
       ? {kind: 'option', flag, written, value, at, end}
       : {kind: 'option', flag, written, value: words[end], at, end: end + 1}
   }
 
   const token: SwitchToken = {kind: 'switch', flag, written, isOn: !flag.isNegated, at, end}
-  if (!hasEquals) return tail ? {...token, rest: `-${tail}`} : token
+  if (!hasEquals) return attached ? {...token, rest: `-${attached}`} : token
 
   const isTrue = readBoolean(value)
   // Scripts may rely on oclif, which takes the value of a switch for the next word.
@@ -104,7 +115,7 @@ export const setSwitch = (token: SwitchToken, isTrue: boolean): SwitchToken => (
 export const looksLikeFlag = (word: string): boolean =>
   word[0] === '-' && word.length > 1 && !'0123456789'.includes(word.charAt(1))
 
-/** Whether a switch has a value that is neither true nor false. */
+/** Whether a switch has a value (after `=`) that it has not used, because it is no boolean. */
 export const hasStrayValue = ({value, rest}: SwitchToken): boolean =>
   value !== undefined && rest !== undefined
 
@@ -123,6 +134,7 @@ export function toTypedWords(tokens: Token[], words: string[]): string[] {
 
     const {written, value, at, end} = token
     if (value === undefined || (token.kind === 'switch' && hasStrayValue(token))) return written
+    // An option that follows other letters (`-as HOST`) must not repeat them.
     return words[at]?.startsWith(written) ? words.slice(at, end) : `${written}=${value}`
   })
 }

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {acceptWords, assignWords} from '#core/flags/repeated-argument.ts'
+import {assignRepeatedArgument, hideRepeatedArgument} from '#core/flags/repeated-argument.ts'
 
 const declared = {stream: {}, consumer: {multiple: true}, until: {}}
 
@@ -15,14 +15,14 @@ test.each([
     ...line.split(' ').map((input) => ({type: 'arg', input})),
   ]
   const args = {}
-  assignWords(declared, {args, raw: line ? raw : []})
+  assignRepeatedArgument(declared, {args, raw: line ? raw : []})
   expect(args).toEqual(expected)
 })
 
 test('oclif assigns the words if all arguments before the repeatable one are required', () => {
   const options = {args: {bucket: {required: true}, key: {multiple: true}}}
-  expect(acceptWords(options)).toBe(options)
+  expect(hideRepeatedArgument(options)).toBe(options)
   const args = {key: ['a']}
-  assignWords(options.args, {args, raw: [{type: 'arg', input: 'B'}]})
+  assignRepeatedArgument(options.args, {args, raw: [{type: 'arg', input: 'B'}]})
   expect(args).toEqual({key: ['a']})
 })
