@@ -55,9 +55,9 @@ export function readIfExists(path: string): string | undefined {
  * Pipes and devices are written to.
  */
 export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
-  const stream = findPipeOrDevice(path)
-  if (stream !== undefined) {
-    writeToStream(stream, text)
+  const pathOrFd = findPipeOrDevice(path)
+  if (pathOrFd !== undefined) {
+    writeToPipeOrDevice(pathOrFd, text)
     return
   }
 
@@ -75,14 +75,19 @@ export function replaceFile(path: string, text: string | Uint8Array, mode = 0o60
   }
 }
 
-/** The reader of stdout may exit early (`| head -1`). That does not change the exit code. */
-export function writeToStream(stream: string | number, text: string | Uint8Array): void {
+/**
+ * Writes to what `findPipeOrDevice` has returned. If the reader of stdout has exited (`| head -1`),
+ * that is no error.
+ */
+export function writeToPipeOrDevice(pathOrFd: string | number, text: string | Uint8Array): void {
   try {
-    if (stream === 1 || stream === 2) writeToOutput(stream, Buffer.from(text))
-    else if (typeof stream === 'string') writeFileSync(stream, text)
-    else withDefaultSignals(() => writeToDescriptor(stream, Buffer.from(text)))
+    // Stdout and stderr keep their order with other output. Any other descriptor can block for
+    // ever, so a signal must be able to end the process.
+    if (pathOrFd === 1 || pathOrFd === 2) writeToOutput(pathOrFd, Buffer.from(text))
+    else if (typeof pathOrFd === 'string') writeFileSync(pathOrFd, text)
+    else withDefaultSignals(() => writeToDescriptor(pathOrFd, Buffer.from(text)))
   } catch (error) {
-    if (stream !== 1 || !isClosed(error)) throw error
+    if (pathOrFd !== 1 || !isClosed(error)) throw error
   }
 }
 
@@ -91,7 +96,8 @@ export function writeToStream(stream: string | number, text: string | Uint8Array
  * (`-`, `/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
  */
 export function findPipeOrDevice(path: string): string | number | undefined {
-  const descriptor = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD.get(path)
+  const descriptor =
+    /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD_OUTPUTS.get(path)
   if (descriptor !== undefined) return Number(descriptor)
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
@@ -102,7 +108,7 @@ export const isStdout = (path = '') => /^(-|\/dev\/stdout|\/(dev|proc\/self)\/fd
 /** The folder that a new file system has at its root. Usually only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
 
-const STANDARD = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
+const STANDARD_OUTPUTS = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
 export function writePrivateFile(path: string, text: string | Uint8Array): void {
@@ -116,8 +122,8 @@ export function followLink(path: string): string {
     return realpathSync(path)
   } catch (error) {
     if (!isMissing(error)) throw error
-    const link = lstatSync(path, {throwIfNoEntry: false})?.isSymbolicLink()
-    return link ? resolve(dirname(path), readlinkSync(path)) : path
+    const isLink = lstatSync(path, {throwIfNoEntry: false})?.isSymbolicLink()
+    return isLink ? resolve(dirname(path), readlinkSync(path)) : path
   }
 }
 
@@ -129,6 +135,9 @@ export type FileOptions = {
   /** The exit code if the file does not exist (default: usage error). */
   absentCode?: number
 }
+
+// `readNamed…` is for a file that the user has named, and has errors for the user. `readWhole`
+// throws the errors of the system.
 
 /**
  * Reads a file named on the command line.
@@ -162,7 +171,7 @@ export function readNamedBytes(
 export const readNamedFile = (file: string, options: FileOptions = {}): string =>
   decodeText(readNamedBytes(file, options), options.name ?? quote(file))
 
-type Options = {
+type WriteOptions = {
   /** `wx` fails with EEXIST if the file exists. */
   flags: 'w' | 'wx'
   mode?: number
@@ -177,7 +186,7 @@ type Options = {
 export function writeWhole(
   path: string,
   data: string | Uint8Array,
-  {flags, mode, sync}: Options,
+  {flags, mode, sync}: WriteOptions,
 ): void {
   const fd = openSync(path, flags, mode)
   try {
@@ -212,28 +221,32 @@ export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(pa
       closeSync(fd)
     }
   }
+  // A pipe or device can block for ever, and a signal must then end the process.
   return stats.isFile() ? read() : withDefaultSignals(read)
 }
 
 function readToEnd(fd: number, maxSize: number, name: string): Buffer {
+  // The size is 0 for a pipe or device, and a file can grow meanwhile.
   const {size} = fstatSync(fd)
   const chunks: Buffer[] = []
-  const buffer = Buffer.allocUnsafe(64 * 1024)
-  for (let total = 0; ; ) {
-    if (Math.max(size, total) > maxSize) throw tooLarge(name, maxSize)
-    const chunk = size > total ? Buffer.allocUnsafe(size - total) : buffer
+  const sharedBuffer = Buffer.allocUnsafe(64 * 1024)
+  for (let bytesRead = 0; ; ) {
+    if (Math.max(size, bytesRead) > maxSize) throw tooLarge(name, maxSize)
+    // What the size promises is read into a buffer of its own, which is kept without a copy.
+    const chunk = size > bytesRead ? Buffer.allocUnsafe(size - bytesRead) : sharedBuffer
     const length = readSync(fd, chunk)
-    if (length === 0) return Buffer.concat(chunks, total)
+    if (length === 0) return Buffer.concat(chunks, bytesRead)
     // A pipe may return a few bytes at a time, so these are copied out of the shared buffer.
     const part = chunk.subarray(0, length)
-    chunks.push(chunk === buffer ? Buffer.from(part) : part)
-    total += length
+    chunks.push(chunk === sharedBuffer ? Buffer.from(part) : part)
+    bytesRead += length
   }
 }
 
 /**
- * Identifies what can be read only once: a pipe, a device, or an open file of this process such as
- * /dev/stdin, whose position macOS keeps. Undefined for a regular file.
+ * Returns a key under which to remember the content of what can be read only once: a pipe, a
+ * device, or an open file of this process such as /dev/stdin, whose position macOS keeps. The key
+ * of such a file changes when it is modified. Undefined for other files, and for folders.
  */
 export function identifyStream(path: string): string | undefined {
   const stats = statSync(path)

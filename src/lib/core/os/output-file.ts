@@ -1,4 +1,5 @@
-// Downloads and reports replace a file that other programs may own, hold open or have mounted.
+// Downloads and reports replace a file that other programs may own, hold open or have mounted. The
+// new content is first written to a draft, so that a failure leaves the target as it was.
 
 import {
   accessSync,
@@ -26,7 +27,7 @@ import {
   followLink,
   makeFolder,
   statIfExists,
-  writeToStream,
+  writeToPipeOrDevice,
   writeWhole,
 } from './files.ts'
 import {partialPath, removeAbandoned} from './partial-file.ts'
@@ -75,8 +76,9 @@ function isWritable(path: string): boolean {
  */
 export function replaceWithDraft(draft: string, target: string): void {
   const stats = statIfExists(target)
+  // `chooseDraft` uses another folder only if that of the target cannot be written.
   if (dirname(draft) !== dirname(target)) {
-    copyInto(draft, target)
+    moveByCopying(draft, target)
     return
   }
 
@@ -86,51 +88,56 @@ export function replaceWithDraft(draft: string, target: string): void {
       rmSync(draft)
       return
     } catch {
-      // The volume may have room for only one copy.
+      // The volume may have room for only one copy. Undo the copy, and rename the draft instead.
       truncateSync(target)
     }
   }
 
-  if (stats) copyAccess(stats, draft)
+  if (stats) copyOwnerAndMode(stats, draft)
   try {
     renameFile(draft, target)
   } catch (error) {
     const isMountPoint = (error as NodeJS.ErrnoException).code === 'EBUSY'
     if (!isMountPoint || !isWritable(target)) throw error
-    copyInto(draft, target)
+    moveByCopying(draft, target)
   }
 }
 
-/** With `--output /dev/stdout > FILE`, status lines would overwrite the content. */
+/**
+ * Whether stdout or stderr is redirected to this file. They write at their own position, so status
+ * lines would overwrite content that is copied into it (`--output /dev/stdout > FILE`).
+ */
 const isOwnOutput = ({dev, ino}: Stats): boolean =>
   [1, 2].map((output) => fstatSync(output)).some((own) => own.dev === dev && own.ino === ino)
 
-function copyAccess({uid, gid, mode}: Stats, path: string): void {
-  // Only root may give a file away, and some file systems have neither owners nor modes.
-  attempt(() => chownSync(path, -1, gid))
-  attempt(() => chmodSync(path, mode & 0o7777))
-  attempt(() => chownSync(path, uid, -1))
+function copyOwnerAndMode({uid, gid, mode}: Stats, path: string): void {
+  // Only root may give a file away, and some file systems have neither owners nor modes. The group
+  // and mode are set first, while the file still belongs to this user.
+  ignoreErrors(() => chownSync(path, -1, gid))
+  ignoreErrors(() => chmodSync(path, mode & 0o7777))
+  ignoreErrors(() => chownSync(path, uid, -1))
   // A new owner clears the bits setuid and setgid.
-  attempt(() => chmodSync(path, mode & 0o7777))
+  ignoreErrors(() => chmodSync(path, mode & 0o7777))
 }
 
-function attempt(act: () => void): void {
+function ignoreErrors(act: () => void): void {
   try {
     act()
   } catch {}
 }
 
-function copyInto(draft: string, target: string): void {
+/** Copies the draft into the target, and removes it. After a failure, it gets a lasting name. */
+function moveByCopying(draft: string, target: string): void {
   try {
     copyContent(draft, target)
   } catch (cause) {
     // Under the name of a draft, the next run would remove it.
-    const kept = join(dirname(draft), `nats-${crypto.randomUUID()}`)
-    attempt(() => renameFile(draft, kept))
-    const place = statIfExists(kept) ? `the complete content is in ${kept}` : undefined
+    const keptPath = join(dirname(draft), `nats-${crypto.randomUUID()}`)
+    ignoreErrors(() => renameFile(draft, keptPath))
+    const hint = statIfExists(keptPath) ? `the complete content is in ${keptPath}` : undefined
     throw new CliError(`cannot write ${target}: ${describeError(cause).message}`, {
       cause,
-      hint: place,
+      hint: hint,
     })
   }
   rmSync(draft)
@@ -150,7 +157,7 @@ function copyContent(draft: string, target: string): void {
     const {size, atimeMs, mtimeMs} = fstatSync(from)
     ftruncateSync(to, size)
     fsyncSync(to)
-    attempt(() => futimesSync(to!, atimeMs / 1000, mtimeMs / 1000))
+    ignoreErrors(() => futimesSync(to!, atimeMs / 1000, mtimeMs / 1000))
   } finally {
     closeSync(from)
     if (to !== undefined) closeSync(to)
@@ -164,9 +171,9 @@ function copyContent(draft: string, target: string): void {
  * @param mode of a new file
  */
 export function writeReport(path: string, text: string | Uint8Array, mode: number): void {
-  const stream = findPipeOrDevice(path)
-  if (stream !== undefined) {
-    writeToStream(stream, text)
+  const pathOrFd = findPipeOrDevice(path)
+  if (pathOrFd !== undefined) {
+    writeToPipeOrDevice(pathOrFd, text)
     return
   }
 
@@ -185,7 +192,7 @@ export function writeReport(path: string, text: string | Uint8Array, mode: numbe
   }
 }
 
-/** Like `writeReport`, for only this user. It creates missing folders, and reports a replaced file. */
+/** `writeReport` for only this user. It creates missing folders, and reports a replaced file. */
 export function writeNamedFile(path: string, text: string, reporter: Reporter): void {
   const reportReplaced = watchReplacement(path, reporter)
   makeFolder(dirname(path), 0o700)

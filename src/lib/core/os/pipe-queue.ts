@@ -1,3 +1,6 @@
+// Output to a pipe or socket never blocks the program, so that it can still handle signals and the
+// connection while the reader is slow. What the pipe does not take at once waits in a queue. A
+// queue has no limit of its own: a loop that prints must wait for `outputBusy`.
 import {untilAborted} from '#core/base/timer.ts'
 import {findPipe, PipeWriter} from './pipes.ts'
 
@@ -13,39 +16,49 @@ const NEWLINE = 10
 export class PipeQueue {
   /** The first write error. Later output is discarded. */
   error: Error | undefined
-  /** Whether a signal must not leave half a line in the pipe. Binary data is faster without. */
+  /**
+   * Whether pieces end at a newline, so that a process that is killed leaves no half line in the
+   * pipe. That needs more writes, so it is turned off for binary data.
+   */
   keepsLines: boolean
   private readonly writer: PipeWriter
-  private current: Uint8Array = Buffer.alloc(0)
-  private waiting: Uint8Array[] = []
-  private added = 0
-  private written = 0
-  private isWriting = false
+  /** The rest of the buffer that is being written. `waitingBuffers` follow it. */
+  private unwritten: Uint8Array = Buffer.alloc(0)
+  private waitingBuffers: Uint8Array[] = []
+  /** Both count from the start of the queue, so their difference is the number of waiting bytes. */
+  private addedBytes = 0
+  private writtenBytes = 0
+  private isWritingInBackground = false
   private isClosed = false
-  /** Promises that resolve when `written` reaches their position. */
-  private readonly marks: {position: number; resolve: () => void}[] = []
+  /** The promises of `taken`, in order. Each resolves when `writtenBytes` reaches its position. */
+  private readonly waiters: {position: number; resolve: () => void}[] = []
+  /** The promise of `busy`, which all callers share until it resolves. */
   private caughtUp: Promise<void> | undefined
 
   constructor(writer: PipeWriter) {
     this.writer = writer
+    // Only pipes on Linux are private, and ATOMIC_BYTES holds only for them.
     this.keepsLines = writer.isPrivate
   }
 
   /** The bytes must not be changed afterwards. */
   write(bytes: Uint8Array): void {
     if (this.isClosed || bytes.length === 0) return
-    this.waiting.push(bytes)
-    this.added += bytes.length
+    this.waitingBuffers.push(bytes)
+    this.addedBytes += bytes.length
     this.send()
   }
 
   get isEmpty(): boolean {
-    return this.written === this.added
+    return this.writtenBytes === this.addedBytes
   }
 
-  /** Resolves when a slow reader has caught up; undefined if there is no need to wait. */
+  /**
+   * Resolves when a slow reader has caught up; undefined if there is no need to wait. The first
+   * read after too much has piled up creates the promise, for all output so far.
+   */
   get busy(): Promise<void> | undefined {
-    if (this.added - this.written >= MAX_WAITING_BYTES) {
+    if (this.addedBytes - this.writtenBytes >= MAX_WAITING_BYTES) {
       this.caughtUp ??= this.taken()?.then(() => {
         this.caughtUp = undefined
       })
@@ -59,19 +72,19 @@ export class PipeQueue {
    */
   taken(): Promise<void> | undefined {
     if (this.isEmpty || this.error) return undefined
-    return new Promise((resolve) => this.marks.push({position: this.added, resolve}))
+    return new Promise((resolve) => this.waiters.push({position: this.addedBytes, resolve}))
   }
 
   /** Discards the output that still waits. */
   close(): void {
     if (!this.isClosed) this.writer.close()
     this.isClosed = true
-    this.waiting = []
+    this.waitingBuffers = []
   }
 
   private send(): void {
     try {
-      while (!this.isWriting && !this.isEmpty && !this.isClosed) {
+      while (!this.isWritingInBackground && !this.isEmpty && !this.isClosed) {
         const piece = this.nextPiece()
         const length = this.writer.writeNow(piece)
         this.advance(length)
@@ -83,35 +96,41 @@ export class PipeQueue {
   }
 
   private sendLater(piece: Uint8Array): void {
-    this.isWriting = true
+    this.isWritingInBackground = true
     this.writer.writeLater(piece, (error) => {
       if (this.isClosed) return
       if (error) return this.fail(error)
-      this.isWriting = false
+      this.isWritingInBackground = false
       this.advance(piece.length)
       this.send()
     })
   }
 
   private nextPiece(): Uint8Array {
-    if (this.current.length === 0) {
-      const large = this.waiting.findIndex(({length}) => length >= SMALL_BYTES)
-      const buffers = this.waiting.splice(0, large < 0 ? Infinity : Math.max(1, large))
-      this.current = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
+    if (this.unwritten.length === 0) {
+      // Joins the small buffers before the first large one. A large one goes alone, without a copy.
+      const firstLarge = this.waitingBuffers.findIndex(({length}) => length >= SMALL_BYTES)
+      const buffers = this.waitingBuffers.splice(
+        0,
+        firstLarge < 0 ? Infinity : Math.max(1, firstLarge),
+      )
+      this.unwritten = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
     }
-    return this.keepsLines ? takeWholeLines(this.current) : this.current
+    return this.keepsLines ? takeWholeLines(this.unwritten) : this.unwritten
   }
 
   private advance(length: number): void {
-    this.current = this.current.subarray(length)
-    this.written += length
-    while (this.marks[0] && this.marks[0].position <= this.written) this.marks.shift()!.resolve()
+    this.unwritten = this.unwritten.subarray(length)
+    this.writtenBytes += length
+    while (this.waiters[0] && this.waiters[0].position <= this.writtenBytes) {
+      this.waiters.shift()!.resolve()
+    }
   }
 
   private fail(error: Error): void {
     this.error = error
     this.close()
-    for (const {resolve} of this.marks.splice(0)) resolve()
+    for (const {resolve} of this.waiters.splice(0)) resolve()
   }
 }
 

@@ -1,4 +1,8 @@
-// Writing to pipes and sockets without blocking the program.
+// Writes to pipes and sockets without blocking the program. The descriptor of stdout is shared with
+// other processes, and so is its blocking mode. There are three cases:
+// - A pipe on Linux is opened again, which gives a private, non-blocking descriptor.
+// - Otherwise, Node uses a socket of node:net for writes that have to wait.
+// - Otherwise, Bun (the runtime of the executable) and Windows write these in a thread.
 import {closeSync, fstatSync, write, writeSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {isWindows, reopenPipe} from './platform.ts'
@@ -40,8 +44,12 @@ export class PipeWriter {
   /** Whether the descriptor is a non-blocking one of our own, as for pipes on Linux. */
   readonly isPrivate: boolean
   private readonly fd: number
-  /** Bytes that a shared descriptor is expected to take without blocking. */
-  private room = FREE_BYTES
+  /**
+   * Bytes that a shared descriptor is still expected to take without blocking. This never rises,
+   * because the progress of the reader is unknown. It saves a short command a socket or thread.
+   */
+  private remainingFreeBytes = FREE_BYTES
+  /** Opened by the first `writeLater`. From then on, the descriptor is non-blocking. */
   private socket: Socket | undefined
 
   constructor(fd: number, {kind}: Pipe) {
@@ -52,8 +60,8 @@ export class PipeWriter {
 
   /** Returns how many bytes could be written without waiting. */
   writeNow(bytes: Uint8Array): number {
-    this.room -= bytes.length + WRITE_OVERHEAD
-    const mayBlock = !this.isPrivate && !this.socket && this.room < 0
+    this.remainingFreeBytes -= bytes.length + WRITE_OVERHEAD
+    const mayBlock = !this.isPrivate && !this.socket && this.remainingFreeBytes < 0
     // Windows does not show that two descriptors are one pipe, so waiting would mix up `2>&1`.
     if (mayBlock && !isWindows) return 0
 

@@ -1,10 +1,16 @@
+// What a signal does to a running command. It passes through up to three phases:
+// 1. Grace: if the command has read `Interruption.signal`, that is aborted, and the command has
+//    `grace` ms to finish by itself. Other commands skip this phase, and a second signal ends it.
+// 2. Forced: the promise of `listen` rejects. The command prints its error and closes connections.
+// 3. Expired: `expired` resolves, and the command ends, whatever it still waits for.
+// With --drain-timeout, SIGTERM first begins a longer phase, which this file calls draining.
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '#core/base/errors.ts'
 import {delay, MAX_TIMER_MS} from '#core/base/timer.ts'
 import {signalState} from './write.ts'
 
-/** How long (ms) an interrupted command may take to drain. */
+/** How long (ms) an interrupted command usually has to finish. */
 const GRACE_MS = 900
 /** The time (ms) after that for printing its error, and for closing its connections. */
 const CLOSE_MS = 50
@@ -17,12 +23,14 @@ const REPEATED_SIGNAL_MS = 100
  * SIGBREAK is Ctrl+Break on Windows, which sends SIGHUP when the window is closed and has no
  * SIGTERM.
  */
-const CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
+const EXIT_CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
 
 /** The signals that commands handle. */
-export const SIGNALS = Object.keys(CODES) as (keyof typeof CODES)[]
+export const SIGNALS = Object.keys(EXIT_CODES) as (keyof typeof EXIT_CODES)[]
 
-export const toExitCode = (signal: NodeJS.Signals): number => CODES[signal as keyof typeof CODES]
+/** 128 + the number of a signal in SIGNALS. */
+export const toExitCode = (signal: NodeJS.Signals): number =>
+  EXIT_CODES[signal as keyof typeof EXIT_CODES]
 
 /** Whether the program was started with `nohup`. This must be read before SIGHUP has a listener. */
 export const IGNORES_HANGUP = readIgnoredHangup() ?? isChildOfNohup()
@@ -62,44 +70,49 @@ export function withDefaultSignals<T>(call: () => T): T {
 
 /**
  * Call this when a program has exited. Ctrl+C reaches it and us together, but its exit can be
- * reported before our own signal, and would then count as a failure.
+ * reported before our own signal, and would then count as a failure. So this waits briefly after
+ * a failure, and longer if the program seems to have got SIGINT.
  */
 export async function waitForOwnSignal(code: number | null, signal: string | null): Promise<void> {
-  if (code !== 0) await delay(signal === 'SIGINT' || code === CODES.SIGINT ? 50 : 1)
+  if (code !== 0) await delay(signal === 'SIGINT' || code === EXIT_CODES.SIGINT ? 50 : 1)
 }
 
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */
 export class Interrupted extends CliError {
-  constructor(signal: keyof typeof CODES) {
+  constructor(signal: keyof typeof EXIT_CODES) {
     super('interrupted', {exitCode: toExitCode(signal)})
   }
 }
 
-/** Handles signals for a command. */
+/** Handles the signals for one command. */
 export class Interruption {
   private readonly controller = new AbortController()
   private readonly listeners = SIGNALS.map(
     (signal) => [signal, () => this.receive(signal)] as const,
   )
   private readonly drainController = new AbortController()
-  private handled = false
+  /** Whether the command has read `signal`, and so finishes by itself. */
+  private isSignalUsed = false
+  /** In milliseconds; undefined without --drain-timeout. */
   private drainTimeout: number | undefined
   /** When SIGTERM began the time of --drain-timeout. */
   private drainingSince: number | undefined
-  /** When the first signal arrived. */
-  private at?: number
+  /** When the first signal interrupted the command. Draining does not count. */
+  private interruptedAt?: number
+  /** If this is set, it receives the signals, and they do not interrupt the command. */
   private handOver?: (signal: NodeJS.Signals) => void
-  private reject?: (error: Error) => void
-  private expire!: (exitCode: number) => void
+  private rejectForced?: (error: Error) => void
+  private resolveExpired!: (exitCode: number) => void
   /**
    * Resolves with the exit code when the time after a signal is up. The command must then end,
    * whatever it still waits for.
    */
   readonly expired = new Promise<number>((resolve) => {
-    this.expire = resolve
+    this.resolveExpired = resolve
   })
+  /** Whether SIGINT has arrived, also if it was handed over. */
   gotSigint = false
-  /** How long (ms) draining may take. */
+  /** How long (ms) the command may take to finish after a signal. A command can raise it. */
   grace = GRACE_MS
   /** Receives SIGHUP, which then does not interrupt the command. */
   onHangup = IGNORES_HANGUP ? () => {} : undefined
@@ -108,15 +121,16 @@ export class Interruption {
    * Installs the signal handlers.
    *
    * @returns a promise that rejects when the command must end at once: it does not handle signals,
-   *   did not drain in time or received a second signal, or `fail` was called
+   *   did not finish in time or received a second signal, or `fail` was called
    */
   listen(): Promise<never> {
+    // write.ts cannot import this file, and gets what it needs through this object.
     Object.assign(signalState, {interrupted: undefined, withDefaultSignals})
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)
     for (const [signal, listener] of this.listeners) process.on(signal, listener)
     const forced = new Promise<never>((_, reject) => {
-      this.reject = reject
+      this.rejectForced = reject
     })
     forced.catch(() => {})
     return forced
@@ -127,15 +141,21 @@ export class Interruption {
     for (const [signal, listener] of this.listeners) process.off(signal, listener)
   }
 
-  private receive(signal: keyof typeof CODES): void {
+  private receive(signal: keyof typeof EXIT_CODES): void {
     this.gotSigint ||= signal === 'SIGINT'
-    if (signal === 'SIGHUP' && this.onHangup) this.onHangup()
-    else if (this.handOver) this.handOver(signal)
-    else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) this.drain()
-    else this.interrupt(new Interrupted(signal))
+    if (signal === 'SIGHUP' && this.onHangup) {
+      this.onHangup()
+    } else if (this.handOver) {
+      this.handOver(signal)
+    } else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) {
+      this.drainOrInterrupt()
+    } else {
+      this.interrupt(new Interrupted(signal))
+    }
   }
 
-  private drain(): void {
+  /** The first SIGTERM begins draining. Its timeout, or another SIGTERM, interrupts the command. */
+  private drainOrInterrupt(): void {
     const interrupt = () => this.isInterrupted || this.interrupt(new Interrupted('SIGTERM'))
     if (this.drainingSince === undefined) {
       this.drainingSince = performance.now()
@@ -147,32 +167,32 @@ export class Interruption {
   }
 
   private interrupt(interrupted: Interrupted): void {
-    this.at ??= performance.now()
-    const first = this.at
-    // A command with more time to drain has no more time for a terminal that has stalled.
-    signalState.interrupted = {error: interrupted, deadline: first + GRACE_MS}
-    const end = () => {
+    this.interruptedAt ??= performance.now()
+    const firstSignalAt = this.interruptedAt
+    // Writes to a stalled terminal give up at this deadline, even if the command has more grace.
+    signalState.interrupted = {error: interrupted, deadline: firstSignalAt + GRACE_MS}
+    const forceEnd = () => {
       this.fail(interrupted)
-      const left = Math.max(0, first + GRACE_MS - performance.now()) + CLOSE_MS
-      setTimeout(this.expire, left, interrupted.exitCode).unref()
+      const timeLeft = Math.max(0, firstSignalAt + GRACE_MS - performance.now()) + CLOSE_MS
+      setTimeout(this.resolveExpired, timeLeft, interrupted.exitCode).unref()
     }
 
-    if (!this.handled) {
-      end()
+    if (!this.isSignalUsed) {
+      forceEnd()
     } else if (!this.controller.signal.aborted) {
       this.controller.abort(interrupted)
-      setTimeout(end, this.grace).unref()
-    } else if (performance.now() - first >= REPEATED_SIGNAL_MS) {
-      end()
+      setTimeout(forceEnd, this.grace).unref()
+    } else if (performance.now() - firstSignalAt >= REPEATED_SIGNAL_MS) {
+      forceEnd()
     }
   }
 
   /**
-   * Aborted by the first signal. A command that uses this must drain and end by itself, which
-   * counts as success; to report incomplete work, throw `reason`.
+   * Aborted by the first signal. Reading this property has an effect: from then on, the command
+   * must finish by itself, which counts as success. To report incomplete work, throw `reason`.
    */
   get signal(): AbortSignal {
-    this.handled = true
+    this.isSignalUsed = true
     return this.controller.signal
   }
 
@@ -185,11 +205,14 @@ export class Interruption {
     return timeout === undefined ? undefined : this.drainController.signal
   }
 
-  /** Call this when the work is done: a reader that has stalled gets only the usual time. */
+  /**
+   * Call this when the work is done, and only output may be left. After a signal, a stalled reader
+   * of that output gets only GRACE_MS, even if a timer with more grace is already running.
+   */
   limitGrace(): void {
     this.grace = GRACE_MS
     const {aborted, reason} = this.controller.signal
-    if (aborted) setTimeout(this.expire, GRACE_MS, reason.exitCode).unref()
+    if (aborted) setTimeout(this.resolveExpired, GRACE_MS, reason.exitCode).unref()
   }
 
   /** The error for work that a signal has left incomplete, also with --drain-timeout. */
@@ -197,17 +220,17 @@ export class Interruption {
     return this.controller.signal.reason ?? this.drainController.signal.reason
   }
 
-  /** The exit code for the signal that the command drains after, if there was one. */
+  /** The exit code for the signal that has made the command finish or drain, if there was one. */
   get exitCode(): number | undefined {
     return this.reason?.exitCode
   }
 
   get isInterrupted(): boolean {
-    return this.at !== undefined
+    return this.interruptedAt !== undefined
   }
 
   /** Ends the command at once, as when its connection is lost for good. */
-  readonly fail = (error: Error): void => this.reject?.(error)
+  readonly fail = (error: Error): void => this.rejectForced?.(error)
 
   /** Passes all signals to a program that the command runs. */
   passTo(handOver: (signal: NodeJS.Signals) => void): void {

@@ -5,29 +5,31 @@ import {SYSTEM} from './platform.ts'
 /** Each check starts a program, and a filter can read a time in every message. */
 const MAX_CHECKS = 10
 const DATE_TIMEOUT_MS = 2000
-/** Values of TZ that the runtime can misread: a path, or a POSIX rule such as `JST-9`. Not names. */
+/** Values of TZ that the runtime can misread: a path, or a POSIX rule such as `JST-9`. */
 const FILE_OR_RULE = /^(:?\/|<|[A-Za-z]{3,}[+-]?\d)/
 
 /**
- * Returns a function that compares a local time with the time zone of the system. The runtime
- * trusts the name of the link /etc/localtime, so it misses a zone that is mounted over it.
+ * Returns a function that checks whether the runtime and the system give a local time the same
+ * offset. The runtime trusts the name of the link /etc/localtime, so it misses a zone that is
+ * mounted over it. A difference is a warning.
  *
- * @param isDeleting whether a difference is a UsageError instead of a warning, unless TZ names a zone
+ * @param isDeleting whether a difference is a UsageError instead, unless TZ names a zone
  */
 export function createZoneCheck(isDeleting: boolean, reporter: Reporter) {
   const checked = new Set<string>()
   return (text: string, time: Date): void => {
     if (SYSTEM !== 'linux' || checked.has(text) || checked.size >= MAX_CHECKS) return
 
-    const system = readSystemOffset(time)
-    const own = formatOffset(-time.getTimezoneOffset())
-    if (system !== undefined && system !== own) {
-      const problem = `${text} has no time zone: it is read as ${own}, but the system uses ${system}`
-      const hint = `include the UTC offset: ${text.includes(':') ? text : `${text}T00:00`}${system}`
-      // The runtime has its own data on named zones, so it is right where the system has none.
-      const isNamed = !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')
-      if (isDeleting && !isNamed) throw new UsageError(problem, hint)
-      reporter.warn(`${problem}; ${isNamed ? 'install tzdata, or ' : ''}${hint}`)
+    const systemOffset = readSystemOffset(time)
+    const runtimeOffset = formatOffset(-time.getTimezoneOffset())
+    if (systemOffset !== undefined && systemOffset !== runtimeOffset) {
+      const problem = `${text} has no time zone: it is read as ${runtimeOffset}, but the system uses ${systemOffset}`
+      const hint = `include the UTC offset: ${text.includes(':') ? text : `${text}T00:00`}${systemOffset}`
+      // For a name such as TZ=Asia/Tokyo, the runtime has its own data, and is right. The system
+      // differs because it lacks tzdata. Without TZ, the zone comes from a file.
+      const hasZoneName = !FILE_OR_RULE.test(process.env.TZ ?? '/etc/localtime')
+      if (isDeleting && !hasZoneName) throw new UsageError(problem, hint)
+      reporter.warn(`${problem}; ${hasZoneName ? 'install tzdata, or ' : ''}${hint}`)
     }
     checked.add(text)
   }
@@ -43,6 +45,6 @@ function readSystemOffset(time: Date): string | undefined {
 
 function formatOffset(minutes: number): string {
   const whole = Math.trunc(Math.abs(minutes))
-  const digits = Math.trunc(whole / 60) * 100 + (whole % 60)
-  return `${minutes < 0 ? '-' : '+'}${String(digits).padStart(4, '0')}`
+  const hhmm = Math.trunc(whole / 60) * 100 + (whole % 60)
+  return `${minutes < 0 ? '-' : '+'}${String(hhmm).padStart(4, '0')}`
 }
