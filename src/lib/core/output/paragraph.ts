@@ -5,6 +5,7 @@ import {pass, perScreen, type Span, type Text} from './sanitize.ts'
  * stay whole, and so does everything in a pipe.
  *
  * @param start precedes the text, and can have styles
+ * @param indent the spaces before each further line
  * @param paint styles the text
  */
 export const paragraph = (
@@ -19,18 +20,36 @@ export const paragraph = (
     return [...pass(start, screen), ...pass(paint(lines), screen)].join('')
   })
 
-/** A command is in backticks, or runs from the word `nats` to a semicolon or the end of the text. */
+/**
+ * A command is in backticks, or runs from the word `nats` to a semicolon outside quotes, or to the
+ * end of the text. The lookbehind allows only a space, `(` or nothing before `nats`.
+ */
 const COMMAND = /`[^`]*`|(?<![^ (])nats (?:'[^']*'|"[^"]*"|[^;])*/
-const WORD = new RegExp(` (?:${COMMAND.source}|[^ ])*`, 'g')
+/** A space and the word after it. A command counts as part of one word, with all its spaces. */
+const SPACE_AND_WORD = new RegExp(` (?:${COMMAND.source}|[^ ])*`, 'g')
 
-export function breakLines(text: string, offset: number, indent: number, columns: number): string {
-  const [first = '', ...words] = (` ${text}`.match(WORD) ?? []).map((word) => word.slice(1))
+/**
+ * Breaks a text between words, and keeps commands whole.
+ *
+ * @param firstLineOffset the columns that are already used in the first line
+ * @param indent the spaces before each further line
+ */
+export function breakLines(
+  text: string,
+  firstLineOffset: number,
+  indent: number,
+  columns: number,
+): string {
+  // The added space lets the pattern match the first word too.
+  const [first = '', ...words] = (` ${text}`.match(SPACE_AND_WORD) ?? []).map((word) =>
+    word.slice(1),
+  )
   let lines = first
-  let used = offset + first.length
+  let column = firstLineOffset + first.length
   for (const word of words) {
-    const fits = used + 1 + word.length <= columns
+    const fits = column + 1 + word.length <= columns
     lines += fits ? ` ${word}` : `\n${' '.repeat(indent)}${word}`
-    used = (fits ? used + 1 : indent) + word.length
+    column = (fits ? column + 1 : indent) + word.length
   }
   return lines
 }

@@ -15,16 +15,17 @@ import {writeError} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
 /**
- * Opens a text in the user's editor, and passes it to `read` and `work`. After a `read` error, the
- * user can edit it again. If the object cannot be changed, the edited text is kept, and the error
- * names its file.
+ * Opens a text in the user's editor, and passes the result to `parse`, and its value to `apply`. If
+ * the editor or `parse` fails, the user can edit the text again. After an error, a text that was
+ * changed is kept, and the error names its file.
  *
+ * @param file the name of the temporary file, without a folder
  * @param what the object to change: `context "prod"`
  */
 export async function editText<T, R>(
   {file, text, what}: {file: string; text: string; what: string},
-  read: (text: string) => T,
-  work: (value: T) => Promise<R>,
+  parse: (text: string) => T,
+  apply: (value: T) => Promise<R>,
 ): Promise<R> {
   const fallback = isInputTerminal() ? defaultEditor() : undefined
   const editor = process.env.VISUAL || process.env.EDITOR || fallback
@@ -33,29 +34,30 @@ export async function editText<T, R>(
 
   const path = join(mkdtempSync(join(tmpdir(), 'nats-edit-')), file)
   writeFileSync(path, text, {mode: 0o600})
-  const edited = () => decodeText(readFileSync(path), 'the edited text')
+  const readEdited = () => decodeText(readFileSync(path), 'the edited text')
   const discard = () => rmSync(dirname(path), {recursive: true, force: true})
 
   // Keep the file only if it was edited, because it may contain secrets.
   const onExit = () =>
-    edited() === text ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
+    readEdited() === text ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
   for (;;) {
-    let canRead = false
+    let isParsed = false
     try {
       await runEditor(editor, path, onExit)
-      const value = read(edited())
-      canRead = true
-      const result = await work(value)
+      const value = parse(readEdited())
+      isParsed = true
+      const result = await apply(value)
       discard()
       return result
     } catch (error) {
-      if (edited() === text) {
+      // An unchanged text is not worth keeping.
+      if (readEdited() === text) {
         discard()
         throw error
       }
 
       const {message, exitCode} = describeError(error)
-      if (!canRead && (await wantsAnotherTry(message))) continue
+      if (!isParsed && (await wantsAnotherTry(message))) continue
       throw new CliError(`${what} was not changed: ${message}`, {
         exitCode,
         cause: error,
@@ -80,13 +82,13 @@ async function wantsAnotherTry(fault: string): Promise<boolean> {
 async function runEditor(editor: string, path: string, onExit: () => void): Promise<void> {
   const [command, args, options] = shellCommand(editor, path)
   const child = spawn(command, args, {...options, stdio: 'inherit'})
-  const stop = () => {
+  const stopEditor = () => {
     child.kill()
     onExit()
   }
 
-  process.once('exit', stop)
-  const [code, signal] = await once(child, 'close').finally(() => process.off('exit', stop))
+  process.once('exit', stopEditor)
+  const [code, signal] = await once(child, 'close').finally(() => process.off('exit', stopEditor))
   await waitForOwnSignal(code, signal)
   const hint =
     code === NOT_FOUND ? 'set EDITOR to another editor, for example: EDITOR=nano' : undefined
@@ -102,7 +104,7 @@ const NOHUP = '/usr/bin/nohup'
 /**
  * Runs a command in our terminal.
  *
- * @param onSignals receives the function that forwards a signal to the command
+ * @param registerForwarder is given a function, which the caller must call for each signal
  * @param options.stdin `ignore` if the command must not read ours
  * @param options.shell whether the command is a line for the shell of the system
  * @returns its exit code; 128 plus the number of the signal that ended it
@@ -111,11 +113,12 @@ const NOHUP = '/usr/bin/nohup'
 export async function runCommand(
   argv: string[],
   env: Record<string, string | undefined>,
-  onSignals: (pass: (signal: NodeJS.Signals) => void) => void,
+  registerForwarder: (forward: (signal: NodeJS.Signals) => void) => void,
   {stdin = 'inherit', shell}: {stdin?: 'inherit' | 'ignore'; shell?: boolean} = {},
 ): Promise<number> {
   const atTerminal = isInputTerminal() || isOutputTerminal() || isErrorTerminal()
-  // A hangup reaches the whole job, and `spawn` does not pass on which signals are ignored.
+  // A hangup reaches the whole job, and `spawn` does not pass on which signals are ignored. But
+  // nohup would redirect a terminal, and cannot run a line for the shell.
   const needsNohup = IGNORES_HANGUP && !atTerminal && !shell && existsSync(NOHUP)
   const [command = '', ...args] = needsNohup ? [NOHUP, ...argv] : argv
   // The output of the command must follow ours.
@@ -124,18 +127,18 @@ export async function runCommand(
 
   // The terminal sends ^C to the command too, and many commands stop immediately after a second
   // one. This applies to all signals on Windows.
-  onSignals((signal) => {
+  registerForwarder((signal) => {
     if (!isWindows && (signal !== 'SIGINT' || !atTerminal)) child.kill(signal)
   })
 
   const [code, signal] = await once(child, 'exit').catch((error) => {
-    throw startError(command, error)
+    throw createStartError(command, error)
   })
   await waitForOwnSignal(code, signal)
   return code ?? 128 + constants.signals[signal as NodeJS.Signals]
 }
 
-function startError(command: string, {code, message}: NodeJS.ErrnoException): CliError {
+function createStartError(command: string, {code, message}: NodeJS.ErrnoException): CliError {
   if (code === 'ENOENT') return new CliError(`${command}: no such command`, {exitCode: NOT_FOUND})
 
   const why = code === 'EACCES' ? 'not permitted to run it' : message

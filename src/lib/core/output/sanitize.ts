@@ -1,3 +1,5 @@
+// Text from a server or a message must not control the user's terminal. So every plain string is
+// sanitized on its way to a terminal, and only a `Span` can carry escape codes, such as colours.
 import type {ChalkInstance} from 'chalk'
 import {hasColor, type Screen} from './terminal.ts'
 
@@ -23,28 +25,30 @@ export function sanitize(text: string): string {
 }
 
 /**
- * Text with styles or a layout, rendered for a certain screen. Only these may contain escape codes,
- * so only this folder creates them, and it sanitizes the text in them.
+ * Text with styles or a layout, which is rendered only when its screen is known. Only spans may
+ * contain escape codes, so only this folder creates them, and it sanitizes the text in them.
  */
 export class Span {
-  readonly pieces: (screen: Screen) => Iterable<string>
+  /** Renders the text, in pieces so that a long one need not be joined. */
+  readonly renderPieces: (screen: Screen) => Iterable<string>
 
   constructor(pieces: (screen: Screen) => Iterable<string>) {
-    this.pieces = pieces
+    this.renderPieces = pieces
   }
 
   /** For a pipe or file. */
   toString(): string {
-    return [...this.pieces({terminal: false, colors: false, columns: Infinity})].join('')
+    return [...this.renderPieces({terminal: false, colors: false, columns: Infinity})].join('')
   }
 }
 
+/** Anything that can be printed. */
 export type Text = string | Span
 
 /** Renders a text for a screen. For a terminal, strings are sanitized. */
 export function* pass(text: Text, screen: Screen): Iterable<string> {
   // Do not test the class: help is in another bundle with its own copy.
-  if (typeof text !== 'string') yield* text.pieces(screen)
+  if (typeof text !== 'string') yield* text.renderPieces(screen)
   else yield screen.terminal ? sanitize(text) : text
 }
 
@@ -52,7 +56,7 @@ export function* pass(text: Text, screen: Screen): Iterable<string> {
  * Everything written to stdout or stderr passes through here. On a terminal, bytes are treated as
  * text; otherwise they are unchanged.
  */
-export function* gate(chunk: Text | Uint8Array, screen: Screen): Iterable<Uint8Array> {
+export function* renderBytes(chunk: Text | Uint8Array, screen: Screen): Iterable<Uint8Array> {
   if (chunk instanceof Uint8Array && !screen.terminal) {
     yield chunk
   } else {
@@ -61,7 +65,7 @@ export function* gate(chunk: Text | Uint8Array, screen: Screen): Iterable<Uint8A
   }
 }
 
-const joined = (parts: Text[]): Span =>
+const concatenate = (parts: Text[]): Span =>
   new Span(function* (screen) {
     for (const part of parts) yield* pass(part, screen)
   })
@@ -72,15 +76,16 @@ export function styled(strings: TemplateStringsArray, ...values: (Text | number)
     const value = values[i] ?? ''
     return [string, typeof value === 'number' ? String(value) : value]
   })
-  return joined(parts)
+  return concatenate(parts)
 }
 
 /** Joins texts and keeps their styles. */
 export const join = (texts: Text[], separator: string): Span =>
-  joined(texts.flatMap((text, i) => (i === 0 ? [text] : [separator, text])))
+  concatenate(texts.flatMap((text, i) => (i === 0 ? [text] : [separator, text])))
 
 type Paint = (text: string) => string
 
+/** Erases the current line of a terminal. In a pipe or file, it is empty. */
 export const clearLine: Span = new Span(({terminal}) => (terminal ? ['\r\u001b[K'] : []))
 
 export const clearScreen: Span = new Span(({terminal}) =>
@@ -98,12 +103,19 @@ export type Styles = Record<
   (text: Text) => Text
 >
 
-const same = (text: Text): Text => text
+const unstyled = (text: Text): Text => text
 
 /** Loads chalk only if stdout or stderr has colours. */
 export async function styles(): Promise<Styles> {
   if (!hasColor(1) && !hasColor(2)) {
-    return {red: same, yellow: same, green: same, cyan: same, bold: same, inverse: same}
+    return {
+      red: unstyled,
+      yellow: unstyled,
+      green: unstyled,
+      cyan: unstyled,
+      bold: unstyled,
+      inverse: unstyled,
+    }
   }
 
   const {red, yellow, green, cyan, bold, inverse} = await loadChalk()
@@ -123,6 +135,8 @@ export async function styles(): Promise<Styles> {
   }
 }
 
+// The command knows the scheme (--colors, NATS_COLOR, the context), and table.ts needs it. Both
+// import this file, so a command can set it without loading the code for tables.
 let findScheme = () => ''
 
 /** Sets how to find the color scheme of tables. It is looked up when a table is printed. */
@@ -132,5 +146,6 @@ export function useColorScheme(find: () => string): void {
 
 export const colorScheme = (): string => findScheme()
 
-export const perScreen = (write: (screen: Screen) => string): Span =>
-  new Span((screen) => [write(screen)])
+/** A span from one function. Its result is printed as it is, so the function must sanitize it. */
+export const perScreen = (render: (screen: Screen) => string): Span =>
+  new Span((screen) => [render(screen)])

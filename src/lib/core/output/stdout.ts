@@ -1,31 +1,40 @@
+// All text for stdout and stderr passes through here. Stdout is collected in batches. Stderr is
+// written at once, after the pending batch, so that the two keep their order. The variables of this
+// module belong to the running command, and each is declared beside the functions that use it.
 import {deferredRejection, type ErrorDescription} from '#core/base/errors.ts'
 import {closeQueues, findQueue, waitForReaders} from '#core/os/pipe-queue.ts'
 import {isClosed, isWindows} from '#core/os/platform.ts'
 import {writeToOutput} from '#core/os/write.ts'
-import {clearLine, gate, styled, styles, type Text} from './sanitize.ts'
+import {clearLine, renderBytes, styled, styles, type Text} from './sanitize.ts'
 import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
 
 /** The reader of stdout has exited (`| head -1`): the command ends quietly. */
 export class OutputClosed extends Error {}
 
-let fail: (error: unknown) => void = () => {}
+/** Rejects the promise of `watchOutput`. It is for write errors that have no caller to throw to. */
+let failCommand: (error: unknown) => void = () => {}
+
+/** Set by `continueWithoutOutput`. From then on, write errors do not end the command. */
+let discarding:
+  | {
+      /** The first write error. */
+      error?: unknown
+      /** Called at that error. */
+      closed?: () => void
+    }
+  | undefined
 
 /**
- * Set if the running command continues when its output cannot be written; `error` is the first
- * write error.
- */
-let ignored: {error?: unknown; closed?: () => void} | undefined
-
-/**
- * Returns a promise for the command that starts now. It rejects when buffered output cannot be
- * written.
+ * Call this when a command starts. It forgets what an earlier command has left, and returns a
+ * promise that rejects when buffered output cannot be written.
  */
 export function watchOutput(): Promise<never> {
   const watched = deferredRejection()
-  ignored = undefined
+  discarding = undefined
   lastLines = []
+  // Discards the texts.
   takeUnseen()
-  fail = watched.fail
+  failCommand = watched.fail
   return watched.failed
 }
 
@@ -36,12 +45,13 @@ export function beforeEnd(print: () => void): void {
   lastLines.push(print)
 }
 
+/** Prints what `beforeEnd` has registered. */
 export function printLastLines(): void {
   for (const print of lastLines.splice(0)) print()
 }
 
 /**
- * Waits until the readers of pipes have taken all output.
+ * Flushes the batch, and waits until the readers of pipes have taken all output.
  *
  * @throws the error of a write to stdout, unless its reader has exited
  */
@@ -53,8 +63,8 @@ export async function finishOutput(): Promise<void> {
 }
 
 /**
- * Like `finishOutput`, for output that belongs to no command, such as help. In `nats shell`, a
- * queue must not outlast its line, whose sockets are closed.
+ * Like `finishOutput`, and then closes the queues of the pipes. It is for output of no command,
+ * such as help: in `nats shell`, a queue must not outlast its line, whose sockets are closed.
  */
 export async function endOutput(): Promise<void> {
   try {
@@ -70,59 +80,65 @@ export async function endOutput(): Promise<void> {
  * @param closed called when output is discarded for the first time
  */
 export function continueWithoutOutput(closed?: () => void): void {
-  ignored ??= {}
-  ignored.closed ??= closed
+  discarding ??= {}
+  discarding.closed ??= closed
 }
 
-/** @throws the error after which the command continued, unless the reader has exited */
+/** @throws the write error that `continueWithoutOutput` has put off, unless the reader exited */
 export function checkOutput(): void {
-  const error = ignored?.error
+  const error = discarding?.error
   if (error && !(error instanceof OutputClosed)) throw error
 }
 
 const BATCH_BYTES = 64 * 1024
 const NEWLINE = 10
-let pending: Uint8Array[] = []
-let pendingBytes = 0
-let scheduled = false
+let batch: Uint8Array[] = []
+let batchBytes = 0
+let isFlushScheduled = false
 
 /**
- * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. It does not
- * wait for a slow pipe, so a loop has to wait for `outputBusy`.
+ * Writes to stdout, buffered until the end of the current turn of the event loop or 64 KiB. It does
+ * not wait for a slow pipe, so a loop has to wait for `outputBusy`.
  *
  * @throws OutputClosed if the reader has exited, or any other write error
  */
 export function write(chunk: Text | Uint8Array): void {
-  for (const bytes of gate(chunk, screen(1))) gather(bytes)
+  for (const bytes of renderBytes(chunk, screen(1))) addToBatch(bytes)
 }
 
-function gather(bytes: Uint8Array): void {
-  pending.push(bytes)
-  pendingBytes += bytes.length
-  if (pendingBytes >= BATCH_BYTES && bytes.at(-1) === NEWLINE) {
+function addToBatch(bytes: Uint8Array): void {
+  batch.push(bytes)
+  batchBytes += bytes.length
+  // A line can come in several pieces, and a batch should not end between them.
+  if (batchBytes >= BATCH_BYTES && bytes.at(-1) === NEWLINE) {
     flush()
-  } else if (!scheduled) {
-    scheduled = true
+  } else if (!isFlushScheduled) {
+    isFlushScheduled = true
     setImmediate(flushOrFail)
   }
 }
 
+/**
+ * Writes the batch now. A pipe may only queue it.
+ *
+ * @throws as `write`
+ */
 export function flush(): void {
-  scheduled = false
-  const first = pending[0]
+  isFlushScheduled = false
+  const first = batch[0]
   if (!first) return
 
-  const bytes = pending.length === 1 ? first : Buffer.concat(pending, pendingBytes)
-  pending = []
-  pendingBytes = 0
+  const bytes = batch.length === 1 ? first : Buffer.concat(batch, batchBytes)
+  batch = []
+  batchBytes = 0
 
   try {
-    writeFully(1, bytes)
+    writeUnbuffered(1, bytes)
   } catch (error) {
-    if (!ignored) throw error
-    if (ignored.error) return
-    ignored.error = error
-    ignored.closed?.()
+    if (!discarding) throw error
+    if (discarding.error) return
+    discarding.error = error
+    discarding.closed?.()
   }
 }
 
@@ -130,20 +146,21 @@ function flushOrFail(): void {
   try {
     flush()
   } catch (error) {
-    fail(error)
+    failCommand(error)
   }
 }
 
-let prepare = () => {}
-/** Runs `act` before anything is written to stderr. */
-export function beforeErrors(act: () => void): void {
-  prepare = act
+let beforeStderrHook = () => {}
+/** Runs `act` before each write to stderr. It replaces the function that was set before. */
+export function setBeforeStderrHook(act: () => void): void {
+  beforeStderrHook = act
 }
 
 let isProgressShown = false
 
 /** Replaces the line of progress on stderr. Other text on stderr clears it first. */
 export function showProgress(line: Text): void {
+  // The text clears the old line itself, which saves a separate write by `clearProgress`.
   isProgressShown = false
   writeError(styled`${clearLine}${line}`)
   isProgressShown = true
@@ -168,24 +185,29 @@ export function keepForPrompt(text: Text): void {
   unseenLength += String(text).length
 }
 
+/** Returns the texts of `keepForPrompt`, and forgets them. */
 export function takeUnseen(): Text[] {
   unseenLength = 0
   return unseen.splice(0)
 }
 
-/** Writes to stderr immediately, after the buffered output for stdout. Errors are ignored. */
+/** Writes any text to stderr at once, after the batch for stdout. Write errors are ignored. */
 export function writeError(text: Text): void {
   clearProgress()
-  prepare()
+  beforeStderrHook()
   flushOrFail()
   keepForPrompt(text)
   try {
-    writeFully(2, Buffer.concat([...gate(text, screen(2))]))
+    writeUnbuffered(2, Buffer.concat([...renderBytes(text, screen(2))]))
   } catch {}
 }
 
-/** @throws OutputClosed if the reader has exited */
-export function writeFully(fd: 1 | 2, bytes: Uint8Array): void {
+/**
+ * Writes bytes without the batch, and without sanitizing them. A pipe may only queue them.
+ *
+ * @throws OutputClosed if the reader has exited
+ */
+export function writeUnbuffered(fd: 1 | 2, bytes: Uint8Array): void {
   // The Windows console needs text, which only Node's stream can write.
   if (isWindows && screen(fd).terminal) {
     const stream = fd === 1 ? process.stdout : process.stderr

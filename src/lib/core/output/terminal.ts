@@ -2,6 +2,7 @@ import {closeSync, fstatSync, openSync, readdirSync, statSync} from 'node:fs'
 import {isWindows} from '#core/os/platform.ts'
 import {isBackground} from './job.ts'
 
+/** Where a text is printed: a terminal, or else a pipe or file. */
 export type Screen = {
   /** Whether this is a terminal. If not, text is written unchanged. */
   terminal: boolean
@@ -10,17 +11,18 @@ export type Screen = {
   columns: number
 }
 
-const known: boolean[] = []
+const isTerminalByFd: boolean[] = []
 export const isTerminal = (fd: 0 | 1 | 2): boolean =>
-  (known[fd] ??= isDevice(fd) && process.getBuiltinModule('node:tty').isatty(fd))
+  (isTerminalByFd[fd] ??= mayBeTerminal(fd) && process.getBuiltinModule('node:tty').isatty(fd))
 
 /** Whether stderr is /dev/null. Nobody reads a hint then, so no request is sent to find one. */
-export const isStderrDiscarded = (): boolean => findDevice(2) === 'null'
+export const isStderrDiscarded = (): boolean => classifyDevice(2) === 'null'
 
 /** Avoids loading node:tty, which takes 4 ms, for pipes, files and /dev/null. */
-const isDevice = (fd: number): boolean => findDevice(fd) === 'other'
+const mayBeTerminal = (fd: number): boolean => classifyDevice(fd) === 'other'
 
-function findDevice(fd: number): 'null' | 'other' | undefined {
+/** `null` for /dev/null, `other` for any other character device, and undefined for the rest. */
+function classifyDevice(fd: number): 'null' | 'other' | undefined {
   try {
     const status = fstatSync(fd)
     if (!status.isCharacterDevice()) return undefined
@@ -30,28 +32,28 @@ function findDevice(fd: number): 'null' | 'other' | undefined {
   }
 }
 
-let background: boolean | undefined
+let isBackgroundCache: boolean | undefined
 
 /** Whether the user can type: stdin is a terminal, and this is no background job. */
 export function isInputTerminal(): boolean {
   if (!isTerminal(0)) return false
-  background ??= isBackground()
-  return !background
+  isBackgroundCache ??= isBackground()
+  return !isBackgroundCache
 }
 export const isOutputTerminal = () => isTerminal(1)
 export const isErrorTerminal = () => isTerminal(2)
 
 /**
- * Leaves the terminal as it is when the program ends. Node would restore the mode from the
- * program's start, although the shell, a pager or another command may have changed it since: then a
- * shell no longer shows what is typed. Node does this only for the files that it started with, so
- * other descriptors of the same terminal replace them.
+ * Call this when the program exits, so that the terminal keeps its present mode. Node would restore
+ * the mode from the program's start, although the shell, a pager or another command may have
+ * changed it since: then a shell no longer shows what is typed. Node does this only while
+ * descriptors 0 to 2 are the files that it started with, so they are replaced here.
  */
 export function leaveTerminal(): void {
-  if (isWindows || ![0, 1, 2].some(isDevice)) return
+  if (isWindows || ![0, 1, 2].some(mayBeTerminal)) return
   try {
-    const devices = readdirSync('/dev/fd').map(Number).filter(isDevice)
-    const streams = devices.filter((fd) => fd > 2)
+    const deviceFds = readdirSync('/dev/fd').map(Number).filter(mayBeTerminal)
+    const furtherFds = deviceFds.filter((fd) => fd > 2)
 
     // Fails without a controlling terminal; then no other program uses it either. If stdin is
     // closed, this takes its descriptor.
@@ -59,17 +61,19 @@ export function leaveTerminal(): void {
     // The system would stop a background job that changes the mode.
     const inBackground = isBackground()
 
-    for (const fd of devices.filter((device) => device <= 2)) {
+    for (const fd of deviceFds.filter((device) => device <= 2)) {
       closeSync(fd)
       // Gets the lowest free descriptor, which is the same one.
       openSync(inBackground ? '/dev/null' : '/dev/tty', 'r+')
     }
 
-    // After a prompt, Node also restores the mode that the terminal had before it.
-    if (inBackground) for (const fd of streams) closeSync(fd)
+    // After a prompt, Node also restores the earlier mode through the descriptor that it opened for
+    // it. That would stop a background job.
+    if (inBackground) for (const fd of furtherFds) closeSync(fd)
   } catch {}
 }
 
+/** For `nats shell`, which removes the listeners that a command has added to them. */
 export const outputStreams = () => [process.stdout, process.stderr]
 
 /** The properties of stdout (1) or stderr (2). */

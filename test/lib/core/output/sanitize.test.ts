@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {clearLine, gate, join, sanitize, styled} from '#core/output/sanitize.ts'
+import {clearLine, join, renderBytes, sanitize, styled} from '#core/output/sanitize.ts'
 import {nats} from '#support/run/cli.ts'
 import {quote, wrapInTerminal} from '#support/run/terminal.ts'
 
@@ -27,8 +27,8 @@ describe("other people's text", () => {
     expect(JSON.parse(text)).toEqual(value)
   })
 
-  const through = (chunk: Parameters<typeof gate>[0], terminal: boolean) =>
-    Buffer.concat([...gate(chunk, {terminal, colors: terminal, columns: 80})])
+  const through = (chunk: Parameters<typeof renderBytes>[0], terminal: boolean) =>
+    Buffer.concat([...renderBytes(chunk, {terminal, colors: terminal, columns: 80})])
 
   test('is unchanged in a pipe, as text and bytes', () => {
     const bytes = Buffer.from([0x1b, 0xff, 0x00])

@@ -1,8 +1,10 @@
+// Prints the results of `server doctor`, `audit analyze`, `lint` and `auth check`. A check finds a
+// `Problem` of an object. With the names of the check and the object, it is a `Finding`; without a
+// severity, a `Note`. Findings are first formatted as plain lines, in which `→ ` begins a piece of
+// advice, and ` # ` a remark on a command. `renderLine` then lays out each line for the screen.
 import {counted, formatNumber} from '../human.ts'
 import {paragraph} from '../paragraph.ts'
 import {join, styled, styles, type Text} from '../sanitize.ts'
-
-// Results of `server doctor`, `audit analyze`, `lint` and `auth check`.
 
 export const SEVERITIES = ['critical', 'warning'] as const
 export type Severity = (typeof SEVERITIES)[number]
@@ -17,6 +19,7 @@ export type Finding = {
   evidence: string
   /** A command line that shows more, or solves the problem. */
   command?: string
+  // A way is one possible fix: a sentence, with a command if there is one.
   /** If `command` does not solve the problem: the advice to choose from. */
   ways?: {
     /** What `command` does and costs. Without one: what a person has to do. */
@@ -61,12 +64,14 @@ const MAX_UNCHECKED_SHOWN = 20
 /** A longer block scrolls out of a screen of 24 lines, with the summary and the next prompt. */
 const MAX_BLOCK_LINES = 20
 
-type More = {
+type Extras = {
   /** Advice, which the summary does not count. */
   notes?: Note[]
   /** Objects that could not be checked. */
   unchecked?: string[]
+  /** Whether everything was checked. If not, the summary says so, and never "All is well". */
   isComplete?: boolean
+  /** Shown first, in place of the findings that it explains. */
   cause?: Cause
 }
 
@@ -82,14 +87,14 @@ export async function renderFindings(
   findings: Finding[],
   checks: {[name: string]: CheckText},
   scope: string,
-  {notes = [], unchecked = [], isComplete = unchecked.length === 0, cause}: More = {},
+  {notes = [], unchecked = [], isComplete = unchecked.length === 0, cause}: Extras = {},
 ) {
   const {red, green, bold} = await styles()
   const explained = new Set(cause?.findings)
-  const select = (wanted: Severity) =>
+  const selectUnexplained = (wanted: Severity) =>
     findings.filter((finding) => finding.severity === wanted && !explained.has(finding))
-  const critical = select('critical')
-  const warnings = select('warning')
+  const critical = selectUnexplained('critical')
+  const warnings = selectUnexplained('warning')
 
   const blocks = [
     ...(cause ? [toCauseBlock(red('CRITICAL'), cause)] : []),
@@ -102,11 +107,11 @@ export async function renderFindings(
   )
   if (unchecked.length > 0) parts.push(renderUnchecked(unchecked))
 
-  const first = cause
+  const firstToFix = cause
     ? `${cause.title}: ${cause.advice}`
     : describeFirst(critical.length > 0 ? critical : warnings, checks)
   const isLong = parts.length > 1 || String(parts[0]).split('\n').length > MAX_BLOCK_LINES
-  if (first && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, first))
+  if (firstToFix && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, firstToFix))
 
   const isWell =
     findings.length === 0 &&
@@ -128,10 +133,14 @@ const toCauseBlock = (label: Text, {title, lines, advice}: Cause): Block => ({
 
 const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText}): Block[] =>
   Object.entries(checks).flatMap(([check, {title, why, generalAdvice}]) => {
-    const same = items.filter((item) => item.check === check)
-    if (same.length === 0) return []
+    const ofCheck = items.filter((item) => item.check === check)
+    if (ofCheck.length === 0) return []
     return [
-      {label, title, lines: [...(why ? [why] : []), ...formatLines(same, generalAdvice?.text)]},
+      {
+        label,
+        title,
+        lines: [...(why ? [why] : []), ...formatFindingLines(ofCheck, generalAdvice?.text)],
+      },
     ]
   })
 
@@ -156,7 +165,7 @@ function renderLine(line: string): Text {
   const isCommand = line.startsWith('→ nats ')
   if (!isCommand) return paragraph('  ', line, 4)
   const [command, ...remarks] = line.split(' # ')
-  // In the JSON, this remark is a comment behind the command.
+  // A check can end its command with `# as a user of account X`. As a line, that needs a verb.
   const sentences = remarks.map((remark) => remark.replace(/^as a user .*/, 'Run this $&.'))
   return join([`  ${command}`, ...sentences.map((text) => paragraph('    ', text, 4))], '\n')
 }
@@ -164,32 +173,42 @@ function renderLine(line: string): Text {
 const formatWays = ({ways = []}: Note): string[] =>
   ways.map(({text, command}) => (command ? `→ ${command} # ${text}` : `→ ${text}`))
 
-const describeWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
+/** Equal for findings with the same ways, even if their commands name different objects. */
+const toKeyOfWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
 
 /**
- * Consecutive findings with the same command share one line for it. Of those with the same ways,
- * only the first shows them.
+ * The lines of one block: each finding, followed by its command and its ways. Consecutive findings
+ * with the same command share one line for it. Of those with the same ways, only the first shows
+ * them.
+ *
+ * @param advice the general advice of the check, which replaces all commands and ways
  */
-function formatLines(findings: Note[], advice?: string): string[] {
+function formatFindingLines(findings: Note[], advice?: string): string[] {
   const items = findings.slice(0, MAX_SHOWN).map((finding, i) => {
-    const isFirst = findings.findIndex((one) => describeWays(one) === describeWays(finding)) === i
+    const isFirstWithTheseWays =
+      findings.findIndex((one) => toKeyOfWays(one) === toKeyOfWays(finding)) === i
     const {object, evidence, command} = finding
-    return {text: `${object}: ${evidence}`, command, ways: isFirst ? formatWays(finding) : []}
+    return {
+      text: `${object}: ${evidence}`,
+      command,
+      ways: isFirstWithTheseWays ? formatWays(finding) : [],
+    }
   })
-  const [next] = findings.slice(MAX_SHOWN)
+  const [firstOmitted] = findings.slice(MAX_SHOWN)
 
-  if (next) {
-    const last = items.at(-1)?.command
+  // The omitted findings get one item. If the first of them has the last command, that follows it.
+  if (firstOmitted) {
+    const lastCommand = items.at(-1)?.command
     items.push({
       text: `and ${formatNumber(findings.length - MAX_SHOWN)} more`,
-      command: next.command === last ? last : undefined,
+      command: firstOmitted.command === lastCommand ? lastCommand : undefined,
       ways: [],
     })
   }
 
   if (advice) return [...items.map(({text}) => text), `→ ${advice}`]
   return items.flatMap(({text, command, ways}, i) => {
-    const isShared = ways.length === 0 && command === items[i + 1]?.command
-    return command && !isShared ? [text, `→ ${command}`, ...ways] : [text, ...ways]
+    const isSharedWithNext = ways.length === 0 && command === items[i + 1]?.command
+    return command && !isSharedWithNext ? [text, `→ ${command}`, ...ways] : [text, ...ways]
   })
 }

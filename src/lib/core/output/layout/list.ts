@@ -33,7 +33,7 @@ type ListOptions = ListLayout & {
 
 const MARKER = '❯ '
 const NO_MARKER = '  '
-const BETWEEN = 2
+const COLUMN_GAP = 2
 /** Names are not shortened below this width, unless the window is narrow. */
 const NAME_WIDTH = 20
 /** The share of the line that the main column gets, if it needs it. */
@@ -50,16 +50,18 @@ export function renderList(head: string[], list: ListRow[], options: ListOptions
     cells.map((cell) => sanitize(String(cell)).replace(/[\t\n]/g, ' ')),
   )
   const widths = fitWidths(head, rows, options, room)
-  const sized = [...widths]
-  const shown = (row: string[]) => sized.map(([column, most]) => cut(row[column] ?? '', most))
-  const texts = {head: shown(head), rows: rows.map(shown)}
-  const {columns} = fitColumns(texts, {right}, Infinity, BETWEEN)!
-  const line = (row: string[]) => cut(formatRow(columns, row), room)
+  const visibleColumns = [...widths]
+  const cutCells = (row: string[]) =>
+    visibleColumns.map(([column, maxWidth]) => cut(row[column] ?? '', maxWidth))
+  const texts = {head: cutCells(head), rows: rows.map(cutCells)}
+  // The cells fit already. This only measures the columns, and decides which are right-aligned.
+  const {columns} = fitColumns(texts, {right}, Infinity, COLUMN_GAP)!
+  const formatLine = (row: string[]) => cut(formatRow(columns, row), room)
 
   return [
-    styles.bold(NO_MARKER + line(texts.head)),
+    styles.bold(NO_MARKER + formatLine(texts.head)),
     ...texts.rows.map((row, i) => {
-      const text = line(row)
+      const text = formatLine(row)
       const whole = i === selected ? styles.inverse(MARKER + pad(text, room)) : NO_MARKER + text
       const {severity} = list[i]!
       if (!severity) return whole
@@ -89,28 +91,31 @@ function fitWidths(
   const shorten = findColumns(head, layout.shorten)
   const drop = findColumns(head, layout.drop)
 
-  const natural = measureUsedColumns(head, rows)
-  const wanted = Math.min(natural.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
-  const shortest = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
+  const fullWidths = measureUsedColumns(head, rows)
+  const reservedForMain = Math.min(fullWidths.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
+  const minWidth = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
   for (let dropped = 0; ; dropped++) {
     const widths = new Map(
-      [...natural].filter(([column]) => !drop.slice(0, dropped).includes(column)),
+      [...fullWidths].filter(([column]) => !drop.slice(0, dropped).includes(column)),
     )
-    if (widths.has(main)) widths.set(main, wanted)
+    if (widths.has(main)) widths.set(main, reservedForMain)
 
-    let excess = [...widths.values()].reduce((sum, width) => sum + width + BETWEEN, -BETWEEN - room)
+    let excess = [...widths.values()].reduce(
+      (sum, width) => sum + width + COLUMN_GAP,
+      -COLUMN_GAP - room,
+    )
     for (const column of shorten) {
       const width = widths.get(column)
       if (width === undefined || excess <= 0) continue
-      const left = Math.max(Math.min(width, shortest), width - excess)
-      widths.set(column, left)
-      excess -= width - left
+      const shortened = Math.max(Math.min(width, minWidth), width - excess)
+      widths.set(column, shortened)
+      excess -= width - shortened
     }
 
     if (excess > 0 && dropped < drop.length) continue
-    const mainWidth = natural.get(main)
+    const mainWidth = fullWidths.get(main)
     if (mainWidth !== undefined && widths.has(main)) {
-      widths.set(main, Math.min(mainWidth, wanted + Math.max(0, -excess)))
+      widths.set(main, Math.min(mainWidth, reservedForMain + Math.max(0, -excess)))
     }
 
     return widths

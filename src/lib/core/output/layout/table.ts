@@ -14,7 +14,7 @@ export type TableOptions = {
   right?: string[]
   /** Columns that may be shortened to fit the terminal, in this order. */
   shorten?: string[]
-  /** They keep this width as long as another column can be omitted. */
+  /** Columns in `shorten` keep this width as long as another column can be omitted. */
   preferredWidth?: number
   /** Columns that may be omitted if that is not enough, in this order. */
   drop?: string[]
@@ -29,7 +29,7 @@ export type TableOptions = {
 /** Longer tables have no frame. */
 const MAX_FRAMED_ROWS = 1000
 /** Rows without a frame that are rendered together. */
-const AT_ONCE = 250
+const ROWS_PER_PIECE = 250
 /** Cells are not shortened below this width. */
 const MIN_CELL_WIDTH = 8
 
@@ -45,6 +45,7 @@ const NO_AMOUNT = new Set(['', '-', 'n/a', 'never', 'unlimited'])
 /**
  * Renders a table that fits the terminal: cells are shortened, then columns are omitted, and
  * finally each row becomes lines of `Name: value`. Tables with more than 1,000 rows have no frame.
+ * All this happens when the result is printed, because only then is the screen known.
  */
 export function renderTable(
   name: string,
@@ -66,14 +67,16 @@ export function renderTable(
     const totals = options.totals?.map(clean)
     const available = framed ? screen.columns - 1 : screen.columns + 2
     const fitted = fitColumns({head, rows, totals}, options, available, framed ? 3 : 2)
-    if (!fitted && options.narrower) return options.narrower().pieces(screen)
-    if (!fitted) return records(title, head, totals ? [...rows, totals] : rows, screen.columns)
+    if (!fitted && options.narrower) return options.narrower().renderPieces(screen)
+    if (!fitted) {
+      return renderAsRecords(title, head, totals ? [...rows, totals] : rows, screen.columns)
+    }
 
     const parts = {title, ...fitted}
     if (framed) return [renderFrame(parts, screen)]
     // Scripts for the Go client count the bars as fields.
     const needsBars = !options.plain && !screen.terminal && followsGoClient()
-    return needsBars ? renderLongFrame(parts, screen) : lines(parts)
+    return needsBars ? renderLongFrame(parts, screen) : renderUnframed(parts)
   })
 }
 
@@ -85,21 +88,21 @@ export type Fitted = Texts & {columns: Column[]}
 /**
  * Shortens cells and omits columns until the table fits; undefined if it cannot.
  *
- * @param available for all columns, each with `between` additional characters
+ * @param available the width for all columns, each with `extraPerColumn` additional characters
  */
 export function fitColumns(
   texts: Texts,
   options: TableOptions,
   available: number,
-  between: number,
+  extraPerColumn: number,
 ): Fitted | undefined {
   const {head, rows, totals} = texts
-  const natural = measureColumns([head, ...rows, ...(totals ? [totals] : [])])
-  const widths = fitWidths(natural, head, options, available, between)
+  const fullWidths = measureColumns([head, ...rows, ...(totals ? [totals] : [])])
+  const widths = fitWidths(fullWidths, head, options, available, extraPerColumn)
   if (!widths) return undefined
 
   const key = head.indexOf(options.key ?? '')
-  if (options.key && widths[key]! < natural[key]!) {
+  if (options.key && widths[key]! < fullWidths[key]!) {
     const shortened = new Set(rows.map((row) => cut(row[key]!, widths[key]!)))
     if (shortened.size < rows.length) return undefined
   }
@@ -112,8 +115,13 @@ export function fitColumns(
   const columns = kept.map(
     ({i, width}): Column => ({width, right: right.includes(i) || hasAmounts(rows, i)}),
   )
-  const shown = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
-  return {columns, head: shown(head), rows: rows.map(shown), totals: totals && shown(totals)}
+  const cutCells = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
+  return {
+    columns,
+    head: cutCells(head),
+    rows: rows.map(cutCells),
+    totals: totals && cutCells(totals),
+  }
 }
 
 /** The positions of the columns with these titles. */
@@ -139,33 +147,36 @@ function hasAmounts(rows: string[][], column: number): boolean {
   return found
 }
 
-/** The width of each column, undefined for omitted ones; undefined if the table cannot fit. */
+/**
+ * The width of each column, undefined for omitted ones; undefined if the table cannot fit. Each try
+ * omits one more column, and shortens the others as far as necessary.
+ */
 function fitWidths(
-  natural: number[],
+  fullWidths: number[],
   head: string[],
   options: TableOptions,
   available: number,
-  between: number,
+  extraPerColumn: number,
 ): (number | undefined)[] | undefined {
   const shorten = findColumns(head, options.shorten)
   const drop = findColumns(head, options.drop)
   const key = findColumns(head, options.key ? [options.key] : [])
 
   for (let dropped = 0; dropped <= drop.length; dropped++) {
-    const widths = natural.map((width, i) =>
+    const widths = fullWidths.map((width, i) =>
       drop.slice(0, dropped).includes(i) ? undefined : width,
     )
     let excess = widths.reduce<number>(
-      (sum, width) => sum + (width === undefined ? 0 : width + between),
+      (sum, width) => sum + (width === undefined ? 0 : width + extraPerColumn),
       -available,
     )
 
     const isLastTry = dropped === drop.length
-    const least = (!isLastTry && options.preferredWidth) || MIN_CELL_WIDTH
+    const minWidth = (!isLastTry && options.preferredWidth) || MIN_CELL_WIDTH
     for (const column of isLastTry ? [...shorten, ...key] : shorten) {
       const width = widths[column]
       if (width === undefined) continue
-      const shortest = Math.max(least, textWidth(head[column]!))
+      const shortest = Math.max(minWidth, textWidth(head[column]!))
       widths[column] = Math.min(width, Math.max(shortest, width - Math.max(0, excess)))
       excess -= width - widths[column]
     }
@@ -183,12 +194,12 @@ export const formatRow = (columns: Column[], row: string[]): string =>
     .trimEnd()
 
 /** A line for each row. */
-function* lines({title, columns, head, rows, totals}: TableParts): Iterable<string> {
+function* renderUnframed({title, columns, head, rows, totals}: TableParts): Iterable<string> {
   const line = (row: string[]) => formatRow(columns, row)
   yield title ? `${title}\n${line(head)}` : line(head)
-  for (let i = 0; i < rows.length; i += AT_ONCE) {
+  for (let i = 0; i < rows.length; i += ROWS_PER_PIECE) {
     yield rows
-      .slice(i, i + AT_ONCE)
+      .slice(i, i + ROWS_PER_PIECE)
       .map((row) => `\n${line(row)}`)
       .join('')
   }
@@ -197,15 +208,15 @@ function* lines({title, columns, head, rows, totals}: TableParts): Iterable<stri
 }
 
 /** A line for each cell. */
-function* records(
+function* renderAsRecords(
   title: string,
   head: string[],
   rows: string[][],
   width: number,
 ): Iterable<string> {
   yield wrap(title, width, textWidth).join('\n')
-  const label = head.reduce((widest, name) => Math.max(widest, textWidth(name)), 0)
-  const room = width - label - 2
+  const labelWidth = head.reduce((widest, name) => Math.max(widest, textWidth(name)), 0)
+  const room = width - labelWidth - 2
 
   for (const row of rows) {
     yield '\n'
@@ -216,10 +227,10 @@ function* records(
         room < MIN_CELL_WIDTH
           ? wrap(`${head[i]}: ${cell}`, width, textWidth)
           : wrap(cell, room, textWidth)
-      const names = room < MIN_CELL_WIDTH ? [] : [`${pad(head[i]!, label, true)}: `]
+      const names = room < MIN_CELL_WIDTH ? [] : [`${pad(head[i]!, labelWidth, true)}: `]
 
       for (const [n, line] of lines.entries()) {
-        yield `\n${names.length === 0 ? '' : (names[n] ?? ' '.repeat(label + 2))}${line}`
+        yield `\n${names.length === 0 ? '' : (names[n] ?? ' '.repeat(labelWidth + 2))}${line}`
       }
     }
   }
@@ -264,16 +275,21 @@ const NO_LINE: Frame = {
   'right-mid': '',
 }
 
-/** The lines of the title, and the widths of the columns with their padding. */
+/**
+ * The lines of the title, and the widths of the columns with their padding. A cell has a space on
+ * each side, and so has the title.
+ */
 function measureFrame({title, columns}: TableParts, {columns: available}: Screen) {
   const widths = columns.map(({width}) => width + 2)
-  const inner = widths.reduce((sum, width) => sum + width + 1, -1)
-  const titles = title ? wrap(title, Math.max(inner, available - 2) - 2, textWidth) : []
+  // Between the outer bars: the columns, and a bar between each two.
+  const innerWidth = widths.reduce((sum, width) => sum + width + 1, -1)
+  // The title can be wider than the columns, up to the screen without the outer bars.
+  const titles = title ? wrap(title, Math.max(innerWidth, available - 2) - 2, textWidth) : []
 
   // A title that is wider than the columns widens the last one.
-  const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - inner)
+  const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - innerWidth)
   widths.push(widths.pop()! + missing)
-  return {widths, titles: titles.map((line) => center(line, inner + missing - 2))}
+  return {widths, titles: titles.map((line) => center(line, innerWidth + missing - 2))}
 }
 
 function renderFrame(parts: TableParts, screen: Screen): string {
@@ -304,6 +320,8 @@ function renderFrame(parts: TableParts, screen: Screen): string {
 /** cli-table3 is too slow for many rows, so it draws only the lines around them. */
 function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
   const {columns, rows, totals} = parts
+  // A table with only the first row is cut in two. Its end is the bottom line, and with totals also
+  // their row and the line above it.
   const top = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
   const bottom = top.splice(totals ? -3 : -1)
   const {widths} = measureFrame(parts, screen)

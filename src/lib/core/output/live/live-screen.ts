@@ -5,7 +5,7 @@ import {after} from '#core/base/timer.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {isWindows} from '#core/os/platform.ts'
 import {pass, Span, styled, type Text} from '../sanitize.ts'
-import {beforeErrors, flush, write, writeError} from '../stdout.ts'
+import {flush, setBeforeStderrHook, write, writeError} from '../stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from '../terminal.ts'
 import {TerminalInput} from './terminal-input.ts'
 
@@ -13,7 +13,7 @@ import {TerminalInput} from './terminal-input.ts'
  * Signals that end a program which does not handle them. Commands handle the others: see
  * signals.ts.
  */
-const FATAL = [
+const FATAL_SIGNALS = [
   'SIGQUIT',
   'SIGABRT',
   'SIGALRM',
@@ -24,9 +24,9 @@ const FATAL = [
   'SIGIO',
 ] as const
 
-/** The alternate screen, without a cursor or line wrapping. LEAVE restores the previous content. */
-const ENTER = new Span(() => ['\u001b[?1049h\u001b[?25l\u001b[?7l'])
-const LEAVE = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
+/** The alternate screen, without a cursor or line wrapping. Leaving restores the old content. */
+const ENTER_SCREEN = new Span(() => ['\u001b[?1049h\u001b[?25l\u001b[?7l'])
+const LEAVE_SCREEN = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
 
 /**
  * Draws a text over the previous one line by line, to avoid flicker. It is cut to the height of the
@@ -53,12 +53,12 @@ export class LiveScreen {
   private isShown = false
 
   constructor() {
-    beforeErrors(() => isErrorTerminal() && this.leave())
+    setBeforeStderrHook(() => isErrorTerminal() && this.leave())
     process.on('exit', this.leave)
   }
 
   draw(text: Text, footer = ''): void {
-    if (!this.isShown) write(ENTER)
+    if (!this.isShown) write(ENTER_SCREEN)
     this.isShown = true
     write(picture(text, footer))
   }
@@ -72,7 +72,7 @@ export class LiveScreen {
   readonly leave = (): void => {
     if (!this.isShown) return
     this.isShown = false
-    write(LEAVE)
+    write(LEAVE_SCREEN)
     flush()
   }
 }
@@ -85,8 +85,8 @@ type LiveOptions<T> = {
   json?: boolean | undefined
   /**
    * Handles a character that was typed, or another key by its name in node:readline: `up`,
-   * `return`, `ctrl+u`. `resize` means that the window has a new size. Returns true for `q` and
-   * `ctrl+c` if they do not end the command.
+   * `return`, `ctrl+u`. It is also called with `resize` when the window has a new size. If it
+   * returns true for `q` or `ctrl+c`, these do not end the view. Other results are ignored.
    */
   press?: (key: string) => unknown
   /** Descriptions of keys for the last line: `s: subscriptions`. */
@@ -104,39 +104,41 @@ type LiveOptions<T> = {
 const ESCAPE_MS = 50
 
 /**
- * Shows changing data, round by round, until it is interrupted or `q` is pressed. Without a
- * terminal, each round is appended as text.
+ * Shows changing data until it is interrupted or `q` is pressed. A round reads the data once and
+ * draws it. Without a terminal, each round is appended as text.
  */
 export class LiveView<T extends object> {
-  private readonly next: () => Promise<T>
+  private readonly readRound: () => Promise<T>
   private readonly draw: (round: T) => Text
   private readonly options: LiveOptions<T>
   private readonly screen: LiveScreen | undefined
   private readonly input: TerminalInput | undefined
-  private round: T | undefined
+  private latestRound: T | undefined
   private isOver = false
+  /** Whether `lend` has given the terminal to other code, so that nothing may be drawn. */
   isLent = false
   /** The program that started this one, such as a shell. */
-  private readonly parent = process.ppid
+  private readonly parentPid = process.ppid
+  /** Ends what the loop of `run` is waiting for: the data of a round, or the pause after it. */
   private wake = () => {}
 
-  constructor(next: () => Promise<T>, draw: (round: T) => Text, options: LiveOptions<T>) {
-    this.next = next
+  constructor(readRound: () => Promise<T>, draw: (round: T) => Text, options: LiveOptions<T>) {
+    this.readRound = readRound
     this.draw = draw
     this.options = options
-    this.round = options.initial
+    this.latestRound = options.initial
     this.screen = !options.json && isOutputTerminal() ? new LiveScreen() : undefined
     this.input = this.screen && isInputTerminal() ? new TerminalInput() : undefined
   }
 
-  /** @throws any error of `next` and `draw`, after restoring the screen */
+  /** @throws any error of `readRound` and `draw`, after restoring the screen */
   async run(): Promise<void> {
     const {interrupt, interval, count = Infinity} = this.options
     this.isOver = interrupt.aborted
     interrupt.addEventListener('abort', this.end)
     if (this.screen) process.stdout.on('resize', this.resize)
-    this.handleSignals()
-    this.readKeys()
+    this.addSignalHandlers()
+    this.startReadingKeys()
     this.redraw()
 
     try {
@@ -144,15 +146,17 @@ export class LiveView<T extends object> {
         const woken = new Promise<void>((resolve) => {
           this.wake = resolve
         })
-        const reading = this.next()
+        const reading = this.readRound()
+        // An abandoned read can still fail.
         reading.catch(() => {})
 
         const round = await Promise.race([reading, woken])
         // If the program that started this one was killed, another program uses the terminal now.
-        if (this.screen && process.ppid !== this.parent) break
+        if (this.screen && process.ppid !== this.parentPid) break
+        // `end` or `refresh` has woken the loop before the data arrived.
         if (!round) continue
 
-        this.round = round
+        this.latestRound = round
         this.show(round)
         if (++shown >= count) break
 
@@ -164,27 +168,27 @@ export class LiveView<T extends object> {
     } finally {
       interrupt.removeEventListener('abort', this.end)
       process.stdout.off('resize', this.resize)
-      this.ignoreSignals()
-      this.ignoreKeys()
+      this.removeSignalHandlers()
+      this.stopReadingKeys()
       this.screen?.close()
     }
   }
 
-  private handleSignals(): void {
+  private addSignalHandlers(): void {
     if (!this.screen || isWindows) return
-    for (const signal of FATAL) process.on(signal, this.die)
+    for (const signal of FATAL_SIGNALS) process.on(signal, this.die)
     process.on('SIGTSTP', this.suspend).on('SIGCONT', this.resume)
   }
 
-  private ignoreSignals(): void {
-    for (const signal of FATAL) process.off(signal, this.die)
+  private removeSignalHandlers(): void {
+    for (const signal of FATAL_SIGNALS) process.off(signal, this.die)
     process.off('SIGTSTP', this.suspend).off('SIGCONT', this.resume)
   }
 
   /** Ends the program by a signal, after restoring the terminal. */
   private readonly die = (signal: NodeJS.Signals): void => {
-    this.ignoreSignals()
-    this.ignoreKeys()
+    this.removeSignalHandlers()
+    this.stopReadingKeys()
     this.screen?.leave()
     process.kill(process.pid, signal)
   }
@@ -192,20 +196,25 @@ export class LiveView<T extends object> {
   /** Stops the program until `fg`. */
   private readonly suspend = (): void => {
     if (!this.isLent) {
-      this.ignoreKeys()
+      this.stopReadingKeys()
       this.screen?.leave()
     }
     process.kill(process.pid, 'SIGSTOP')
   }
 
+  /**
+   * After SIGCONT. The shell may have reset the terminal meanwhile, also without `suspend`. So raw
+   * mode and the alternate screen are turned off first, to make sure that they are set again.
+   */
   private readonly resume = (): void => {
     if (this.isLent) return
-    this.ignoreKeys()
-    this.readKeys()
+    this.stopReadingKeys()
+    this.startReadingKeys()
     this.screen?.leave()
     this.redraw()
   }
 
+  /** Makes `run` return. */
   readonly end = (): void => {
     this.isOver = true
     this.wake()
@@ -217,22 +226,22 @@ export class LiveView<T extends object> {
   }
 
   redraw(): void {
-    if (!this.round || !this.screen || this.isLent) return
+    if (!this.latestRound || !this.screen || this.isLent) return
     const {keys = () => ['q: quit']} = this.options
-    this.screen.draw(this.draw(this.round), this.input ? keys().join('  ') : '')
+    this.screen.draw(this.draw(this.latestRound), this.input ? keys().join('  ') : '')
   }
 
   /** Releases the terminal, with its previous content, while `use` runs. */
   async lend(use: () => Promise<void>): Promise<void> {
     this.isLent = true
-    this.ignoreKeys()
+    this.stopReadingKeys()
     this.screen?.leave()
 
     try {
       await use()
     } finally {
       this.isLent = false
-      this.readKeys()
+      this.startReadingKeys()
       this.refresh()
     }
   }
@@ -243,28 +252,29 @@ export class LiveView<T extends object> {
     else write(styled`${this.draw(round)}\n\n`)
   }
 
-  private readKeys(): void {
+  private startReadingKeys(): void {
     if (!this.input) return
+    // Node takes this timeout only from a readline Interface, so an object stands in for one.
     emitKeypressEvents(this.input, {escapeCodeTimeout: ESCAPE_MS} as unknown as Interface)
-    this.input.setRawMode(true).on('keypress', this.take).resume()
+    this.input.setRawMode(true).on('keypress', this.handleKey).resume()
   }
 
-  private ignoreKeys(): void {
+  private stopReadingKeys(): void {
     try {
       this.input?.setRawMode(false)
     } catch {
       // The terminal already belongs to another program.
     }
-    this.input?.off('keypress', this.take).pause()
+    this.input?.off('keypress', this.handleKey).pause()
   }
 
-  private readonly take = (text: string | undefined, pressed: Key) => {
+  private readonly handleKey = (text: string | undefined, pressed: Key) => {
     const key = keyName(text, pressed)
 
     // Without raw mode, the terminal itself would send this signal to the whole process group.
     if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
-    const isTaken = this.options.press?.(key) === true
-    if (!isTaken && (key === 'q' || key === 'ctrl+c')) this.end()
+    const isHandled = this.options.press?.(key) === true
+    if (!isHandled && (key === 'q' || key === 'ctrl+c')) this.end()
     else this.redraw()
   }
 
@@ -285,10 +295,10 @@ export async function waitForKey(text: string): Promise<void> {
 
 /** @throws as LiveView.run */
 export const showLive = <T extends object>(
-  next: () => Promise<T>,
+  readRound: () => Promise<T>,
   draw: (round: T) => Text,
   options: LiveOptions<T>,
-): Promise<void> => new LiveView(next, draw, options).run()
+): Promise<void> => new LiveView(readRound, draw, options).run()
 
 function keyName(text: string | undefined, {name = '', ctrl}: Key): string {
   if (ctrl) return `ctrl+${name}`

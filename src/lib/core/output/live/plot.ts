@@ -10,10 +10,10 @@ type PlotSize = {
 }
 
 /** Width of the axis with its labels. */
-const LABEL = 9
+const AXIS_WIDTH = 9
 
-/** Number of values in a plot of this width. */
-export const plotCapacity = (width: number) => Math.max(10, width - LABEL - 4)
+/** Number of values in a plot of this width, with a margin of four columns. */
+export const plotCapacity = (width: number) => Math.max(10, width - AXIS_WIDTH - 4)
 
 /** Draws the latest values as a line above an axis that starts at 0. Missing values are 0. */
 export function plot(values: number[], caption: string, {width, height}: PlotSize): string {
@@ -23,17 +23,18 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
     ...values.slice(-points),
   ] as number[]
   const top = niceTop(maxOfList(series))
+  // The steps above the line of 0. That line and the caption take the other two rows.
   const rows = Math.max(2, height - 2)
-  const level = series.map((value) => Math.round((value / top) * rows))
+  const levels = series.map((value) => Math.round((value / top) * rows))
 
   const grid = Array.from({length: rows + 1}, () => Array<string>(points).fill(' '))
   const put = (row: number, column: number, character: string) => {
     grid[rows - row]![column] = character
   }
 
-  for (const [column, to] of level.entries()) {
+  for (const [column, to] of levels.entries()) {
     // The first column has no previous level.
-    const from = level[column - 1] ?? to
+    const from = levels[column - 1] ?? to
     if (from === to) {
       put(to, column, '─')
     } else {
@@ -45,9 +46,9 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
 
   const lines = grid.map((cells, i) => {
     const row = rows - i
-    return `${label((top * row) / rows)} ${row === level[0] ? '┼' : '┤'}${cells.join('')}`.trimEnd()
+    return `${formatAxisLabel((top * row) / rows)} ${row === levels[0] ? '┼' : '┤'}${cells.join('')}`.trimEnd()
   })
-  const indent = LABEL + Math.max(0, Math.floor((points - caption.length) / 2))
+  const indent = AXIS_WIDTH + Math.max(0, Math.floor((points - caption.length) / 2))
   return [...lines, ' '.repeat(indent) + caption].join('\n')
 }
 
@@ -60,10 +61,10 @@ function niceTop(value: number): number {
 }
 
 /** At most 7 characters. */
-function label(value: number): string {
+function formatAxisLabel(value: number): string {
   const {divisor, unit} = chooseUnit(value)
   const digits = unit === '' && value >= 1000 ? 0 : 2
-  return `${(value / divisor).toFixed(digits)}${unit}`.padStart(LABEL - 2)
+  return `${(value / divisor).toFixed(digits)}${unit}`.padStart(AXIS_WIDTH - 2)
 }
 
 function chooseUnit(value: number): {divisor: number; unit: string} {
@@ -77,7 +78,7 @@ function chooseUnit(value: number): {divisor: number; unit: string} {
 const MAX_WIDTH = 100
 /** Width without a terminal. */
 const DEFAULT_WIDTH = 80
-const SCALE = 'log scale'
+const SCALE_CAPTION = 'log scale'
 
 /** `text` is the formatted value. */
 export type Bar = {name: string; value: number; text: string}
@@ -90,49 +91,53 @@ export type Bar = {name: string; value: number; text: string}
 export const renderLogBars = (bars: Bar[], format: (value: number) => string): Span =>
   perScreen(({columns}) => {
     const values = bars.map(({value}) => value).filter((value) => value > 0)
-    const from = Math.floor(Math.log10(minOfList(values)) - 1e-9)
-    const to = Math.max(from + 1, Math.ceil(Math.log10(maxOfList(values)) - 1e-9))
-    const name = maxOfList(bars.map((bar) => textWidth(bar.name)))
-    const text = maxOfList(bars.map((bar) => textWidth(bar.text)))
-    const indent = 2 + name + 2 + text + 2
+    // The scale runs between two powers of ten. The tiny subtraction matters for an exact power: as
+    // the smallest value it still gets a bar, and as the largest it adds no further power.
+    const fromPower = Math.floor(Math.log10(minOfList(values)) - 1e-9)
+    const toPower = Math.max(fromPower + 1, Math.ceil(Math.log10(maxOfList(values)) - 1e-9))
+    const nameWidth = maxOfList(bars.map((bar) => textWidth(bar.name)))
+    const textColumnWidth = maxOfList(bars.map((bar) => textWidth(bar.text)))
+    // The name and the text, with two spaces before, between and after them.
+    const indent = 2 + nameWidth + 2 + textColumnWidth + 2
     const width = Math.max(
       8,
       (Number.isFinite(columns) ? Math.min(columns, MAX_WIDTH) : DEFAULT_WIDTH) - indent - 1,
     )
-    const axis = values.length > 0 ? [scale(from, to, width, indent, format)] : []
+    const axis = values.length > 0 ? [drawScale(fromPower, toPower, width, indent, format)] : []
     const lines = bars.map(
       (bar) =>
-        `  ${pad(bar.name, name, true)}  ${pad(bar.text, text, true)}  ${line(bar.value, from, to, width)}`,
+        `  ${pad(bar.name, nameWidth, true)}  ${pad(bar.text, textColumnWidth, true)}  ${drawBar(bar.value, fromPower, toPower, width)}`,
     )
     return [...axis, ...lines.map((line) => line.trimEnd())].join('\n')
   })
 
-function line(value: number, from: number, to: number, width: number): string {
+function drawBar(value: number, fromPower: number, toPower: number, width: number): string {
   if (value <= 0) return ''
-  const length = Math.round(((Math.log10(value) - from) / (to - from)) * width)
+  const length = Math.round(((Math.log10(value) - fromPower) / (toPower - fromPower)) * width)
   return `${'─'.repeat(length)}●`
 }
 
 /** The marks and their labels, without labels that would overlap. */
-function scale(
-  from: number,
-  to: number,
+function drawScale(
+  fromPower: number,
+  toPower: number,
   width: number,
   indent: number,
   format: (value: number) => string,
 ): string {
   let labels = ''
-  const line = Array<string>(width + 1).fill('─')
-  for (let power = from; power <= to; power++) {
-    const at = Math.round(((power - from) / (to - from)) * width)
-    if (power === from) line[at] = '├'
-    else if (power === to) line[at] = '┤'
-    else line[at] = '┼'
+  const ruler = Array<string>(width + 1).fill('─')
+  for (let power = fromPower; power <= toPower; power++) {
+    const at = Math.round(((power - fromPower) / (toPower - fromPower)) * width)
+    if (power === fromPower) ruler[at] = '├'
+    else if (power === toPower) ruler[at] = '┤'
+    else ruler[at] = '┼'
 
     const label = format(10 ** power)
-    const start = Math.max(0, indent + (power === to ? at + 1 - textWidth(label) : at))
+    // A label begins at its mark, but the last one ends there. It needs two spaces before it.
+    const start = Math.max(0, indent + (power === toPower ? at + 1 - textWidth(label) : at))
     if (textWidth(labels) + (labels ? 2 : 0) <= start) labels = pad(labels, start) + label
   }
 
-  return `${labels}\n${pad(SCALE, indent - 2, true)}  ${line.join('')}`
+  return `${labels}\n${pad(SCALE_CAPTION, indent - 2, true)}  ${ruler.join('')}`
 }

@@ -10,7 +10,8 @@ const REDRAW_MS = 250
 export class Progress {
   private readonly started = performance.now()
   private readonly visible = isErrorTerminal()
-  private drawn = 0
+  /** The `performance.now()` of the last drawing. */
+  private drawnAt = 0
   private done = 0
   private readonly total: number
   private readonly unit: 'messages' | 'bytes'
@@ -25,8 +26,8 @@ export class Progress {
     this.done = done
     if (!this.visible) return
     const now = performance.now()
-    if (now - this.drawn < REDRAW_MS) return
-    this.drawn = now
+    if (now - this.drawnAt < REDRAW_MS) return
+    this.drawnAt = now
     showProgress(this.bar())
   }
 
@@ -71,7 +72,7 @@ export class Progress {
 }
 
 /** The current rate covers this many updates: one second. */
-const NOW = 4
+const CURRENT_RATE_UPDATES = 4
 /** Values in the plot. */
 const MAX_VALUES = 24
 const MAX_BAR_WIDTH = 40
@@ -101,7 +102,8 @@ type Mark = {done: number; elapsed: number}
 export class RateBar {
   private readonly options: RateBarOptions
   private readonly paint: Styles
-  private drawn = -Infinity
+  /** The `elapsed` of the last drawing. */
+  private drawnAt = -Infinity
   private marks: Mark[] = []
 
   private constructor(options: RateBarOptions, paint: Styles) {
@@ -109,7 +111,10 @@ export class RateBar {
     this.paint = paint
   }
 
-  /** Returns undefined if stderr is not a terminal. */
+  /**
+   * Loads the colours, and returns a function that then creates bars without waiting. Undefined if
+   * stderr is not a terminal.
+   */
   static async forTerminal(): Promise<((options: RateBarOptions) => RateBar) | undefined> {
     if (!isErrorTerminal()) return undefined
     const paint = await styles()
@@ -118,8 +123,8 @@ export class RateBar {
 
   /** @param done total so far, after `elapsed` milliseconds */
   update(done: number, elapsed: number): void {
-    if (elapsed - this.drawn < REDRAW_MS) return
-    this.drawn = elapsed
+    if (elapsed - this.drawnAt < REDRAW_MS) return
+    this.drawnAt = elapsed
     this.marks = [...this.marks, {done, elapsed}].slice(-MAX_VALUES - 1)
     const {columns} = screen(2)
     const {before, plot, after} = rateLine(this.options, this.marks, columns - 1)
@@ -132,48 +137,49 @@ export class RateBar {
 }
 
 /**
- * The parts of the line, at most `width` columns together. If necessary, the bar is omitted first,
- * then the plot.
+ * The parts of the line, at most `width` columns together; the caller colours the plot. If
+ * necessary, the bar is omitted first, then the plot.
  */
 export function rateLine(options: RateBarOptions, marks: Mark[], width: number) {
-  const {label, total, duration: limit, waiting} = options
+  const {label, total, duration: maxMs, waiting} = options
   const latest = marks.at(-1)!
   const {done, elapsed} = latest
-  const start = label ? `${label}  ` : ''
-  const passed = duration(Math.floor(elapsed / 1000) * 1000)
-  if (done === 0 && waiting) return cutTo(width, `${start}${waiting}, ${passed}`, '', '')
+  const prefix = label ? `${label}  ` : ''
+  const elapsedText = duration(Math.floor(elapsed / 1000) * 1000)
+  if (done === 0 && waiting) return cutTo(width, `${prefix}${waiting}, ${elapsedText}`, '', '')
 
-  const speeds = marks.slice(1).map((mark, i) => speed(marks[i]!, mark))
-  const now = speed(marks.at(-1 - NOW) ?? marks[0]!, latest)
-  const share = Math.min(1, Math.max(total ? done / total : 0, limit ? elapsed / limit : 0))
-  const left = Math.min(
-    total && now > 0 ? (1000 * (total - done)) / now : Infinity,
-    limit ? limit - elapsed : Infinity,
+  const rates = marks.slice(1).map((mark, i) => rateBetween(marks[i]!, mark))
+  const currentRate = rateBetween(marks.at(-1 - CURRENT_RATE_UPDATES) ?? marks[0]!, latest)
+  // With both a total and a duration, the run ends at whichever comes first.
+  const share = Math.min(1, Math.max(total ? done / total : 0, maxMs ? elapsed / maxMs : 0))
+  const msLeft = Math.min(
+    total && currentRate > 0 ? (1000 * (total - done)) / currentRate : Infinity,
+    maxMs ? maxMs - elapsed : Infinity,
   )
-  const isBounded = total !== undefined || limit !== undefined
+  const isBounded = total !== undefined || maxMs !== undefined
 
-  const percent = isBounded
+  const amountText = isBounded
     ? `${Math.floor(100 * share)
         .toString()
         .padStart(3)}%`
     : counted(done, 'message')
 
-  const rate = `${formatNumber(Math.round(now))} msgs/s`.padStart(16)
-  const end = isBounded ? formatTimeLeft(left) : `  ${passed}`
+  const rateText = `${formatNumber(Math.round(currentRate))} msgs/s`.padStart(16)
+  const timeText = isBounded ? formatTimeLeft(msLeft) : `  ${elapsedText}`
 
-  const plot = sparkline(speeds.slice(-MAX_VALUES))
-  const text = `${start}${percent}${rate} `
-  const room = width - text.length - end.length
-  if (room < MAX_VALUES) return cutTo(width, text.trimEnd(), '', end)
+  const plot = sparkline(rates.slice(-MAX_VALUES))
+  const text = `${prefix}${amountText}${rateText} `
+  const room = width - text.length - timeText.length
+  if (room < MAX_VALUES) return cutTo(width, text.trimEnd(), '', timeText)
 
-  const bar = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - 3)
-  if (!isBounded || bar < 8) return {before: text, plot, after: end}
+  const barWidth = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - 3)
+  if (!isBounded || barWidth < 8) return {before: text, plot, after: timeText}
 
-  const filled = Math.round(bar * share)
+  const filled = Math.round(barWidth * share)
   return {
-    before: `${start}${percent} ║${'█'.repeat(filled)}${'░'.repeat(bar - filled)}║${rate} `,
+    before: `${prefix}${amountText} ║${'█'.repeat(filled)}${'░'.repeat(barWidth - filled)}║${rateText} `,
     plot,
-    after: end,
+    after: timeText,
   }
 }
 
@@ -186,7 +192,7 @@ function cutTo(width: number, before: string, plot: string, after: string) {
 }
 
 /** In messages per second. */
-function speed(from: Mark, to: Mark): number {
+function rateBetween(from: Mark, to: Mark): number {
   return to.elapsed > from.elapsed
     ? (1000 * Math.max(0, to.done - from.done)) / (to.elapsed - from.elapsed)
     : 0

@@ -1,3 +1,6 @@
+// Reads the keyboard for programs that take turns with others: `nats shell` and the live screens.
+// process.stdin cannot be reused after its end, and in Bun, the runtime of the executable, a stream
+// of node:tty cannot stop reading. A `TerminalInput` can be created, paused and destroyed at will.
 import {createReadStream, read} from 'node:fs'
 import {Readable} from 'node:stream'
 import type {ReadStream} from 'node:tty'
@@ -7,6 +10,7 @@ import {isTerminal} from '../terminal.ts'
 /** The terminal at stdin, to set its mode. With Node, it is also read through this stream. */
 let device: ReadStream | undefined
 
+/** Whether a handle is the shared stream, which `nats shell` must not close after a command. */
 export const isTerminalDevice = (handle: unknown): boolean =>
   handle !== undefined && handle === device
 
@@ -80,7 +84,7 @@ function readWithBun(receive: Receive): () => void {
 }
 
 /** The stream that reads the terminal now. */
-let reader: TerminalInput | undefined
+let activeInput: TerminalInput | undefined
 
 /**
  * Reads what the user types. Only one of these streams reads at a time: resuming one pauses the
@@ -88,42 +92,46 @@ let reader: TerminalInput | undefined
  */
 export class TerminalInput extends Readable {
   readonly isTTY = true
-  private readonly device = openDevice()
-  private stop = () => {}
+  private readonly sharedDevice = openDevice()
+  private cancelRead = () => {}
 
   get isRaw(): boolean {
-    return this.device.isRaw
+    return this.sharedDevice.isRaw
   }
 
-  /** Does nothing in the background, where readline calls it when a stopped program is killed. */
+  /**
+   * Does nothing in the background, where the system would stop the program for it. readline calls
+   * it there on SIGCONT, which `kill` in a shell sends to a job that Ctrl+Z has stopped.
+   */
   setRawMode(isRaw: boolean): this {
-    if (!isBackground()) this.device.setRawMode(isRaw)
+    if (!isBackground()) this.sharedDevice.setRawMode(isRaw)
     return this
   }
 
   override resume(): this {
-    if (reader !== this) reader?.pause()
-    this.release()
-    reader = this
-    this.stop = readTerminal((chunk) => this.push(chunk))
+    if (activeInput !== this) activeInput?.pause()
+    // If this stream is reading already, it starts anew, so that no key arrives twice.
+    this.stopIfActive()
+    activeInput = this
+    this.cancelRead = readTerminal((chunk) => this.push(chunk))
     return super.resume()
   }
 
   override pause(): this {
-    this.release()
+    this.stopIfActive()
     return super.pause()
   }
 
-  private release(): void {
-    if (reader !== this) return
-    reader = undefined
-    this.stop()
+  private stopIfActive(): void {
+    if (activeInput !== this) return
+    activeInput = undefined
+    this.cancelRead()
   }
 
   override _read(): void {}
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.release()
+    this.stopIfActive()
     done(error)
   }
 }

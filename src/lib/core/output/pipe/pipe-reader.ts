@@ -6,31 +6,35 @@ import {reopenPipe} from '#core/os/platform.ts'
 import {OutputClosed} from '../stdout.ts'
 import {isTerminal} from '../terminal.ts'
 
-/** Notices immediately when the reader of a pipe exits, not only with the next write. */
+/**
+ * Watches the process that reads our stdout or stderr through a pipe. It notices immediately when
+ * that exits, not only with the next write. This works only for pipes on Linux.
+ */
 export class PipeReader {
-  /** Rejects with OutputClosed. */
+  /** Rejects with OutputClosed when the reader exits. It stays pending unless `isWatched`. */
   readonly gone: Promise<never>
   /** Whether the output is a pipe or a socket, whose reader can exit. */
   readonly isPipe: boolean
-  /** Undefined if the system does not report it. */
-  private readonly stop: (() => void) | undefined
-  private readonly exit = new AbortController()
+  /** Undefined if the system does not report the exit. */
+  private readonly stopWatching: (() => void) | undefined
+  /** The same event as `gone`, for waits that can remove their listener. */
+  private readonly exitController = new AbortController()
 
   constructor(fd: 1 | 2 = 1) {
     let exited = () => {}
     this.gone = new Promise((_, reject) => {
       exited = () => reject(new OutputClosed())
     })
-    this.gone.catch((closed) => this.exit.abort(closed))
-    // Each unread batch listens to it. Node warns about more than ten listeners.
-    setMaxListeners(0, this.exit.signal)
+    this.gone.catch((closed) => this.exitController.abort(closed))
+    // Many calls of `stays` can listen at a time. Node warns about more than ten listeners.
+    setMaxListeners(0, this.exitController.signal)
     const kind = isTerminal(fd) ? undefined : findPipe(fd)?.kind
     this.isPipe = kind !== undefined
-    if (kind === 'pipe') this.stop = watch(fd, exited)
+    if (kind === 'pipe') this.stopWatching = watch(fd, exited)
   }
 
   get isWatched(): boolean {
-    return this.stop !== undefined
+    return this.stopWatching !== undefined
   }
 
   /** Whether only a write shows that the reader has exited. */
@@ -45,20 +49,21 @@ export class PipeReader {
    */
   stays(time: number): Promise<void> {
     // Each race with `gone` would stay in memory until the reader exits.
-    return delay(time, this.exit.signal)
+    return delay(time, this.exitController.signal)
   }
 
   close(): void {
-    this.stop?.()
+    this.stopWatching?.()
   }
 }
 
 /**
  * Calls `exited` when the last reader of an output exits.
  *
- * @returns a function that stops watching
+ * @returns a function that stops watching; undefined if the output cannot be watched
  */
 function watch(output: number, exited: () => void): (() => void) | undefined {
+  // The watching socket needs a descriptor of its own, which it makes non-blocking and closes.
   const fd = reopenPipe(output)
   if (fd === undefined) return undefined
   try {
@@ -102,6 +107,7 @@ type TcpBinding = {
   constants: {SOCKET: number}
 }
 
+/** Bun, the runtime of the executable, wraps the pipe in a socket that closes with the reader. */
 function watchWithBun(fd: number, exited: () => void): () => void {
   let isStopped = false
   const socket = Bun.connect({

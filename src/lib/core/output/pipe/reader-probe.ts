@@ -2,13 +2,15 @@
 export const EXIT_MS = 50
 
 /**
- * Finds out whether the reader of a pipe is still there, on systems that report its exit only to a
- * write. It keeps the last byte of the output, and writes it when the reader has had time to exit.
+ * Provokes a write error if the reader of a pipe has exited, on systems that report its exit only
+ * to a write. It holds back the last byte of the output, and sends it when the reader has had time
+ * to exit. That write is the probe: the caller learns the result from the error of the pipe.
  */
 export class ReaderProbe {
   private readonly send: (bytes: Buffer) => void
-  private kept: Buffer | undefined
+  private heldByte: Buffer | undefined
   private timer: NodeJS.Timeout | undefined
+  /** The promises of `probed`, with the time of the call, in order. */
   private waiting: {since: number; resolve(): void}[] = []
 
   constructor(send: (bytes: Buffer) => void) {
@@ -16,28 +18,29 @@ export class ReaderProbe {
   }
 
   write(bytes: Buffer): void {
-    const whole = this.kept ? Buffer.concat([this.kept, bytes]) : bytes
-    this.kept = Buffer.from(whole.subarray(-1))
+    const whole = this.heldByte ? Buffer.concat([this.heldByte, bytes]) : bytes
+    this.heldByte = Buffer.from(whole.subarray(-1))
     this.send(whole.subarray(0, -1))
-    this.release(performance.now() - EXIT_MS)
+    // For output that is older than EXIT_MS, this write has served as the probe.
+    this.resolveWaitingSince(performance.now() - EXIT_MS)
 
     clearTimeout(this.timer)
-    this.timer = setTimeout(() => this.writeKept(), EXIT_MS)
+    this.timer = setTimeout(() => this.sendHeldByte(), EXIT_MS)
   }
 
-  /** Resolves when something was sent that a reader must accept after the output so far. */
+  /** Resolves when a probe for the output so far has been passed to `send`. */
   probed(): Promise<void> {
-    if (!this.kept) return Promise.resolve()
+    if (!this.heldByte) return Promise.resolve()
     return new Promise((resolve) => this.waiting.push({since: performance.now(), resolve}))
   }
 
-  private writeKept(): void {
-    if (this.kept) this.send(this.kept)
-    this.kept = undefined
-    this.release(Infinity)
+  private sendHeldByte(): void {
+    if (this.heldByte) this.send(this.heldByte)
+    this.heldByte = undefined
+    this.resolveWaitingSince(Infinity)
   }
 
-  private release(before: number): void {
-    while (this.waiting[0] && this.waiting[0].since <= before) this.waiting.shift()?.resolve()
+  private resolveWaitingSince(latest: number): void {
+    while (this.waiting[0] && this.waiting[0].since <= latest) this.waiting.shift()?.resolve()
   }
 }

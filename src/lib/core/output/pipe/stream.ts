@@ -1,15 +1,18 @@
+// The fast way to print many messages, without the allocations of `write` in stdout.ts. Bytes are
+// copied into a block (`append…`). A flush passes the block to `send`, which writes it to a file or
+// terminal, or gives it to the queue of a pipe.
 import {ATOMIC_BYTES, findQueue, outputBusy, type PipeQueue} from '#core/os/pipe-queue.ts'
 import {isClosed} from '#core/os/platform.ts'
 import {writeToDescriptor} from '#core/os/write.ts'
 import {sanitize} from '../sanitize.ts'
-import {OutputClosed, writeFully} from '../stdout.ts'
+import {OutputClosed, writeUnbuffered} from '../stdout.ts'
 import {isOutputTerminal} from '../terminal.ts'
 import {PipeReader} from './pipe-reader.ts'
 import {ReaderProbe} from './reader-probe.ts'
 
 const BLOCK_BYTES = 256 * 1024
 /** Fewer bytes are copied faster by a loop than by `set`, which needs another object. */
-const SHORT = 64
+const SHORT_BYTES = 64
 const NEWLINE = 10
 
 /**
@@ -23,96 +26,106 @@ export class OutputStream {
    * is discarded.
    */
   readonly failed: Promise<never>
+  /** Undefined for files and terminals. */
   private readonly pipe: PipeQueue | undefined
+  /** If this is set, all bytes pass through it on their way to `pipe`. */
   private probe: ReaderProbe | undefined
   private readonly fd: number
-  private readonly terminal: boolean
+  private readonly isTerminal: boolean
   private fail!: (error: Error) => void
-  private broken = false
+  private isBroken = false
   /** Number of bytes that were passed to the operating system, or wait for it. */
   position = 0
   private block = Buffer.allocUnsafe(BLOCK_BYTES)
-  private used = 0
-  private scheduled = false
+  private usedBytes = 0
+  private isFlushScheduled = false
 
+  /** @param options.isBinary the output has no lines that writes to a pipe should keep whole */
   constructor(fd = 1, {isBinary = false} = {}) {
     this.fd = fd
-    this.terminal = fd === 1 && isOutputTerminal()
+    this.isTerminal = fd === 1 && isOutputTerminal()
     this.failed = new Promise((_, reject) => {
       this.fail = (error) => {
-        this.broken = true
+        this.isBroken = true
         reject(isClosed(error) ? new OutputClosed() : error)
       }
     })
     this.failed.catch(() => {})
 
-    this.pipe = this.terminal ? undefined : findQueue(fd)
+    this.pipe = this.isTerminal ? undefined : findQueue(fd)
     if (this.pipe && isBinary) this.pipe.keepsLines = false
   }
 
   /**
-   * Copies bytes [start, end), and appends a newline if `line` is set and they have none. On a
+   * Copies bytes [start, end), and appends a newline if `endsLine` is set and they have none. On a
    * terminal, they are sanitized as text.
    */
-  write(bytes: Uint8Array, start = 0, end = bytes.length, line = false): void {
-    if (this.terminal) {
+  write(bytes: Uint8Array, start = 0, end = bytes.length, endsLine = false): void {
+    if (this.isTerminal) {
       const text = Buffer.from(bytes.subarray(start, end)).toString()
-      this.putText(sanitize(line && !text.endsWith('\n') ? `${text}\n` : text))
+      this.appendText(sanitize(endsLine && !text.endsWith('\n') ? `${text}\n` : text))
     } else {
-      this.put(bytes, start, end, line)
+      this.appendBytes(bytes, start, end, endsLine)
     }
   }
 
   writeText(text: string): void {
-    this.putText(this.terminal ? sanitize(text) : text)
+    this.appendText(this.isTerminal ? sanitize(text) : text)
   }
 
-  private put(bytes: Uint8Array, start: number, end: number, line: boolean): void {
+  private appendBytes(bytes: Uint8Array, start: number, end: number, endsLine: boolean): void {
     const length = end - start
-    if (this.used + length + 1 > BLOCK_BYTES) this.flushLines()
-    if (this.used + length + 1 > BLOCK_BYTES) {
+    // The 1 is room for a newline. Bytes that do not fit even after a flush bypass the block.
+    if (this.usedBytes + length + 1 > BLOCK_BYTES) this.flushWholeLines()
+    if (this.usedBytes + length + 1 > BLOCK_BYTES) {
       this.flush()
-      this.hand(Buffer.from(bytes.subarray(start, end)))
-    } else if (length < SHORT) {
+      this.send(Buffer.from(bytes.subarray(start, end)))
+    } else if (length < SHORT_BYTES) {
       const {block} = this
-      for (let i = start; i < end; i++) block[this.used++] = bytes[i]!
+      for (let i = start; i < end; i++) block[this.usedBytes++] = bytes[i]!
     } else {
-      this.block.set(bytes.subarray(start, end), this.used)
-      this.used += length
+      this.block.set(bytes.subarray(start, end), this.usedBytes)
+      this.usedBytes += length
     }
 
-    if (line && (length === 0 || bytes[end - 1] !== NEWLINE)) this.block[this.used++] = NEWLINE
+    if (endsLine && (length === 0 || bytes[end - 1] !== NEWLINE)) {
+      this.block[this.usedBytes++] = NEWLINE
+    }
   }
 
-  private putText(text: string): void {
+  private appendText(text: string): void {
     // A UTF-16 unit has at most 3 bytes in UTF-8.
-    const most = text.length * 3
-    if (most > BLOCK_BYTES - ATOMIC_BYTES) {
+    const maxBytes = text.length * 3
+    // `flushWholeLines` can leave nearly ATOMIC_BYTES in the block, so only the rest is certain.
+    if (maxBytes > BLOCK_BYTES - ATOMIC_BYTES) {
       const bytes = Buffer.from(text)
-      this.put(bytes, 0, bytes.length, false)
+      this.appendBytes(bytes, 0, bytes.length, false)
       return
     }
 
-    if (this.used + most > BLOCK_BYTES) this.flushLines()
-    this.used += this.block.write(text, this.used)
+    if (this.usedBytes + maxBytes > BLOCK_BYTES) this.flushWholeLines()
+    this.usedBytes += this.block.write(text, this.usedBytes)
   }
 
-  /** From now on, `taken` also waits until the reader of a pipe has had time to exit. */
+  /**
+   * For systems that report the exit of a pipe's reader only to a write: from now on, `taken` also
+   * waits until the reader has had time to exit, and fails if it has.
+   */
   probeReader(): void {
     const {pipe} = this
     if (pipe) this.probe ??= new ReaderProbe((bytes) => this.enqueue(pipe, bytes))
   }
 
-  /** Waits for `work`, and rejects like `failed`, even if the reader of stdout exits between writes. */
+  /** Waits for `work`, but rejects like `failed`, also if the reader exits between writes. */
   whileRead<T>(work: Promise<T>): Promise<T> {
     const reader = new PipeReader()
     return Promise.race([work, this.failed, reader.gone]).finally(() => reader.close())
   }
 
-  /** Writes the pending output soon. */
+  /** Writes the pending output at the end of the current turn of the event loop. */
   commit(): void {
-    if (this.scheduled || this.used === 0) return
-    this.scheduled = true
+    if (this.isFlushScheduled || this.usedBytes === 0) return
+    this.isFlushScheduled = true
     setImmediate(() => this.flush())
   }
 
@@ -123,48 +136,50 @@ export class OutputStream {
 
   /**
    * Writes the pending output. Resolves when the operating system has accepted it; undefined if it
-   * already has.
+   * already has. It rejects like `failed`.
    */
   taken(): Promise<void> | undefined {
     this.flush()
     const {pipe, probe} = this
-    if (this.broken) return this.failed
+    if (this.isBroken) return this.failed
 
     const written = probe ? probe.probed().then(() => pipe?.taken()) : pipe?.taken()
-    return written?.then(() => (this.broken ? this.failed : undefined))
+    return written?.then(() => (this.isBroken ? this.failed : undefined))
   }
 
   /** Waits for all output. Nothing is closed, because other processes may share the socket. */
   async end(): Promise<void> {
-    if (!this.broken) await this.taken()
+    if (!this.isBroken) await this.taken()
   }
 
-  /** Empties the block, except for a short last line that is incomplete. */
-  private flushLines(): void {
-    const bytes = this.block.subarray(0, this.used)
-    const rest = bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1)
-    const kept = rest.length < ATOMIC_BYTES ? rest : Buffer.alloc(0)
-    this.used -= kept.length
+  /** Empties the block, except for an incomplete last line that is shorter than ATOMIC_BYTES. */
+  private flushWholeLines(): void {
+    const bytes = this.block.subarray(0, this.usedBytes)
+    const lastLine = bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1)
+    const kept = lastLine.length < ATOMIC_BYTES ? lastLine : Buffer.alloc(0)
+    // The kept line is not flushed. It stays readable even if `flush` replaces the block, and is
+    // then copied to the start.
+    this.usedBytes -= kept.length
     this.flush()
-    this.used = kept.copy(this.block)
+    this.usedBytes = kept.copy(this.block)
   }
 
   private flush(): void {
-    this.scheduled = false
-    if (this.used === 0) return
+    this.isFlushScheduled = false
+    if (this.usedBytes === 0) return
 
-    const bytes = this.block.subarray(0, this.used)
-    this.used = 0
+    const bytes = this.block.subarray(0, this.usedBytes)
+    this.usedBytes = 0
 
     // A pipe keeps a buffer until it is written, so the block cannot be reused: a small part is
     // copied, a large one replaced.
-    const small = bytes.length < BLOCK_BYTES / 4
-    if (this.pipe && !small) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
-    this.hand(this.pipe && small ? Buffer.from(bytes) : bytes)
+    const isSmall = bytes.length < BLOCK_BYTES / 4
+    if (this.pipe && !isSmall) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
+    this.send(this.pipe && isSmall ? Buffer.from(bytes) : bytes)
   }
 
-  private hand(bytes: Buffer): void {
-    if (this.broken) return
+  private send(bytes: Buffer): void {
+    if (this.isBroken) return
 
     this.position += bytes.length
     if (this.probe) this.probe.write(bytes)
@@ -172,17 +187,21 @@ export class OutputStream {
     else this.writeDirectly(bytes)
   }
 
-  /** Only its own bytes can fail: stderr may share the queue. */
+  /**
+   * Stderr may share the queue, and its failures must not end this stream. So the error of the
+   * queue is checked only until these bytes are written.
+   */
   private enqueue(pipe: PipeQueue, bytes: Buffer): void {
-    const check = () => pipe.error && this.fail(pipe.error)
+    const failIfBroken = () => pipe.error && this.fail(pipe.error)
     pipe.write(bytes)
-    check()
-    void pipe.taken()?.then(check)
+    failIfBroken()
+    void pipe.taken()?.then(failIfBroken)
   }
 
+  /** A terminal needs `writeUnbuffered`, which also handles the console of Windows. */
   private writeDirectly(bytes: Buffer): void {
     try {
-      if (this.terminal) writeFully(1, bytes)
+      if (this.isTerminal) writeUnbuffered(1, bytes)
       else writeToDescriptor(this.fd, bytes)
     } catch (error) {
       this.fail(error as Error)

@@ -3,10 +3,10 @@ import {askYes, prompt} from './ask.ts'
 
 const SECONDS = 15
 /**
- * What a terminal delivers if its input has ended before the question (`script </dev/null`), and
- * Ctrl+C, which inquirer handles.
+ * These do not count as a pressed key. A terminal delivers NUL if its input has ended before the
+ * question (`script </dev/null`), and inquirer itself handles Ctrl+C.
  */
-const NOT_KEYS = ['\0', '\x03']
+const IGNORED_KEYS = ['\0', '\x03']
 
 /** Continues by itself after some time. Only after a key does it ask, like `askYes`. */
 export async function askTimed(
@@ -22,7 +22,8 @@ export async function askTimed(
 /** @returns whether a key was pressed in time */
 async function waitForKey(): Promise<boolean> {
   const {password} = await import('@inquirer/prompts')
-  // This kind of prompt does not show the key.
+  // A password prompt shows the message, but not the key. Its answer is not used: the first key or
+  // the timer aborts it, and the reason of the abort says which.
   const settings = {
     message: `Continuing in ${SECONDS} s; press a key to decide`,
     toggleMask: false,
@@ -30,21 +31,21 @@ async function waitForKey(): Promise<boolean> {
   }
 
   return prompt(async (context) => {
-    const ended = new AbortController()
-    const timer = setTimeout(() => ended.abort('time'), SECONDS * 1000)
-    const onKey = (key = '') => NOT_KEYS.includes(key) || ended.abort('key')
-    const waiting = password(settings, {...context, signal: ended.signal})
-    // inquirer discards the keys that it reads until then.
-    const shown = setImmediate(() => context.input.on('keypress', onKey))
+    const closePrompt = new AbortController()
+    const timer = setTimeout(() => closePrompt.abort('time'), SECONDS * 1000)
+    const onKey = (key = '') => IGNORED_KEYS.includes(key) || closePrompt.abort('key')
+    const waiting = password(settings, {...context, signal: closePrompt.signal})
+    // inquirer discards the keys that it reads in this turn of the event loop. So do we.
+    const startListening = setImmediate(() => context.input.on('keypress', onKey))
     try {
       await waiting
     } catch (error) {
-      if (!ended.signal.aborted) throw error
+      if (!closePrompt.signal.aborted) throw error
     } finally {
       clearTimeout(timer)
-      clearImmediate(shown)
+      clearImmediate(startListening)
       context.input.off('keypress', onKey)
     }
-    return ended.signal.reason !== 'time'
+    return closePrompt.signal.reason !== 'time'
   })
 }

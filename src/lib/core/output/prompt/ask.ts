@@ -26,10 +26,11 @@ export async function prompt<T>(
 /** The first line of a wizard. */
 export const KEYS_NOTICE = 'Press ENTER for the default, ? for help\n'
 
-/** Returns the error for an invalid answer. */
+/** Returns the error for an invalid answer, and undefined for a valid one. */
 export type AnswerCheck = (answer: string) => string | undefined
 
-function needTerminal(question: string, flag: string): void {
+/** @throws UsageError that names the flag to use instead */
+function refuseWithoutTerminal(question: string, flag: string): void {
   if (shouldAsk('required')) return
   throw new UsageError(
     `not a terminal: cannot prompt for "${question}"`,
@@ -37,26 +38,38 @@ function needTerminal(question: string, flag: string): void {
   )
 }
 
-/** Without a terminal, reports all missing settings at once. */
-export function needAnswers(missing: string[], Refusal = UsageError): void {
+/**
+ * Call this before several prompts, to report all missing settings at once if there is no terminal.
+ *
+ * @param ErrorClass MissingArgument adds the usage line to the error
+ */
+export function needAnswers(missing: string[], ErrorClass = UsageError): void {
   if (missing.length === 0 || shouldAsk('required')) return
-  throw new Refusal(
+  throw new ErrorClass(
     `not a terminal: cannot prompt for ${missing.join(', ')}`,
     `pass ${missing.join(' and ')}`,
   )
 }
 
-/** The notice of an `add` that could not prompt; empty if the defaults have no consequence. */
+/**
+ * The notice of a command such as `stream add` that used defaults because it could not prompt.
+ *
+ * @param consequence a sentence on why that matters; if it is empty, so is the notice
+ */
 export const describeDefaults = (consequence: string): string =>
   consequence && `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
 
-/** The consequence for `describeDefaults`; empty if no such setting was assumed. */
+/**
+ * A consequence for `describeDefaults`: the settings that cannot be changed later. Empty if none.
+ *
+ * @param assumed for each such setting, its description if it got the default, or else false
+ */
 export function describeFixed(assumed: (string | false)[], separator = ', '): string {
   const list = assumed.filter(Boolean).join(separator)
   return list && `These cannot be changed later: ${list}`
 }
 
-/** Reports the UsageError that `read` throws for an answer. */
+/** Turns a parser into a check, whose result is the message of the UsageError that it throws. */
 export const checkWith =
   (read: (answer: string) => unknown): AnswerCheck =>
   (answer) => {
@@ -81,7 +94,7 @@ export async function askText(
   check?: AnswerCheck,
   help = `See ${flag} in the help of this command`,
 ) {
-  needTerminal(question, flag)
+  refuseWithoutTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
   const isHelp = (answer: string) => answer.trim() === '?'
   const validate = (answer: string) =>
@@ -101,7 +114,7 @@ export async function askSecret(
   flag: string,
   check: AnswerCheck,
 ): Promise<string> {
-  needTerminal(question, flag)
+  refuseWithoutTerminal(question, flag)
   const {password} = await import('@inquirer/prompts')
   const validate = (answer: string) => check(answer) ?? true
   const secret = await prompt((context) => password({message: question, validate}, context))
@@ -115,7 +128,7 @@ export async function askChoice<T extends string>(
   choices: {name: string; value: T; description?: string}[],
   initial: T,
 ): Promise<T> {
-  needTerminal(question, flag)
+  refuseWithoutTerminal(question, flag)
   const {select} = await import('@inquirer/prompts')
   const shown = choices.map((choice) => ({...choice, name: sanitize(choice.name)}))
   const settings = {message: sanitize(question), choices: shown, default: initial}
@@ -166,6 +179,13 @@ export async function pickName(
   }, input)
 }
 
+/**
+ * Asks a question with the answers yes and no.
+ *
+ * @param flag the flag to name if there is no terminal
+ * @param initial the answer for Enter
+ * @param help shown for the answer `?`. inquirer's `confirm` cannot do that, so this asks for text.
+ */
 export async function askYes(
   question: string,
   flag: string,
@@ -178,7 +198,7 @@ export async function askYes(
     return /^y/i.test(await askText(question, flag, initial ? 'yes' : 'no', check, help))
   }
 
-  needTerminal(question, flag)
+  refuseWithoutTerminal(question, flag)
   const {confirm} = await import('@inquirer/prompts')
   return prompt((context) => confirm({message: sanitize(question), default: initial}, context))
 }

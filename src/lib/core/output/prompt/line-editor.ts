@@ -14,9 +14,10 @@ type Options = {
 }
 
 /** The prompt of a command that began in an earlier line. */
-const CONTINUED = '> '
+const CONTINUATION_PROMPT = '> '
 
-const CLEAR = {ctrl: true, name: 'u'}
+/** Written to readline as a simulated key, it deletes the line before the cursor. */
+const CTRL_U = {ctrl: true, name: 'u'}
 
 /** Prints at once, because readline writes to the same terminal. */
 function print(text: Span): void {
@@ -27,21 +28,22 @@ function print(text: Span): void {
 /** Reads lines from the terminal, with a history, Tab completion, and a search with Ctrl+R. */
 export class LineEditor {
   private readonly input = new TerminalInput()
-  private readonly lines: Interface
+  private readonly readline: Interface
   private readonly prompt: string
+  /** The commands of `keep`, the newest first. */
   private readonly history: string[]
-  /** The history that readline uses. */
-  private recalled: string[] = []
+  /** readline's own array, which is changed in place because it cannot be set. */
+  private readlineHistory: string[] = []
   /** Lines that were pasted together with an earlier one. */
-  private readonly waiting: string[] = []
-  private take: (line?: string) => void = (line) =>
-    void (line !== undefined && this.waiting.push(line))
+  private readonly pastedLines: string[] = []
+  private receiveLine: (line?: string) => void = (line) =>
+    void (line !== undefined && this.pastedLines.push(line))
   isClosed = false
 
   constructor({prompt, history, complete}: Options) {
     this.prompt = sanitize(prompt)
     this.history = [...new Set(history)]
-    this.lines = createInterface({
+    this.readline = createInterface({
       input: this.input,
       output: process.stdout,
       history: [...this.history],
@@ -54,27 +56,28 @@ export class LineEditor {
       },
     })
 
-    this.lines
-      .on('line', (line) => this.take(line))
+    this.readline
+      .on('line', (line) => this.receiveLine(line))
       .on('close', () => {
         this.isClosed = true
-        this.take()
+        this.receiveLine()
       })
       // readline adds each line to its history, even a secret or a part of a command, so ours
       // replaces it.
       .on('history', (lines) => {
-        this.recalled = lines
-        this.recall()
+        this.readlineHistory = lines
+        this.overwriteReadlineHistory()
       })
+      // Ctrl+C discards the line. In a continued line, it also ends `read`, and so the command.
       .on('SIGINT', () => {
-        this.lines.write(null, CLEAR)
-        if (this.lines.getPrompt() !== CONTINUED) return this.notice('')
+        this.readline.write(null, CTRL_U)
+        if (this.readline.getPrompt() !== CONTINUATION_PROMPT) return this.notice('')
         print(styled`\n`)
-        this.take()
+        this.receiveLine()
       })
       // After Ctrl+Z and `fg`.
-      .on('SIGCONT', () => this.lines.prompt(true))
-    this.input.on('keypress', this.search)
+      .on('SIGCONT', () => this.readline.prompt(true))
+    this.input.on('keypress', this.searchOnCtrlR)
   }
 
   /**
@@ -84,17 +87,17 @@ export class LineEditor {
    * @returns undefined after Ctrl+D, or Ctrl+C in a continued line
    */
   async read(initial = '', isContinued = false): Promise<string | undefined> {
-    const next = this.waiting.shift()
+    const next = this.pastedLines.shift()
     if (next !== undefined || this.isClosed) return next
 
-    const queue = this.take
-    this.lines.setPrompt(isContinued ? CONTINUED : this.prompt)
-    this.lines.prompt()
-    if (initial) this.lines.write(initial)
+    const queue = this.receiveLine
+    this.readline.setPrompt(isContinued ? CONTINUATION_PROMPT : this.prompt)
+    this.readline.prompt()
+    if (initial) this.readline.write(initial)
 
     return new Promise<string | undefined>((resolve) => {
-      this.take = (typed) => {
-        this.take = queue
+      this.receiveLine = (typed) => {
+        this.receiveLine = queue
         resolve(typed)
       }
     })
@@ -104,16 +107,16 @@ export class LineEditor {
   keep(command: string): void {
     const earlier = this.history.filter((line) => line !== command)
     this.history.splice(0, Infinity, command, ...earlier)
-    this.recall()
+    this.overwriteReadlineHistory()
   }
 
-  private recall(): void {
-    this.recalled.splice(0, Infinity, ...this.history)
+  private overwriteReadlineHistory(): void {
+    this.readlineHistory.splice(0, Infinity, ...this.history)
   }
 
   /** Releases the terminal while `use` runs. */
   async lend<T>(use: () => Promise<T>): Promise<T> {
-    this.lines.pause()
+    this.readline.pause()
     this.input.setRawMode(false)
     try {
       return await use()
@@ -123,7 +126,7 @@ export class LineEditor {
         // output without a newline.
         print(styled`${' '.repeat(columns())}${clearLine}`)
         this.input.setRawMode(true)
-        this.lines.resume()
+        this.readline.resume()
       }
     }
   }
@@ -131,15 +134,15 @@ export class LineEditor {
   /** Prints a line above the prompt. */
   notice(text: string): void {
     print(styled`${clearLine}${text}\n`)
-    this.lines.prompt(true)
+    this.readline.prompt(true)
   }
 
   close(): void {
-    this.input.off('keypress', this.search)
-    this.lines.close()
+    this.input.off('keypress', this.searchOnCtrlR)
+    this.readline.close()
   }
 
-  private readonly search = async (_: string, key: {ctrl?: boolean; name?: string}) => {
+  private readonly searchOnCtrlR = async (_: string, key: {ctrl?: boolean; name?: string}) => {
     if (!key.ctrl || key.name !== 'r' || this.history.length === 0) return
 
     const input = new TerminalInput()
@@ -147,7 +150,7 @@ export class LineEditor {
       () => undefined,
     )
     input.destroy()
-    this.lines.write(null, CLEAR)
-    if (found) this.lines.write(found)
+    this.readline.write(null, CTRL_U)
+    if (found) this.readline.write(found)
   }
 }

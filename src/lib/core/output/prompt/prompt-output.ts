@@ -2,7 +2,7 @@ import {constants, openSync} from 'node:fs'
 import {Writable} from 'node:stream'
 import type {WriteStream} from 'node:tty'
 import {isWindows} from '#core/os/platform.ts'
-import {gate} from '../sanitize.ts'
+import {renderBytes} from '../sanitize.ts'
 import {takeUnseen} from '../stdout.ts'
 import {isErrorTerminal} from '../terminal.ts'
 
@@ -26,7 +26,7 @@ export function openPromptOutput(): PromptOutput {
   const device = terminal
   const columns = device.columns || 80
   for (const text of takeUnseen()) {
-    device.write(Buffer.concat([...gate(text, {terminal: true, colors: false, columns})]))
+    device.write(Buffer.concat([...renderBytes(text, {terminal: true, colors: false, columns})]))
   }
 
   // Each prompt ends its output, which must not close the terminal.

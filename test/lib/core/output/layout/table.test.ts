@@ -6,7 +6,7 @@ import {useColorScheme} from '#core/output/sanitize.ts'
 afterEach(() => useColorScheme(() => ''))
 
 const on = (columns: number, table: Span, colors = false) =>
-  [...table.pieces({terminal: true, colors, columns})].join('')
+  [...table.renderPieces({terminal: true, colors, columns})].join('')
 
 describe('a framed table', () => {
   test('has lines below title and head', () => {
@@ -128,7 +128,7 @@ describe('a table with more than 1,000 rows', () => {
   })
 
   test('is rendered in pages', () => {
-    const pieces = renderTable('', ['Name', 'Number', 'Text'], rows).pieces({
+    const pieces = renderTable('', ['Name', 'Number', 'Text'], rows).renderPieces({
       terminal: false,
       colors: false,
       columns: Infinity,

@@ -13,7 +13,9 @@ import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 
 const linesOf = ({plan, runs}: BenchmarkResult) => String(renderLines(plan, runs[0]!))
 const on = (columns: number, text: Text) =>
-  text instanceof Span ? [...text.pieces({terminal: true, colors: false, columns})].join('') : text
+  text instanceof Span
+    ? [...text.renderPieces({terminal: true, colors: false, columns})].join('')
+    : text
 
 describe('the lines of the Go client', () => {
   test('one client has one line', () => {
