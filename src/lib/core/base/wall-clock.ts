@@ -8,9 +8,7 @@ let clockShift = 0
  * the calendar clock does. For durations, use `performance.now()`.
  */
 export function readWallClock(): number {
-  // The npm package replaces `performance.now` by a clock whose origin is less exact.
-  const {performance: clock} = globalThis
-  const steady = clock.timeOrigin + clock.now()
+  const steady = performance.timeOrigin + performance.now()
   const calendar = Date.now()
   // The steady clock gives the fraction, but the result must stay within the millisecond of
   // `Date.now()`. A correction is kept in `clockShift`, so the next call continues from this time.
