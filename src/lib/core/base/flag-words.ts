@@ -105,11 +105,13 @@ export function editDistance(a: string, b: string): number {
   for (let i = 0; i < a.length; i++) {
     const nextRow = [i + 1]
     for (let j = 0; j < b.length; j++) {
+      const byReplacing = row[j]! + (a[i] === b[j] ? 0 : 1)
+      const byDeleting = row[j + 1]! + 1
+      const byInserting = nextRow[j]! + 1
       // For a first letter, the index -1 gives undefined, which equals no letter.
-      const bySwap = a[i] === b[j - 1] && a[i - 1] === b[j] ? rowBefore[j - 1]! + 1 : Infinity
-      nextRow.push(
-        Math.min(row[j]! + (a[i] === b[j] ? 0 : 1), row[j + 1]! + 1, nextRow[j]! + 1, bySwap),
-      )
+      const isSwapped = a[i] === b[j - 1] && a[i - 1] === b[j]
+      const bySwapping = isSwapped ? rowBefore[j - 1]! + 1 : Infinity
+      nextRow.push(Math.min(byReplacing, byDeleting, byInserting, bySwapping))
     }
     rowBefore = row
     row = nextRow

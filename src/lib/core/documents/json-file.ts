@@ -54,15 +54,18 @@ function findEndOfValidJson(text: string): {at: number; isComplete: boolean} {
 
   const consumeString = () => {
     if (!consumeSign('"')) return false
-    while (consumeMatch(STRING_PART));
+    while (consumeMatch(STRING_PART)) {
+      // The match has advanced `at`.
+    }
     return text[at] === '"' && consumeSign('"')
   }
 
   /** The items of an array or object after its opening sign, with their commas. */
   const consumeItems = (closingSign: string, consumeItem: () => boolean) => {
     if (consumeSign(closingSign)) return true
-    do if (!consumeItem()) return false
-    while (consumeSign(','))
+    do {
+      if (!consumeItem()) return false
+    } while (consumeSign(','))
     return consumeSign(closingSign)
   }
 
