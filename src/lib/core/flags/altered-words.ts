@@ -169,7 +169,10 @@ function findExpandedStar(words: Word[], start: number): Alteration | undefined 
   const end = rest.findIndex(({text, isArgument}) => !isArgument || !isFileName(text))
   const names = [first, ...(end < 0 ? rest : rest.slice(0, end))].map(({text}) => text)
   const count = new Set(names).size
-  const isExpanded = names.slice(0, 2).every((name) => /[^.]\.[^.]/.test(name))
+  // Names such as `orders.json` can come from `orders.*`. Even one is suspect if wildcards are
+  // expected. Other names are suspect only if they are the whole folder, as after a lone `*`.
+  const haveDots = names.slice(0, 2).every((name) => /[^.]\.[^.]/.test(name))
+  const isExpanded = haveDots
     ? count > 1 || first.role === 'pattern'
     : count > 1 && count === listFolder().filter((name) => name[0] !== '.').length
   if (!isExpanded) return undefined

@@ -56,7 +56,8 @@ export async function checkLocalTimes(
 ): Promise<void> {
   // In `nats shell`, the check of the previous command would still be set.
   setLocalTimeCheck(undefined)
-  if (!isDeleting && !words.some((word) => /\d{4}[-:]\d\d/.test(word))) return
+  const mayHaveDate = (word: string) => /\d{4}[-:]\d\d/.test(word)
+  if (!isDeleting && !words.some(mayHaveDate)) return
   const {createZoneCheck} = await import('#core/os/time-zone.ts')
   setLocalTimeCheck(createZoneCheck(isDeleting, reporter))
 }

@@ -33,8 +33,9 @@ export function toOclifInput(
     if (isSwitchedOn(tokens, name)) return [`--${name}`]
 
     const flag = declared[name] as Interfaces.BooleanFlag<unknown> & FlagFacts
-    // Commands expect `false` from no other switch, so it counts as not given.
-    if (!flag.allowNo && !flag.canBeOff && !flag.default && !flag.env) return []
+    // Commands expect `false` only from these switches. `--force=false` counts as not given.
+    const canBeFalse = flag.allowNo || flag.canBeOff || flag.default || flag.env
+    if (!canBeFalse) return []
     flags[name] = {...flag, allowNo: true}
     return [`--no-${name}`]
   }

@@ -122,12 +122,13 @@ function createUnknownFlagError(
   // are tried as a whole first, and then only the first, which is `name`.
   const [, lettersAfterOneDash] = /^-([a-z][\w-]+)(=|$)/i.exec(word) ?? []
   const cannotBeFlag = !/^--?[a-z][\w.-]*(=|$)/i.test(word)
-  const suggestion = cannotBeFlag
-    ? undefined
-    : (lettersAfterOneDash && suggest(lettersAfterOneDash)) || suggest(name, value ?? words[end])
+  const findSuggestion = () =>
+    (lettersAfterOneDash && suggest(lettersAfterOneDash)) || suggest(name, value ?? words[end])
+  const suggestion = cannotBeFlag ? undefined : findSuggestion()
 
-  const mayBeArgument =
-    cannotBeFlag || (findTextArg(command) && (lettersAfterOneDash || !suggestion))
+  // With one dash, the word may be a body or value even if a flag is similar.
+  const mayBeTextArgument = findTextArg(command) && (lettersAfterOneDash || !suggestion)
+  const mayBeArgument = cannotBeFlag || mayBeTextArgument
   const hints = [
     suggestion ?? (!cannotBeFlag && suggestCommonFlags(command)),
     mayBeArgument && 'if an argument begins with a dash, put all flags first, and -- before it',
@@ -142,14 +143,10 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
     (token) => token.kind === 'argument' && token.value === word,
   )
   // The text of `--force=text` becomes an argument, so this switch is the cause wherever it is.
-  const switchWithStrayValue = tokens.find(
-    (token) => token.kind === 'switch' && hasStrayValue(token),
-  )
-  const suspectedFlag = switchWithStrayValue ?? tokens[position - 1]
-  if (
-    suspectedFlag?.kind === 'switch' &&
-    (switchWithStrayValue || /^(true|false|yes|no|\d+)$/i.test(word))
-  ) {
+  const straySwitch = tokens.find((token) => token.kind === 'switch' && hasStrayValue(token))
+  const suspectedFlag = straySwitch ?? tokens[position - 1]
+  const looksLikeValue = /^(true|false|yes|no|\d+)$/i.test(word)
+  if (suspectedFlag?.kind === 'switch' && (straySwitch || looksLikeValue)) {
     return `${suspectedFlag.written} takes only =true or =false`
   }
 

@@ -137,7 +137,7 @@ function checkToken(token: Token, words: string[], flags: DeclaredFlags, table: 
   if (token.kind !== 'option') return
 
   // `-json` is `-j -s on`, which would connect to the host `on`.
-  if (token.written === '-s' && token.end === token.at + 1 && table.has(`-${words[token.at]}`)) {
+  if (token.written === '-s' && hasAttachedValue(token) && table.has(`-${words[token.at]}`)) {
     throw new UsageError('unknown flag')
   }
   if (hasValue(token, table)) return
@@ -151,10 +151,14 @@ function checkToken(token: Token, words: string[], flags: DeclaredFlags, table: 
   )
 }
 
+/** Whether the value is in the same word as its flag: `--count=5`, `-sHOST`. */
+const hasAttachedValue = ({at, end}: OptionToken): boolean => end === at + 1
+
 /** A flag after an option means that the value is missing, as with an unset shell variable. */
-function hasValue({value, at, end}: OptionToken, table: FlagTable): boolean {
+function hasValue(token: OptionToken, table: FlagTable): boolean {
+  const {value} = token
   if (value === undefined) return false
-  if (end === at + 1) return true
+  if (hasAttachedValue(token)) return true
 
   const flag = table.get(value.startsWith('--') ? value : value.slice(0, 2))
   // Only a declared name counts, so that a value such as `-y7x` is not taken for the alias -y.

@@ -7,7 +7,14 @@ import {formatNanoseconds, NANOSECONDS} from '#core/base/units.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {DeclaredFlag, DeclaredFlags} from './facts.ts'
 import type {Syntax} from './syntax.ts'
-import {hasStrayValue, isFlagToken, type OptionToken, setSwitch, type Token} from './tokens.ts'
+import {
+  hasStrayValue,
+  isFlagToken,
+  type OptionToken,
+  type SwitchToken,
+  setSwitch,
+  type Token,
+} from './tokens.ts'
 
 /**
  * Replaces printed values with those that the flags declare, and joins a switch with a following
@@ -27,29 +34,37 @@ export function readPrintedValues(
 
   // In `kv add --compress true`, true is the name of the bucket. It is the value of the switch only
   // if the line is invalid otherwise, or has other values or names of a configuration.
+  const hasReplacedValue = tokens.some((token, i) => token !== given[i])
   const switchesTakeNextWord =
     hasSurplusOrContradiction(tokens, command) ||
-    tokens.some((token, i) => token !== given[i] || isWrittenAsField(token, flags))
+    hasReplacedValue ||
+    tokens.some((token) => isWrittenAsField(token, flags))
 
   const joined: Token[] = []
   for (const token of tokens) {
     const previous = joined.at(-1)
-    joined.push(token)
-    if (token.kind !== 'argument' || previous?.kind !== 'switch') continue
-
-    const isTrue = readSwitchValue(flags[previous.flag.name]!, token.value)
-    const hasValue = previous.value !== undefined && previous.rest === undefined
-    if (isTrue === undefined || hasValue || !previous.written.startsWith('--')) continue
-
-    if (switchesTakeNextWord) {
-      joined.splice(-2, 2, setSwitch({...previous, value: token.value, end: token.end}, isTrue))
-    } else {
-      reporter.warn(
-        `${quote(token.value)} is read as a name; if it is a value, write ${previous.written}=${token.value}`,
-      )
+    if (token.kind === 'argument' && isLongSwitchWithoutValue(previous)) {
+      const isTrue = readSwitchValue(flags[previous.flag.name]!, token.value)
+      if (isTrue !== undefined && switchesTakeNextWord) {
+        const withValue = {...previous, value: token.value, end: token.end}
+        joined[joined.length - 1] = setSwitch(withValue, isTrue)
+        continue
+      }
+      if (isTrue !== undefined) {
+        reporter.warn(
+          `${quote(token.value)} is read as a name; if it is a value, write ${previous.written}=${token.value}`,
+        )
+      }
     }
+    joined.push(token)
   }
   return joined
+}
+
+/** A stray value does not count: the `s2` of `--compress=s2` follows as an argument. */
+function isLongSwitchWithoutValue(token: Token | undefined): token is SwitchToken {
+  if (token?.kind !== 'switch' || !token.written.startsWith('--')) return false
+  return token.value === undefined || hasStrayValue(token)
 }
 
 /** Whether a line has too many arguments, or flags that exclude each other. */

@@ -54,9 +54,11 @@ function findRedundancy(
   flags: Flags,
 ): Redundancy | undefined {
   const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
+  if (!isGiven(flag) || flags[flag] === except) return undefined
+
   const overridingFlag = beside?.find(isGiven)
-  if (flags[flag] === except) return undefined
-  if (!isGiven(flag) || (beside && !overridingFlag) || needs?.anyOf.some(isGiven)) return undefined
+  const hasEffect = (beside && !overridingFlag) || needs?.anyOf.some(isGiven)
+  if (hasEffect) return undefined
 
   if (needs) {
     return {flag, why, when: `without ${needs.what}`, refusal: `--${flag} needs ${needs.what}`}

@@ -31,7 +31,9 @@ export function assignRepeatedArgument(declared: object = {}, {args, raw}: Parse
   const words = raw.filter(({type}) => type === 'arg').map(({input}) => input)
   if (position < 0 || words.length <= position) return
   const names = Object.keys(declared)
-  const end = Math.max(position + 1, words.length - (names.length - position - 1))
-  const later = names.slice(position + 1).map((name, i) => [name, words[end + i]])
+  const laterNames = names.slice(position + 1)
+  // The repeatable argument leaves a word for each later one, but takes at least one itself.
+  const end = Math.max(position + 1, words.length - laterNames.length)
+  const later = laterNames.map((name, i) => [name, words[end + i]])
   Object.assign(args, {[names[position]!]: words.slice(position, end)}, Object.fromEntries(later))
 }
