@@ -82,7 +82,9 @@ export function replaceWithDraft(draft: string, target: string): void {
     return
   }
 
-  if (stats?.size === 0 && stats.nlink === 1 && isWritable(target) && !isOwnOutput(stats)) {
+  // Copying would also change the other hard links of the file, which a rename leaves alone.
+  const isEmptyWithOneName = stats?.size === 0 && stats.nlink === 1
+  if (isEmptyWithOneName && isWritable(target) && !isOwnOutput(stats)) {
     try {
       copyContent(draft, target)
       rmSync(draft)

@@ -75,7 +75,7 @@ export class PipeQueue {
     return new Promise((resolve) => this.waiters.push({position: this.addedBytes, resolve}))
   }
 
-  /** Discards the output that still waits. */
+  /** Discards the output that still waits. Promises of `taken` for it never resolve. */
   close(): void {
     if (!this.isClosed) this.writer.close()
     this.isClosed = true
@@ -110,10 +110,8 @@ export class PipeQueue {
     if (this.unwritten.length === 0) {
       // Joins the small buffers before the first large one. A large one goes alone, without a copy.
       const firstLarge = this.waitingBuffers.findIndex(({length}) => length >= SMALL_BYTES)
-      const buffers = this.waitingBuffers.splice(
-        0,
-        firstLarge < 0 ? Infinity : Math.max(1, firstLarge),
-      )
+      const count = firstLarge < 0 ? this.waitingBuffers.length : Math.max(1, firstLarge)
+      const buffers = this.waitingBuffers.splice(0, count)
       this.unwritten = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
     }
     return this.keepsLines ? takeWholeLines(this.unwritten) : this.unwritten

@@ -74,7 +74,9 @@ export function withDefaultSignals<T>(call: () => T): T {
  * a failure, and longer if the program seems to have got SIGINT.
  */
 export async function waitForOwnSignal(code: number | null, signal: string | null): Promise<void> {
-  if (code !== 0) await delay(signal === 'SIGINT' || code === EXIT_CODES.SIGINT ? 50 : 1)
+  if (code === 0) return
+  const gotSigint = signal === 'SIGINT' || code === EXIT_CODES.SIGINT
+  await delay(gotSigint ? 50 : 1)
 }
 
 /** Interrupted by a signal before completion: exit code 128 + the signal's number. */
@@ -156,7 +158,9 @@ export class Interruption {
 
   /** The first SIGTERM begins draining. Its timeout, or another SIGTERM, interrupts the command. */
   private drainOrInterrupt(): void {
-    const interrupt = () => this.isInterrupted || this.interrupt(new Interrupted('SIGTERM'))
+    const interrupt = () => {
+      if (!this.isInterrupted) this.interrupt(new Interrupted('SIGTERM'))
+    }
     if (this.drainingSince === undefined) {
       this.drainingSince = performance.now()
       this.drainController.abort(new Interrupted('SIGTERM'))
