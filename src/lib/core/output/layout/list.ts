@@ -36,6 +36,8 @@ const NO_MARKER = '  '
 const COLUMN_GAP = 2
 /** Names are not shortened below this width, unless the window is narrow. */
 const NAME_WIDTH = 20
+/** In a narrow window, names are shortened down to this share of the line. */
+const NAME_SHARE = 0.4
 /** The share of the line that the main column gets, if it needs it. */
 const MAIN_SHARE = 0.55
 
@@ -80,7 +82,7 @@ function measureUsedColumns(head: string[], rows: string[][]): Map<number, numbe
   return widths
 }
 
-/** The widths of the visible columns, by their position. */
+/** The widths of the visible columns, by their position. They can still exceed the room. */
 function fitWidths(
   head: string[],
   rows: string[][],
@@ -93,31 +95,34 @@ function fitWidths(
 
   const fullWidths = measureUsedColumns(head, rows)
   const reservedForMain = Math.min(fullWidths.get(main) ?? 0, Math.floor(room * MAIN_SHARE))
-  const minWidth = Math.min(NAME_WIDTH, Math.floor(room * 0.4))
-  for (let dropped = 0; ; dropped++) {
-    const widths = new Map(
-      [...fullWidths].filter(([column]) => !drop.slice(0, dropped).includes(column)),
-    )
+  const minWidth = Math.min(NAME_WIDTH, Math.floor(room * NAME_SHARE))
+
+  /** `spare` is the room that is left, and negative if the columns do not fit. */
+  const shortenWithout = (omitted: number[]) => {
+    const widths = new Map([...fullWidths].filter(([column]) => !omitted.includes(column)))
     if (widths.has(main)) widths.set(main, reservedForMain)
 
-    let excess = [...widths.values()].reduce(
-      (sum, width) => sum + width + COLUMN_GAP,
-      -COLUMN_GAP - room,
-    )
+    const gaps = (widths.size - 1) * COLUMN_GAP
+    let spare = room - gaps - [...widths.values()].reduce((sum, width) => sum + width, 0)
     for (const column of shorten) {
       const width = widths.get(column)
-      if (width === undefined || excess <= 0) continue
-      const shortened = Math.max(Math.min(width, minWidth), width - excess)
+      if (width === undefined || spare >= 0) continue
+      const shortened = Math.max(Math.min(width, minWidth), width + spare)
       widths.set(column, shortened)
-      excess -= width - shortened
+      spare += width - shortened
     }
-
-    if (excess > 0 && dropped < drop.length) continue
-    const mainWidth = fullWidths.get(main)
-    if (mainWidth !== undefined && widths.has(main)) {
-      widths.set(main, Math.min(mainWidth, reservedForMain + Math.max(0, -excess)))
-    }
-
-    return widths
+    return {widths, spare}
   }
+
+  let fitted = shortenWithout([])
+  for (let dropped = 1; fitted.spare < 0 && dropped <= drop.length; dropped++) {
+    fitted = shortenWithout(drop.slice(0, dropped))
+  }
+
+  // The main column gets the room that the others have left.
+  const {widths, spare} = fitted
+  if (widths.has(main)) {
+    widths.set(main, Math.min(fullWidths.get(main)!, reservedForMain + Math.max(0, spare)))
+  }
+  return widths
 }

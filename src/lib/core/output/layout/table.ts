@@ -65,8 +65,11 @@ export function renderTable(
     const title = clean(name)
     const rows = cells.map((row) => row.map(clean))
     const totals = options.totals?.map(clean)
+    // In a frame, each column has a bar and two spaces, and a last bar ends the line. Without one,
+    // each column has a gap of two spaces, which the last one does not need.
+    const extraPerColumn = framed ? 3 : 2
     const available = framed ? screen.columns - 1 : screen.columns + 2
-    const fitted = fitColumns({head, rows, totals}, options, available, framed ? 3 : 2)
+    const fitted = fitColumns({head, rows, totals}, options, available, extraPerColumn)
     if (!fitted && options.narrower) return options.narrower().renderPieces(screen)
     if (!fitted) {
       return renderAsRecords(title, head, totals ? [...rows, totals] : rows, screen.columns)
@@ -166,18 +169,21 @@ function fitWidths(
     const widths = fullWidths.map((width, i) =>
       drop.slice(0, dropped).includes(i) ? undefined : width,
     )
-    let excess = widths.reduce<number>(
+    const needed = widths.reduce<number>(
       (sum, width) => sum + (width === undefined ? 0 : width + extraPerColumn),
-      -available,
+      0,
     )
+    let excess = needed - available
 
     const isLastTry = dropped === drop.length
-    const minWidth = (!isLastTry && options.preferredWidth) || MIN_CELL_WIDTH
+    const minWidth = isLastTry ? MIN_CELL_WIDTH : options.preferredWidth || MIN_CELL_WIDTH
     for (const column of isLastTry ? [...shorten, ...key] : shorten) {
       const width = widths[column]
       if (width === undefined) continue
       const shortest = Math.max(minWidth, textWidth(head[column]!))
-      widths[column] = Math.min(width, Math.max(shortest, width - Math.max(0, excess)))
+      const fitting = width - Math.max(0, excess)
+      // A column that is narrower than `shortest` must not grow.
+      widths[column] = Math.min(width, Math.max(shortest, fitting))
       excess -= width - widths[column]
     }
 
@@ -207,7 +213,7 @@ function* renderUnframed({title, columns, head, rows, totals}: TableParts): Iter
   if (totals) yield `\n${line(totals)}`
 }
 
-/** A line for each cell. */
+/** For a table that does not fit: a line `Title: value` for each cell, and a gap between rows. */
 function* renderAsRecords(
   title: string,
   head: string[],
@@ -216,22 +222,20 @@ function* renderAsRecords(
 ): Iterable<string> {
   yield wrap(title, width, textWidth).join('\n')
   const labelWidth = head.reduce((widest, name) => Math.max(widest, textWidth(name)), 0)
-  const room = width - labelWidth - 2
+  const indent = ' '.repeat(labelWidth + ': '.length)
+  const room = width - indent.length
+  const formatCell = (label: string, cell: string): string[] => {
+    // On a very narrow screen, the values are not aligned.
+    if (room < MIN_CELL_WIDTH) return wrap(`${label}: ${cell}`, width, textWidth)
+    const start = `${pad(label, labelWidth, true)}: `
+    return wrap(cell, room, textWidth).map((line, n) => (n === 0 ? start : indent) + line)
+  }
 
   for (const row of rows) {
     yield '\n'
     for (const [i, cell] of row.entries()) {
       if (cell === '') continue
-
-      const lines =
-        room < MIN_CELL_WIDTH
-          ? wrap(`${head[i]}: ${cell}`, width, textWidth)
-          : wrap(cell, room, textWidth)
-      const names = room < MIN_CELL_WIDTH ? [] : [`${pad(head[i]!, labelWidth, true)}: `]
-
-      for (const [n, line] of lines.entries()) {
-        yield `\n${names.length === 0 ? '' : (names[n] ?? ' '.repeat(labelWidth + 2))}${line}`
-      }
+      for (const line of formatCell(head[i]!, cell)) yield `\n${line}`
     }
   }
 }
