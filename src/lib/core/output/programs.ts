@@ -128,7 +128,8 @@ export async function runCommand(
   // The terminal sends ^C to the command too, and many commands stop immediately after a second
   // one. This applies to all signals on Windows.
   registerForwarder((signal) => {
-    if (!isWindows && (signal !== 'SIGINT' || !atTerminal)) child.kill(signal)
+    const hasReachedCommand = isWindows || (signal === 'SIGINT' && atTerminal)
+    if (!hasReachedCommand) child.kill(signal)
   })
 
   const [code, signal] = await once(child, 'exit').catch((error) => {

@@ -158,7 +158,8 @@ export class LiveView<T extends object> {
 
         this.latestRound = round
         this.show(round)
-        if (++shown >= count) break
+        shown++
+        if (shown >= count) break
 
         const cancel = after(interval, this.wake)
         await woken

@@ -78,6 +78,7 @@ function chooseUnit(value: number): {divisor: number; unit: string} {
 const MAX_WIDTH = 100
 /** Width without a terminal. */
 const DEFAULT_WIDTH = 80
+const MIN_SCALE_WIDTH = 8
 const SCALE_CAPTION = 'log scale'
 
 /** `text` is the formatted value. */
@@ -99,10 +100,9 @@ export const renderLogBars = (bars: Bar[], format: (value: number) => string): S
     const textColumnWidth = maxOfList(bars.map((bar) => textWidth(bar.text)))
     // The name and the text, with two spaces before, between and after them.
     const indent = 2 + nameWidth + 2 + textColumnWidth + 2
-    const width = Math.max(
-      8,
-      (Number.isFinite(columns) ? Math.min(columns, MAX_WIDTH) : DEFAULT_WIDTH) - indent - 1,
-    )
+    const lineWidth = Number.isFinite(columns) ? Math.min(columns, MAX_WIDTH) : DEFAULT_WIDTH
+    // The dot at the end of a bar needs one column.
+    const width = Math.max(MIN_SCALE_WIDTH, lineWidth - indent - 1)
     const axis = values.length > 0 ? [drawScale(fromPower, toPower, width, indent, format)] : []
     const lines = bars.map(
       (bar) =>

@@ -6,6 +6,12 @@ import {isErrorTerminal, screen} from '../terminal.ts'
 
 const REDRAW_MS = 250
 
+/** The limits for the bar of `Progress`. With less room, it is omitted. */
+const MAX_PROGRESS_WIDTH = 60
+const MIN_PROGRESS_WIDTH = 10
+/** A bar has an edge on each side, and a space before it. */
+const BAR_FRAME_WIDTH = 3
+
 /** A progress bar on stderr, if that is a terminal. */
 export class Progress {
   private readonly started = performance.now()
@@ -62,10 +68,11 @@ export class Progress {
     const share = this.total > 0 ? Math.min(1, this.done / this.total) : 1
     const percent = `${(share * 100).toFixed(0).padStart(3)}%`
     const text = ` [${this.summary()}]${this.outlook()}`
-    const width = Math.min(60, screen(2).columns - percent.length - text.length - 4)
+    const room = screen(2).columns - 1 - percent.length - text.length - BAR_FRAME_WIDTH
+    const width = Math.min(MAX_PROGRESS_WIDTH, room)
 
     // A line wider than the terminal could not be overwritten.
-    if (width < 10) return `${percent}${text}`.slice(0, screen(2).columns - 1)
+    if (width < MIN_PROGRESS_WIDTH) return `${percent}${text}`.slice(0, screen(2).columns - 1)
     const filled = Math.round(width * share)
     return `${percent} ║${'█'.repeat(filled)}${'░'.repeat(width - filled)}║${text}`
   }
@@ -76,6 +83,9 @@ const CURRENT_RATE_UPDATES = 4
 /** Values in the plot. */
 const MAX_VALUES = 24
 const MAX_BAR_WIDTH = 40
+const MIN_BAR_WIDTH = 8
+/** The rate is padded to this width, so that the plot does not move. */
+const RATE_WIDTH = 16
 const LEVELS = '▁▂▃▄▅▆▇█'
 
 /** Draws each value as a bar of 1/8 to 8/8, relative to the largest. */
@@ -146,7 +156,7 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
   const {done, elapsed} = latest
   const prefix = label ? `${label}  ` : ''
   const elapsedText = duration(Math.floor(elapsed / 1000) * 1000)
-  if (done === 0 && waiting) return cutTo(width, `${prefix}${waiting}, ${elapsedText}`, '', '')
+  if (done === 0 && waiting) return cutWithoutPlot(width, `${prefix}${waiting}, ${elapsedText}`, '')
 
   const rates = marks.slice(1).map((mark, i) => rateBetween(marks[i]!, mark))
   const currentRate = rateBetween(marks.at(-1 - CURRENT_RATE_UPDATES) ?? marks[0]!, latest)
@@ -158,22 +168,19 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
   )
   const isBounded = total !== undefined || maxMs !== undefined
 
-  const amountText = isBounded
-    ? `${Math.floor(100 * share)
-        .toString()
-        .padStart(3)}%`
-    : counted(done, 'message')
-
-  const rateText = `${formatNumber(Math.round(currentRate))} msgs/s`.padStart(16)
+  const percent = `${Math.floor(100 * share)}%`.padStart('100%'.length)
+  const amountText = isBounded ? percent : counted(done, 'message')
+  const rateText = `${formatNumber(Math.round(currentRate))} msgs/s`.padStart(RATE_WIDTH)
   const timeText = isBounded ? formatTimeLeft(msLeft) : `  ${elapsedText}`
 
   const plot = sparkline(rates.slice(-MAX_VALUES))
   const text = `${prefix}${amountText}${rateText} `
   const room = width - text.length - timeText.length
-  if (room < MAX_VALUES) return cutTo(width, text.trimEnd(), '', timeText)
+  // The plot needs a column for each value.
+  if (room < MAX_VALUES) return cutWithoutPlot(width, text.trimEnd(), timeText)
 
-  const barWidth = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - 3)
-  if (!isBounded || barWidth < 8) return {before: text, plot, after: timeText}
+  const barWidth = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - BAR_FRAME_WIDTH)
+  if (!isBounded || barWidth < MIN_BAR_WIDTH) return {before: text, plot, after: timeText}
 
   const filled = Math.round(barWidth * share)
   return {
@@ -183,10 +190,10 @@ export function rateLine(options: RateBarOptions, marks: Mark[], width: number) 
   }
 }
 
-function cutTo(width: number, before: string, plot: string, after: string) {
+function cutWithoutPlot(width: number, before: string, after: string) {
   return {
     before: before.slice(0, width),
-    plot,
+    plot: '',
     after: before.length + after.length <= width ? after : '',
   }
 }

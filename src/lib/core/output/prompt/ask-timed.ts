@@ -33,7 +33,9 @@ async function waitForKey(): Promise<boolean> {
   return prompt(async (context) => {
     const closePrompt = new AbortController()
     const timer = setTimeout(() => closePrompt.abort('time'), SECONDS * 1000)
-    const onKey = (key = '') => IGNORED_KEYS.includes(key) || closePrompt.abort('key')
+    const onKey = (key = '') => {
+      if (!IGNORED_KEYS.includes(key)) closePrompt.abort('key')
+    }
     const waiting = password(settings, {...context, signal: closePrompt.signal})
     // inquirer discards the keys that it reads in this turn of the event loop. So do we.
     const startListening = setImmediate(() => context.input.on('keypress', onKey))

@@ -97,8 +97,11 @@ export async function askText(
   refuseWithoutTerminal(question, flag)
   const {input} = await import('@inquirer/prompts')
   const isHelp = (answer: string) => answer.trim() === '?'
-  const validate = (answer: string) =>
-    isHelp(answer) || sanitize(check?.(answer.trim()) ?? '') || true
+  // For inquirer, true accepts an answer, and a text is the error.
+  const validate = (answer: string) => {
+    const error = isHelp(answer) ? undefined : check?.(answer.trim())
+    return error ? sanitize(error) : true
+  }
 
   for (;;) {
     const settings = {message: sanitize(question), default: initial || undefined, validate}

@@ -36,8 +36,8 @@ export class LineEditor {
   private readlineHistory: string[] = []
   /** Lines that were pasted together with an earlier one. */
   private readonly pastedLines: string[] = []
-  private receiveLine: (line?: string) => void = (line) =>
-    void (line !== undefined && this.pastedLines.push(line))
+  /** Set while `read` waits for a line. */
+  private resolveRead: ((line?: string) => void) | undefined
   isClosed = false
 
   constructor({prompt, history, complete}: Options) {
@@ -90,17 +90,21 @@ export class LineEditor {
     const next = this.pastedLines.shift()
     if (next !== undefined || this.isClosed) return next
 
-    const queue = this.receiveLine
     this.readline.setPrompt(isContinued ? CONTINUATION_PROMPT : this.prompt)
     this.readline.prompt()
     if (initial) this.readline.write(initial)
 
     return new Promise<string | undefined>((resolve) => {
-      this.receiveLine = (typed) => {
-        this.receiveLine = queue
-        resolve(typed)
-      }
+      this.resolveRead = resolve
     })
+  }
+
+  /** Passes a line to `read`, or keeps it for the next call. Without a line, `read` just ends. */
+  private receiveLine(line?: string): void {
+    const resolve = this.resolveRead
+    this.resolveRead = undefined
+    if (resolve) resolve(line)
+    else if (line !== undefined) this.pastedLines.push(line)
   }
 
   /** Adds a command to the history. */
