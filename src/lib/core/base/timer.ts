@@ -90,7 +90,12 @@ export async function untilAborted<T>(
   work: Promise<T>,
   signal: AbortSignal,
 ): Promise<T | undefined> {
-  if (signal.aborted) return undefined
+  if (signal.aborted) {
+    // Nobody waits for the work any more, so its failure would be an unhandled rejection.
+    work.catch(() => {})
+    return undefined
+  }
+
   let stop = () => {}
   const aborted = new Promise<undefined>((resolve) => {
     stop = () => resolve(undefined)

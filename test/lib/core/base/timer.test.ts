@@ -1,5 +1,5 @@
 import {beforeEach, describe, expect, test, vi} from 'vitest'
-import {after, delay} from '#core/base/timer.ts'
+import {after, delay, untilAborted} from '#core/base/timer.ts'
 
 const DAY = 86_400_000
 
@@ -46,4 +46,17 @@ describe('delay', () => {
     await expect(delay(1, controller.signal)).rejects.toBe(reason)
     expect(vi.getTimerCount()).toBe(0)
   })
+})
+
+test('work that fails after it was abandoned at once causes no unhandled rejection', async () => {
+  vi.useRealTimers()
+  const unhandled = vi.fn()
+  process.on('unhandledRejection', unhandled)
+
+  const result = await untilAborted(Promise.reject(new Error('late')), AbortSignal.abort())
+  await delay(5)
+  process.off('unhandledRejection', unhandled)
+
+  expect(result).toBeUndefined()
+  expect(unhandled).not.toHaveBeenCalled()
 })
