@@ -486,7 +486,7 @@ export function validFields<T>(
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
     const blamedField = [...fields].find(([name]) =>
-      new RegExp(`^(--)?${name}\\b`).test(error.detail),
+      new RegExp(`^(--)?${name}(?![\\w-])`).test(error.detail),
     )
     document.fault(blamedField?.[1].at ?? at, describeForFields(error))
     return undefined

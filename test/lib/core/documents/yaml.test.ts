@@ -1,6 +1,7 @@
 import {expect, test} from 'vitest'
 import {LineCounter} from 'yaml'
-import {parseYaml, YamlDocument} from '#core/documents/yaml.ts'
+import {UsageError} from '#core/base/errors.ts'
+import {parseYaml, validFields, YamlDocument} from '#core/documents/yaml.ts'
 
 function parse(text: string) {
   const lineCounter = new LineCounter()
@@ -77,4 +78,12 @@ test('reads line ends of a single CR, and byte order marks of joined files', () 
 test('finds the places of joined JSON objects', () => {
   const document = YamlDocument.ofMany('{"a": 1}\n{"b": 2}\n', 'f.json', '')
   expect(document.roots.map(({at}) => document.place(at))).toEqual(['f.json:1:1', 'f.json:2:1'])
+})
+
+test('an error about a field is not placed at another one that its name begins with', () => {
+  const document = new YamlDocument('max-msgs: 1\nmax-msgs-per-subject: 2\n', 'f.yaml', '')
+  validFields(document, document.entries(document.root, 'the file'), 0, () => {
+    throw new UsageError('--max-msgs-per-subject is too high')
+  })
+  expect(document.problems).toEqual(['f.yaml:2:23: max-msgs-per-subject is too high'])
 })
