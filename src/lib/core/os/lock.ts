@@ -1,6 +1,7 @@
 import {rmSync} from 'node:fs'
 import {dirname} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
+import {quoteForShell} from '#core/base/text.ts'
 import {makeFolder, readIfExists, writeWhole} from './files.ts'
 import {retryWhileLocked} from './platform.ts'
 
@@ -42,7 +43,8 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
       seen = other
       since = now
     } else if (now - since > 2 * timeout) {
-      throw new CliError(`the lock is stuck: ${path}`, {hint: `remove it: \`rm ${path}*\``})
+      const hint = `remove it: \`rm ${quoteForShell(path)}*\``
+      throw new CliError(`the lock is stuck: ${path}`, {hint})
     } else if (now - since > timeout) {
       breakLock(path, other)
     }

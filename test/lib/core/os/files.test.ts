@@ -90,6 +90,15 @@ describe('withLock', () => {
     expect(readFileSync(lock, 'utf8')).toBe('dead')
   })
 
+  test('quotes the path in the command that removes a stuck lock', async () => {
+    const path = join(folder, 'my lock')
+    writeFileSync(path, 'dead')
+    writeFileSync(`${path}.dead`, '')
+    await expect(withLock(path, () => {}, 10)).rejects.toMatchObject({
+      hint: `remove it: \`rm '${path}'*\``,
+    })
+  })
+
   test('releases the lock after a failure', async () => {
     const fail = () => {
       throw new Error('failed')
