@@ -35,11 +35,20 @@ export async function editText<T, R>(
   const path = join(mkdtempSync(join(tmpdir(), 'nats-edit-')), file)
   writeFileSync(path, text, {mode: 0o600})
   const readEdited = () => decodeText(readFileSync(path), 'the edited text')
+  const isUnchanged = () => {
+    try {
+      return readEdited() === text
+    } catch (error) {
+      // The editor has saved the text in an invalid encoding.
+      if (error instanceof CliError) return false
+      throw error
+    }
+  }
   const discard = () => rmSync(dirname(path), {recursive: true, force: true})
 
   // Keep the file only if it was edited, because it may contain secrets.
   const onExit = () =>
-    readEdited() === text ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
+    isUnchanged() ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
   for (;;) {
     let isParsed = false
     try {
@@ -51,7 +60,7 @@ export async function editText<T, R>(
       return result
     } catch (error) {
       // An unchanged text is not worth keeping.
-      if (readEdited() === text) {
+      if (isUnchanged()) {
         discard()
         throw error
       }
