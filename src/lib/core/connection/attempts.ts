@@ -1,8 +1,16 @@
+// Decides about all attempts of one connection: which address is next, how long it may take, what
+// is reported, and when to give up. It opens no socket and sets no timer.
+//
+// "Given" servers are those of the settings, and "advertised" ones are those that a cluster names
+// in its INFO. After a lost connection, all are tried in "rounds" until the outage ends.
 import {formatAddress, hostAndPort, type Server} from '#core/wire/server.ts'
 import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './errors.ts'
 
-/** An address to connect to. An advertised one has the scheme and the login of a given server. */
-export type Target = {server: Server; given: Server}
+/**
+ * An address to connect to. For a given one, both fields are the same object. An advertised one has
+ * the scheme and the login of the `givenServer` through which it was learnt.
+ */
+export type Target = {server: Server; givenServer: Server}
 
 /** Times are in milliseconds. */
 export type Attempt = Target & {
@@ -49,8 +57,9 @@ const FORGET_ROUNDS = 10
 type Outage = {
   since: number
   /** The server whose connection was lost. */
-  lost: Server
-  round: number
+  lostServer: Server
+  /** The round that is running, from 1; 0 before the first. */
+  roundNumber: number
   /** The reasons that were reported, with the last round in which each occurred. */
   reported: Map<string, number>
   /** The addresses that have refused the login. */
@@ -58,8 +67,8 @@ type Outage = {
 }
 
 /**
- * Decides about all attempts of one connection: which address is next, how long it may take, what
- * is reported, and when to give up. It opens no socket and sets no timer.
+ * For each attempt, call `next`, then `informed` if the INFO arrives, and then `connected`,
+ * `failed` or `repeat`. After `connected`, call `lost` before the next attempt.
  */
 export class Attempts {
   /** The current or last attempt. */
@@ -67,19 +76,23 @@ export class Attempts {
   private readonly options: AttemptOptions
   private readonly now: () => number
   private readonly random: () => number
+  /** Yields the attempts one by one, so that each can depend on the outcome of those before it. */
   private plan: Generator<Attempt, never>
   private advertised: Target[] = []
-  /** The address of the last connection, if that was an advertised one. */
-  private used: string[] = []
-  /** Behind a load balancer or NAT, advertised addresses are often unreachable. */
+  /**
+   * Has the address of the last connection if that was an advertised one, and is otherwise empty.
+   */
+  private lastAdvertised: string[] = []
+  /** Whether advertised addresses seem reachable. Behind a load balancer or NAT, many are not. */
   private reachesAdvertised = false
   private outage?: Outage
-  /** Why the current attempt has failed. */
-  private result?: {failure: ConnectionFailure; kind: FailureKind}
-  private isRepeated = false
+  /** Why the current attempt has failed. The plan reads it when it continues after its `yield`. */
+  private lastFailure?: {failure: ConnectionFailure; kind: FailureKind}
+  private mustRepeat = false
   private startedAt = 0
   /** The time that the last server took to send its INFO. */
   private responseTime = 0
+  /** When the next round is due. It outlasts an outage, which limits the rate of reconnects. */
   private nextRoundAt = -Infinity
 
   constructor(options: AttemptOptions) {
@@ -91,15 +104,15 @@ export class Attempts {
 
   /** @throws CliError if there is no further attempt */
   next(): Attempt {
-    if (this.isRepeated) {
-      this.isRepeated = false
+    if (this.mustRepeat) {
+      this.mustRepeat = false
       this.current = {...this.current, wait: 0}
     } else {
-      if (this.outage && this.result) this.judgeFailure(this.outage, this.result)
+      if (this.outage && this.lastFailure) this.reportOrGiveUp(this.outage, this.lastFailure)
       this.current = this.plan.next().value
     }
 
-    this.result = undefined
+    this.lastFailure = undefined
     this.startedAt = this.now() + this.current.wait
     return this.current
   }
@@ -108,16 +121,16 @@ export class Attempts {
   informed(addresses: string[]): void {
     this.responseTime = this.now() - this.startedAt
     // A server that has just started does not know its cluster yet.
-    if (addresses.length > 0) this.learn(addresses)
+    if (addresses.length > 0) this.learnAdvertised(addresses)
   }
 
   failed(failure: ConnectionFailure, kind: FailureKind): void {
-    this.result = {failure, kind}
+    this.lastFailure = {failure, kind}
   }
 
   /** The current attempt has failed for a reason that is now gone, and does not count. */
   repeat(): void {
-    this.isRepeated = true
+    this.mustRepeat = true
   }
 
   /** @returns the length of the outage in milliseconds, or undefined for the first connection */
@@ -125,7 +138,7 @@ export class Attempts {
     const {outage} = this
     this.outage = undefined
     this.reachesAdvertised ||= !isGiven(this.current)
-    this.used = isGiven(this.current) ? [] : [formatAddress(this.current.server)]
+    this.lastAdvertised = isGiven(this.current) ? [] : [formatAddress(this.current.server)]
     return outage && this.now() - outage.since
   }
 
@@ -136,36 +149,37 @@ export class Attempts {
    * @param isUnhealthy whether the server hung or was shutting down
    */
   lost(addresses: string[], isUnhealthy: boolean): void {
-    this.learn(addresses)
+    this.learnAdvertised(addresses)
     this.outage = {
       since: this.now(),
-      lost: this.current.server,
-      round: 0,
+      lostServer: this.current.server,
+      roundNumber: 0,
       reported: new Map(),
       refusing: new Set(),
     }
     this.plan = this.planReconnect(this.outage, this.orderFirstRound(isUnhealthy))
   }
 
-  private get given(): Target[] {
-    return this.options.servers.map((server) => ({server, given: server}))
+  private get givenTargets(): Target[] {
+    return this.options.servers.map((server) => ({server, givenServer: server}))
   }
 
-  private learn(addresses: string[]): void {
+  private learnAdvertised(addresses: string[]): void {
     const {servers, onlyGiven} = this.options
     if (onlyGiven) return
 
-    const {given} = this.current
-    const known = servers.map(formatAddress)
+    const {givenServer} = this.current
+    const givenAddresses = servers.map(formatAddress)
     // nats.js does not list the server that it is connected to as advertised, and a cluster stops
     // advertising a server that is down.
-    const all = [...new Set([...addresses, ...this.used])].map((address) => ({
-      server: {...given, ...hostAndPort(address), address: undefined},
-      given,
+    const all = [...new Set([...addresses, ...this.lastAdvertised])].map((address) => ({
+      server: {...givenServer, ...hostAndPort(address), address: undefined},
+      givenServer,
     }))
-    const others = all.filter(({server}) => !known.includes(formatAddress(server)))
-    this.reachesAdvertised ||= others.length < all.length
-    this.advertised = shuffled(others, this.random)
+    const notGiven = all.filter(({server}) => !givenAddresses.includes(formatAddress(server)))
+    // If a given address is advertised, too, the cluster seems to advertise what clients can use.
+    this.reachesAdvertised ||= notGiven.length < all.length
+    this.advertised = shuffled(notGiven, this.random)
   }
 
   /**
@@ -175,22 +189,23 @@ export class Attempts {
   private *planFirstConnection(): Generator<Attempt, never> {
     const {timeout} = this.options
     const failures: ConnectionFailure[] = []
-    const others = new Map<string, Target>()
-    for (const target of this.given) {
+    const alternatives = new Map<string, Target>()
+    for (const target of this.givenTargets) {
       this.advertised = []
       yield {...target, wait: 0, timeout, responseTimeout: timeout}
 
-      const {failure, kind} = this.result!
+      const {failure, kind} = this.lastFailure!
       failures.push(failure)
       if (kind !== 'full' && kind !== 'down') continue
-      for (const other of this.advertised) others.set(formatAddress(other.server), other)
+      for (const other of this.advertised) alternatives.set(formatAddress(other.server), other)
     }
 
     const end = this.now() + timeout
-    for (const [index, target] of [...others.values()].entries()) {
+    for (const [index, target] of [...alternatives.values()].entries()) {
       const left = end - this.now()
       if (left <= 0) break
-      const share = Math.max(left / (others.size - index), 2 * this.responseTime)
+      // Each gets an equal share of the rest, but at least twice what the last INFO has taken.
+      const share = Math.max(left / (alternatives.size - index), 2 * this.responseTime)
       yield {...target, wait: 0, timeout: left, responseTimeout: Math.min(left, share)}
     }
 
@@ -202,43 +217,45 @@ export class Attempts {
    * other given ones. It comes last of all if it was advertised, or if its server was unhealthy.
    */
   private orderFirstRound(isUnhealthy: boolean): Target[] {
-    const {server, given} = this.current
-    const lost = {server, given}
+    const {server, givenServer} = this.current
+    const lost = {server, givenServer}
     const isOther = (target: Target) =>
       isGiven(target)
         ? target.server !== server
         : formatAddress(target.server) !== formatAddress(server)
-    const others = shuffled(this.given, this.random).filter(isOther)
+    const otherGiven = shuffled(this.givenTargets, this.random).filter(isOther)
     const advertised = this.advertised.filter(isOther)
 
     return isGiven(lost) && !isUnhealthy
-      ? [...others, lost, ...advertised]
-      : [...others, ...advertised, lost]
+      ? [...otherGiven, lost, ...advertised]
+      : [...otherGiven, ...advertised, lost]
   }
 
   /** Goes through all addresses, round after round. */
   private *planReconnect(outage: Outage, firstRound: Target[]): Generator<Attempt, never> {
-    for (let round = firstRound; ; round = [...this.given, ...this.advertised]) {
-      // The first round begins at once, unless connections are lost as fast as they are made.
-      const allowance = outage.round === 0 ? this.chooseRoundTime(round, 1) : 0
-      let wait = Math.max(0, this.nextRoundAt - allowance - this.now())
-      this.nextRoundAt = Math.max(this.nextRoundAt, this.now()) + this.chooseRoundTime(round)
-      outage.round++
+    for (let targets = firstRound; ; targets = [...this.givenTargets, ...this.advertised]) {
+      // The first round may begin one round time early, which usually means at once. `nextRoundAt`
+      // still advances by a whole round, so connections that are lost as fast as they are made
+      // wait.
+      const headStart = outage.roundNumber === 0 ? this.chooseRoundTime(targets, 1) : 0
+      let wait = Math.max(0, this.nextRoundAt - headStart - this.now())
+      this.nextRoundAt = Math.max(this.nextRoundAt, this.now()) + this.chooseRoundTime(targets)
+      outage.roundNumber++
 
-      const tried: Target[] = []
-      let givenAt = this.now()
-      for (const target of round) {
+      const triedGiven: Target[] = []
+      let givenTriedAt = this.now()
+      for (const target of targets) {
         // Silent advertised addresses must not keep us from a load balancer that is back.
-        if (!isGiven(target) && this.now() - givenAt >= ROUND_MS) {
-          for (const given of tried) yield this.limit(given, 0, outage)
-          givenAt = this.now()
+        if (!isGiven(target) && this.now() - givenTriedAt >= ROUND_MS) {
+          for (const again of triedGiven) yield this.withTimeLimits(again, 0, outage)
+          givenTriedAt = this.now()
         }
 
-        yield this.limit(target, wait, outage)
+        yield this.withTimeLimits(target, wait, outage)
         wait = 0
         if (!isGiven(target)) continue
-        tried.push(target)
-        givenAt = this.now()
+        triedGiven.push(target)
+        givenTriedAt = this.now()
       }
     }
   }
@@ -249,28 +266,38 @@ export class Attempts {
 
   /**
    * An address that is likely to be silent is given up early: the one that was just lost, and
-   * advertised ones that we may never reach. The limit grows with the outage, so that a distant
-   * server is reached in the end.
+   * advertised ones that we may never reach. The limit grows to half the length of the outage, so
+   * that a distant server is reached in the end. It is at least twice what the last INFO has taken.
    */
-  private limit(target: Target, wait: number, {since, lost, round}: Outage): Attempt {
+  private withTimeLimits(
+    target: Target,
+    wait: number,
+    {since, lostServer, roundNumber}: Outage,
+  ): Attempt {
     const {servers, timeout} = this.options
     const hasOthers = servers.length + this.advertised.length > 1
-    const isLost = round === 1 && target.server === lost
-    const isUnproven = !isGiven(target) && !this.reachesAdvertised && round % PATIENT_ROUNDS !== 0
-    if (!hasOthers || !(isLost || isUnproven)) {
+    const wasJustLost = roundNumber === 1 && target.server === lostServer
+    const isUnproven =
+      !isGiven(target) && !this.reachesAdvertised && roundNumber % PATIENT_ROUNDS !== 0
+    if (!hasOthers || !(wasJustLost || isUnproven)) {
       return {...target, wait, timeout, responseTimeout: timeout}
     }
 
     const grown = Math.min(MAX_RESPONSE_MS, (this.now() - since) / 2)
-    const limit = Math.max(MIN_RESPONSE_MS, 2 * this.responseTime, grown)
-    return {...target, wait, timeout, responseTimeout: Math.min(timeout, limit)}
+    const shortLimit = Math.max(MIN_RESPONSE_MS, 2 * this.responseTime, grown)
+    return {...target, wait, timeout, responseTimeout: Math.min(timeout, shortLimit)}
   }
 
   /**
+   * Reports why a reconnect has failed, unless that is expected or was reported recently.
+   *
    * @throws CliError if an address refuses the login for the second time. One refusal is tolerated,
    *   because a server that has just started may not know all users yet.
    */
-  private judgeFailure(outage: Outage, {failure, kind}: NonNullable<Attempts['result']>): void {
+  private reportOrGiveUp(
+    outage: Outage,
+    {failure, kind}: NonNullable<Attempts['lastFailure']>,
+  ): void {
     const {server} = this.current
     if (kind === 'login') {
       if (outage.refusing.has(formatAddress(server))) throw lostError(failure)
@@ -281,12 +308,12 @@ export class Attempts {
     if (kind === 'down' && (isEarly || !isGiven(this.current))) return
 
     const lastRound = outage.reported.get(failure.problem) ?? -Infinity
-    outage.reported.set(failure.problem, outage.round)
-    if (outage.round - lastRound > FORGET_ROUNDS) this.options.report(failure, kind)
+    outage.reported.set(failure.problem, outage.roundNumber)
+    if (outage.roundNumber - lastRound > FORGET_ROUNDS) this.options.report(failure, kind)
   }
 }
 
-const isGiven = ({server, given}: Target): boolean => server === given
+const isGiven = ({server, givenServer}: Target): boolean => server === givenServer
 
 export function shuffled<T>(items: T[], random = Math.random): T[] {
   return items

@@ -1,3 +1,8 @@
+// A command normally has one connection, with its "own" user: that of the flags, variables and
+// context. Requests to all servers need the system account, for which there can be a "second
+// login": that of a server that `server run` has started, or that of the context NAME-sys, which is
+// saved beside the context NAME for the same servers. The first connection that is put to use
+// becomes the main one, so that a command opens no more connections than it needs.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {ConnectionEvents} from './connect.ts'
 import {
@@ -54,31 +59,38 @@ export class Connections {
   private readonly flags: ConnectionFlags
   private readonly options: Options
   /** Read at the start, so that the target stays the same while the command waits for input. */
-  private readonly read: ContextRead
+  private readonly contextRead: ContextRead
   /** All connections, with whether their first attempts are still going on. */
   private readonly opened = new Map<Promise<NatsConnection>, {isPending: boolean}>()
-  private resolved?: Promise<Settings>
-  private connection?: Promise<NatsConnection>
-  private system?: Promise<NatsConnection>
-  /** The connection with the login of NAME-sys. */
-  private switched?: Promise<NatsConnection>
+  private ownSettings?: Promise<Settings>
+  /** What `connect` returns. It can be the same as one of the two below. */
+  private mainConnection?: Promise<NatsConnection>
+  /** What `chooseSystem` has chosen, which may have the own user or another login. */
+  private systemConnection?: Promise<NatsConnection>
+  /** Once it is set, `connectSystem` returns this instead of `systemConnection`. */
+  private secondLoginConnection?: Promise<NatsConnection>
   /** What the command acts on, once it has connected: the context, or else the server. */
   target?: string
   /** The context that has the system account, if the command needs that and did not use it. */
   unusedSystemContext?: string
-  /** Says that a variable has overruled the selected context, which matters only after a failure. */
+  /**
+   * A warning that a variable has overruled the selected context. It is printed after a failure.
+   */
   overruled?: string
   /** Whether the connection with the settings of the command could not be opened. */
   hasFailed = false
   /** Whether one of the connections has the setting --minimal-requests. */
   isMinimal = false
-  /** Completes a text that suggests a command. It changes nothing before the command connects. */
+  /**
+   * Adds the connection flags of this command to a text that suggests another command.
+   * `checkAndConnect` replaces this function, so nothing is added before the command connects.
+   */
   addFlags = (text: string, _indent: number): string => text
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
     this.options = options
-    this.read = readContext(flags)
+    this.contextRead = readContext(flags)
   }
 
   get isUsed(): boolean {
@@ -87,19 +99,19 @@ export class Connections {
 
   /** The context named by a flag or variable, or the selected one. */
   get context(): SavedContext | undefined {
-    if (this.read.error) throw this.read.error
-    return this.read.context
+    if (this.contextRead.error) throw this.contextRead.error
+    return this.contextRead.context
   }
 
   /** The color scheme of the context, if that can be read. */
   get colorScheme(): string {
-    return String(this.read.context?.context.color_scheme ?? '')
+    return String(this.contextRead.context?.context.color_scheme ?? '')
   }
 
   /** Settings from flags, variables, the context and defaults. */
   settings(): Promise<Settings> {
-    this.resolved ??= this.resolveOwn()
-    return this.resolved
+    this.ownSettings ??= this.resolveOwn()
+    return this.ownSettings
   }
 
   private async resolveOwn(): Promise<Settings> {
@@ -147,11 +159,11 @@ export class Connections {
 
   /** The connection with the settings of the command. */
   connect(): Promise<NatsConnection> {
-    this.connection ??= this.open(this.settings())
-    this.connection.catch(() => {
+    this.mainConnection ??= this.open(this.settings())
+    this.mainConnection.catch(() => {
       this.hasFailed = true
     })
-    return this.connection
+    return this.mainConnection
   }
 
   /**
@@ -160,38 +172,41 @@ export class Connections {
    * a context NAME-sys. `connect` then returns it too, unless it was called before.
    */
   connectSystem(): Promise<NatsConnection> {
-    this.system ??= this.chooseSystem()
-    return this.switched ?? this.system
+    this.systemConnection ??= this.chooseSystem()
+    return this.secondLoginConnection ?? this.systemConnection
   }
 
   get hasSystemConnection(): boolean {
-    return Boolean(this.system ?? this.switched)
+    return Boolean(this.systemConnection ?? this.secondLoginConnection)
   }
 
   private async chooseSystem(): Promise<NatsConnection> {
     const {withSystemLogin} = await import('./login/local-login.ts')
     const settings = await this.settings()
     const local = withSystemLogin(settings)
-    if (local) return this.keep(this.open(local))
-    if (!(await this.findSystemContext())) return this.connect()
+    if (local) return this.useAsMainIfNone(this.open(local))
+    if (!(await this.chooseSystemContext())) return this.connect()
 
     const {isSystemUser} = await import('./login/system-user.ts')
-    const own = this.connection ?? this.open(settings)
-    if (await isSystemUser(own, settings.timeout.value)) return this.keep(own)
+    const own = this.mainConnection ?? this.open(settings)
+    if (await isSystemUser(own, settings.timeout.value)) return this.useAsMainIfNone(own)
 
     // Close the unused connection, or reports would count it among the clients of the server.
-    if (own !== this.connection) await this.release(own, true)
+    if (own !== this.mainConnection) await this.release(own, true)
     return this.switchToSystemContext()
   }
 
   /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
   async hasSecondLogin(): Promise<boolean> {
     const {withRunLogin} = await import('./login/local-login.ts')
-    return Boolean(withRunLogin(await this.settings()) ?? (await this.findSystemContext()))
+    return Boolean(withRunLogin(await this.settings()) ?? (await this.chooseSystemContext()))
   }
 
-  /** The context NAME-sys, if the command may use its login. */
-  async findSystemContext(): Promise<string | undefined> {
+  /**
+   * The context NAME-sys, if the command may use its login. For a command that changes something,
+   * the name goes to `unusedSystemContext` instead, for a hint.
+   */
+  async chooseSystemContext(): Promise<string | undefined> {
     const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
     const {withSystemLogin} = await import('./login/local-login.ts')
     const own = await this.settings()
@@ -203,32 +218,34 @@ export class Connections {
     return undefined
   }
 
-  /** Connects with the second login, after the own user was refused. */
+  /**
+   * Connects with the second login, after the own user was refused. There must be one: see
+   * `hasSecondLogin`.
+   */
   switchToSystemContext(): Promise<NatsConnection> {
-    this.switched ??= this.keep(this.open(this.loadSystemLogin()))
-    return this.switched
+    this.secondLoginConnection ??= this.useAsMainIfNone(this.open(this.loadSecondLogin()))
+    return this.secondLoginConnection
   }
 
-  private async loadSystemLogin(): Promise<Settings> {
+  private async loadSecondLogin(): Promise<Settings> {
     const {withRunLogin} = await import('./login/local-login.ts')
     const local = withRunLogin(await this.settings())
     if (local) return local
 
     const {withLoginOf} = await import('./settings/partner.ts')
-    const name = (await this.findSystemContext())!
+    const name = (await this.chooseSystemContext())!
     this.options.events.reporter.inform(`Using the context ${name}, which has the system account`)
     return withLoginOf(name, await this.settings())
   }
 
-  /** Lets `connect` return this connection, unless another one is open already. */
-  private keep(connection: Promise<NatsConnection>): Promise<NatsConnection> {
-    this.connection ??= connection
+  private useAsMainIfNone(connection: Promise<NatsConnection>): Promise<NatsConnection> {
+    this.mainConnection ??= connection
     return connection
   }
 
   /** Opens another connection. */
   open(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
-    const connection = this.dial(settings)
+    const connection = this.checkAndConnect(settings)
     const state = {isPending: true}
     const settle = () => {
       state.isPending = false
@@ -238,16 +255,19 @@ export class Connections {
     return connection
   }
 
-  private async dial(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
+  /** Refuses a change with read-only settings, and notes what later messages need to know. */
+  private async checkAndConnect(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const {events, pool, change} = this.options
     const resolved = await settings
     if (resolved['minimal-requests']?.value) this.isMinimal = true
     const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
     if (change) refuseIfReadOnly(resolved, change)
-    if (this.resolved) this.target ??= describeTarget(await this.resolved)
+    // The target is that of the command, even if this connection has other settings.
+    if (this.ownSettings) this.target ??= describeTarget(await this.ownSettings)
     const {addConnectionFlags} = await import('./same-connection.ts')
     this.addFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
 
+    // A trace is attached when a connection opens, so it needs a connection of its own.
     if (pool && !events.trace) return pool.connect(resolved, events)
     const {openConnection} = await import('./connect.ts')
     return openConnection(resolved, events)

@@ -16,7 +16,8 @@ export type FailureKind =
   | 'other'
 
 const {Auth, Timeout, Unreachable} = ExitCode
-export const HTTP_HINT =
+/** For a server that was given as http:// or https://, and sends no INFO. */
+export const MONITORING_PORT_HINT =
   'an http:// address is usually a monitoring port; use --monitor URL with `nats top` or `nats server list`, `info`, `report` or `doctor`'
 export const CHECK_LOG = 'check the log of the server'
 
@@ -25,7 +26,11 @@ export function describeServer(server: Server, {server: {source}}: Settings): st
   return formatUrl(server) + (source.from === 'context' ? ` (context "${source.name}")` : '')
 }
 
-export function refusesLogin(error: Error): boolean {
+/**
+ * Like `rejectsCredentials`, and also true for the refusals that nats.js has no class for, such as
+ * an account that has reached its connection limit.
+ */
+export function rejectsCredentialsOrAccount(error: Error): boolean {
   const {name, message} = error
   return (
     rejectsCredentials(error) ||
@@ -33,9 +38,14 @@ export function refusesLogin(error: Error): boolean {
   )
 }
 
-export const RENEW = 'get new credentials, for example with `nats auth user credential`'
+/** For a user that has expired or was revoked. */
+export const RENEW_CREDENTIALS_HINT =
+  'get new credentials, for example with `nats auth user credential`'
 
-/** What helps, by the reason that a server gives. "Authorization Violation" stands for all others. */
+/**
+ * What helps, by the reason that a server gives. There is no entry for "Authorization Violation",
+ * which servers send for all other reasons.
+ */
 const REMEDIES: [reason: RegExp, hint: string][] = [
   [
     /maximum account active connections/i,
@@ -46,7 +56,7 @@ const REMEDIES: [reason: RegExp, hint: string][] = [
     'the server has reached its connection limit: close a connection, or raise its `max_connections`',
   ],
   [/account authentication expired/i, 'renew the account: `nats auth account edit --expiry`'],
-  [/user authentication (expired|revoked)/i, RENEW],
+  [/user authentication (expired|revoked)/i, RENEW_CREDENTIALS_HINT],
   [/account registration/i, CHECK_LOG],
 ]
 
@@ -65,8 +75,9 @@ export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure):
   new CliError(`lost the connection to ${server}: ${problem}`, {hint, exitCode})
 
 /**
- * Combines the failures of all servers. A refused login is the most specific cause, a timeout the
- * least.
+ * Combines the failures of all servers. The most specific one decides the exit code and the hint:
+ * first one with a code that is not in `order`, such as a file that cannot be read, then a refused
+ * login, and last a timeout.
  */
 export function connectionError(failures: ConnectionFailure[]): CliError {
   const order: number[] = [Auth, Unreachable, Timeout]

@@ -1,4 +1,8 @@
 // Explains why an attempt to connect has failed. It is only loaded then.
+//
+// The stages of an attempt are `resolve` and `connect` (or `proxy` for both), `websocket`, `info`
+// and `login`. `tls` comes after `info`, or before `websocket` and `info` if TLS starts first. The
+// same error can have different causes in different stages.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {joinWithAnd, quoteForShell} from '#core/base/text.ts'
 import {dateTime, goDuration, shortList} from '#core/output/human.ts'
@@ -14,9 +18,9 @@ import {
   explainServerError,
   type FailureKind,
   findRemedy,
-  HTTP_HINT,
-  RENEW,
-  refusesLogin,
+  MONITORING_PORT_HINT,
+  RENEW_CREDENTIALS_HINT,
+  rejectsCredentialsOrAccount,
 } from './errors.ts'
 import {type Login, readClaims} from './login/auth.ts'
 import {findProxy} from './settings/proxy.ts'
@@ -52,19 +56,27 @@ export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
   const server = describeServer(attempt.server, attempt.settings)
   const isHttpPort = attempt.server.isHttp && attempt.stage === 'info'
-  const hints = isHttpPort ? HTTP_HINT : hint + suggestProxy(attempt) + suggestContext(attempt)
+  const hints = isHttpPort
+    ? MONITORING_PORT_HINT
+    : hint + suggestProxy(attempt) + suggestContext(attempt)
   return {server, problem, hint: hints, exitCode}
 }
 
+/** The kind decides whether other servers are tried, and when reconnecting is given up. */
 export function classifyFailure({error, stage, verifiesClients}: FailedAttempt): FailureKind {
   if (error instanceof CliError) return error.exitCode === Auth ? 'login' : 'other'
+  // A limit of the account is not of this kind, so that it does not end the reconnects.
   if (rejectsCredentials(error)) return 'login'
   if (/maximum connections|throttling/i.test(error.message)) return 'full'
   if (error.name === 'TimeoutError' || stage === 'resolve' || stage === 'connect') return 'down'
-  if (stage === 'tls' && (isClosed(error) || NOT_TLS.test(error.code ?? ''))) return 'full'
+  // A full server sends its refusal unencrypted and hangs up, which breaks the TLS handshake.
+  if (stage === 'tls' && (isClosedWithoutReason(error) || NOT_TLS_CODES.test(error.code ?? ''))) {
+    return 'full'
+  }
 
-  const mayBeCertificate = stage === 'login' && verifiesClients
-  return isClosed(error) && !mayBeCertificate ? 'down' : 'other'
+  // With TLS 1.3, a server refuses a client certificate after the handshake, and so in the login.
+  const mayHaveRefusedCertificate = stage === 'login' && verifiesClients
+  return isClosedWithoutReason(error) && !mayHaveRefusedCertificate ? 'down' : 'other'
 }
 
 /** Someone who has saved a context probably does not mean the default server. */
@@ -93,6 +105,11 @@ function suggestProxy({stage, server, settings}: FailedAttempt): string {
   return `; ${name} is not used: to connect through it, pass --http-proxy "$${name}"`
 }
 
+/**
+ * The order matters. Timeouts and refused logins come first, whatever the stage. All other errors
+ * of the stage `proxy` are about the proxy, so they come before the causes that blame the server.
+ * The last cases guess from the stage alone.
+ */
 function explain(attempt: FailedAttempt): Explanation {
   const {error, stage, server} = attempt
   if (error instanceof CliError) return [error.message, error.hint ?? '', error.exitCode]
@@ -104,10 +121,10 @@ function explain(attempt: FailedAttempt): Explanation {
       Timeout,
     ]
   }
-  if (refusesLogin(error)) return explainRefusal(attempt)
+  if (rejectsCredentialsOrAccount(error)) return explainRefusedLogin(attempt)
   if (stage === 'proxy') return explainProxy(attempt)
   if (isFromServer(error)) return explainServerError(error)
-  if (isClosed(error)) return explainClose(attempt)
+  if (isClosedWithoutReason(error)) return explainClose(attempt)
 
   const tls = explainTls(attempt)
   if (tls) return tls
@@ -129,15 +146,15 @@ function explain(attempt: FailedAttempt): Explanation {
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') {
     return ['no route to the host', CHECK_NETWORK]
   }
-  if (stage === 'websocket') return explainUpgrade(attempt)
+  if (stage === 'websocket') return explainWebSocket(attempt)
   if (stage === 'info' && !code) {
-    return ['it is not a NATS server', `check the port${suggestOtherStart(attempt)}`]
+    return ['it is not a NATS server', `check the port${suggestOtherPortOrTlsFirst(attempt)}`]
   }
 
   return [message, CHECK_LOG]
 }
 
-function explainUpgrade({error: {message}, server}: FailedAttempt): Explanation {
+function explainWebSocket({error: {message}, server}: FailedAttempt): Explanation {
   const [, status] = /Unexpected server response: (\d+)/.exec(message) ?? []
   if (!status) {
     return [
@@ -161,14 +178,14 @@ function explainUpgrade({error: {message}, server}: FailedAttempt): Explanation 
 }
 
 /** Servers that wait for the client to speak first send no INFO. */
-function suggestOtherStart({server, settings}: FailedAttempt): string {
+function suggestOtherPortOrTlsFirst({server, settings}: FailedAttempt): string {
   if (isWebSocket(server)) return ''
   const tlsFirst = settings.tlsfirst.value ? '' : '; a server that starts with TLS needs --tlsfirst'
   return `; ${OTHER_PORTS}${tlsFirst}`
 }
 
 /** Whether the other side has closed or reset the connection without giving a reason. */
-function isClosed(error: Error): boolean {
+function isClosedWithoutReason(error: Error): boolean {
   const {code = '', message} = rootCause(error)
   // The package `socks` passes on only the message of an error.
   return (
@@ -183,7 +200,7 @@ function explainClose(attempt: FailedAttempt): Explanation {
   const closed = 'the connection was closed'
   if (stage === 'login' && verifiesClients) {
     // The alert of TLS may be lost in a reset, but no login succeeds without a valid certificate.
-    if (!certificate || findInvalidity(certificate)) return explainCertificate(attempt)
+    if (!certificate || findInvalidity(certificate)) return explainClientCertificate(attempt)
     return [
       `${closed} during the login`,
       `${CHECK_PATH}; its log shows if it rejected the client certificate`,
@@ -199,7 +216,10 @@ function explainClose(attempt: FailedAttempt): Explanation {
     const hint = `use nats:// unless this is a websocket port; ${CHECK_PATH}`
     return [`${closed} during the websocket handshake`, hint]
   }
-  return [`${closed} before the server sent its INFO`, CHECK_PATH + suggestOtherStart(attempt)]
+  return [
+    `${closed} before the server sent its INFO`,
+    CHECK_PATH + suggestOtherPortOrTlsFirst(attempt),
+  ]
 }
 
 function explainTimeout(attempt: FailedAttempt): Explanation {
@@ -217,7 +237,7 @@ function explainTimeout(attempt: FailedAttempt): Explanation {
     ],
     info: [
       'it accepted the connection but sent nothing',
-      `check that it is a NATS server${suggestOtherStart(attempt)}`,
+      `check that it is a NATS server${suggestOtherPortOrTlsFirst(attempt)}`,
     ],
     tls: ['the TLS handshake did not finish', 'check that it is a NATS server with TLS'],
     login: ['it did not answer the login', `the server may be overloaded or stuck; ${CHECK_LOG}`],
@@ -232,7 +252,7 @@ function explainJwt(jwt: string): {fact?: string; hint: string} {
   const {exp = 0, nbf = 0, nats} = readClaims(jwt)
   const now = Date.now() / 1000
   const date = (seconds: number) => dateTime(new Date(seconds * 1000))
-  if (exp > 0 && exp <= now) return {fact: `expired on ${date(exp)}`, hint: RENEW}
+  if (exp > 0 && exp <= now) return {fact: `expired on ${date(exp)}`, hint: RENEW_CREDENTIALS_HINT}
   if (nbf > now) {
     return {fact: `is not valid before ${date(nbf)}`, hint: 'wait, or get other credentials'}
   }
@@ -250,7 +270,7 @@ function explainJwt(jwt: string): {fact?: string; hint: string} {
   return {hint: `${cause}; ${push}; \`nats-server --debug\` logs the reason`}
 }
 
-function explainRefusal({error, login, certificate}: FailedAttempt): Explanation {
+function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explanation {
   const {sent, unused, jwt} = login
   const reason = error.message.replace(/\b[a-z]/g, (letter) => letter.toUpperCase())
   const notSent = unused.length > 0 ? `; not sent: ${unused.join('; ')}` : ''
@@ -259,7 +279,8 @@ function explainRefusal({error, login, certificate}: FailedAttempt): Explanation
   if (fact) return [`${rejected}, which ${fact}${notSent}`, hint!, Auth]
 
   const remedy = findRemedy(error)
-  if (remedy) return [remedy === RENEW ? rejected : reason, remedy, Auth]
+  // The credentials are named only if they are the problem, and not for a limit or the account.
+  if (remedy) return [remedy === RENEW_CREDENTIALS_HINT ? rejected : reason, remedy, Auth]
   if (sent.length === 0 && certificate) {
     // A server does not say whether it maps certificates to users.
     return [
@@ -276,7 +297,8 @@ function explainRefusal({error, login, certificate}: FailedAttempt): Explanation
     ]
   }
 
-  // Beside a password or a token, the JWT is only the sentinel of an auth callout.
+  // The hint about the JWT fits only if nothing else was sent. Beside a password or a token, the
+  // JWT only leads to an auth callout, which decides by those.
   const check = 'check the credentials; `nats context explain` shows their sources'
   return [rejected + notSent, hint && sent.length === 1 ? hint : check, Auth]
 }
@@ -294,7 +316,7 @@ function explainProxy({error, settings, server}: FailedAttempt): Explanation {
     ]
   }
 
-  if (!status && isClosed(error)) {
+  if (!status && isClosedWithoutReason(error)) {
     return [`the ${kind} proxy closed the connection`, `check the proxy (${from})`]
   }
 
@@ -314,7 +336,8 @@ function explainProxy({error, settings, server}: FailedAttempt): Explanation {
   ]
 }
 
-const NOT_TLS =
+/** The codes of the errors for an answer that is not TLS. */
+const NOT_TLS_CODES =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
 const CERTIFICATE_REFUSED =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
@@ -326,7 +349,7 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
   const ca = tlsca && describeSource(tlsca, 'tlsca')
 
   if (error instanceof NoTlsOffered) {
-    return ['the server does not support TLS', explainTlsRequired(attempt)]
+    return ['the server does not support TLS', suggestOmittingTls(attempt)]
   }
 
   const invalid = explainInvalidCertificate(error)
@@ -337,35 +360,37 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
       ca ? `the authority in ${ca} has not signed it` : 'give the authority: --tlsca FILE',
     ]
   }
-  if (NOT_TLS.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {
-    return ['the server does not start with TLS', suggestPlainStart(attempt)]
+  if (NOT_TLS_CODES.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {
+    return ['the server does not start with TLS', suggestStartWithoutTls(attempt)]
   }
 
-  if (NOT_TLS.test(code)) {
+  if (NOT_TLS_CODES.test(code)) {
     return ['the server did not answer with TLS', `${CHECK_LOG}; ${MAY_BE_FULL}`]
   }
 
-  // TLS 1.2 has the same alert for a missing certificate as for having no cipher in common.
-  const mayBeCertificate = /HANDSHAKE_FAILURE/.test(code) && verifiesClients !== false
-  if (CERTIFICATE_REFUSED.test(code) || mayBeCertificate) return explainCertificate(attempt)
+  // TLS 1.2 has the same alert for a missing certificate as for having no cipher in common. The
+  // certificate is blamed unless the INFO has said that none is required.
+  const mayLackCertificate = /HANDSHAKE_FAILURE/.test(code) && verifiesClients !== false
+  if (CERTIFICATE_REFUSED.test(code) || mayLackCertificate) return explainClientCertificate(attempt)
   if (/^ERR_(SSL|TLS)/.test(code)) return [`TLS failed: ${message}`, CHECK_LOG]
 }
 
-function explainTlsRequired({server, settings: {tlsca, tlscert, tlsname}}: FailedAttempt): string {
+/** A hint that names the setting which requires TLS. */
+function suggestOmittingTls({server, settings: {tlsca, tlscert, tlsname}}: FailedAttempt): string {
   const name = tlsname && describeSource(tlsname, 'tlsname')
   const ca = tlsca && describeSource(tlsca, 'tlsca')
   const cert = tlscert && server.scheme !== 'tls' ? describeSource(tlscert, 'tlscert') : undefined
   return `${ca ?? cert ?? name ?? 'the tls:// URL'} requires TLS; omit it only if an unencrypted connection is safe`
 }
 
-function suggestPlainStart(attempt: FailedAttempt): string {
+function suggestStartWithoutTls(attempt: FailedAttempt): string {
   const {server, settings} = attempt
   if (server.scheme === 'wss') return 'use ws://'
-  if (settings.tlsfirst.value) return `omit --tlsfirst${suggestOtherStart(attempt)}`
-  return explainTlsRequired(attempt)
+  if (settings.tlsfirst.value) return `omit --tlsfirst${suggestOtherPortOrTlsFirst(attempt)}`
+  return suggestOmittingTls(attempt)
 }
 
-function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): Explanation {
+function explainClientCertificate({settings: {tlscert}, certificate}: FailedAttempt): Explanation {
   if (!tlscert) {
     return ['the server requires a client certificate', 'give --tlscert and --tlskey', Auth]
   }
@@ -378,6 +403,7 @@ function explainCertificate({settings: {tlscert}, certificate}: FailedAttempt): 
     : [rejected, `check ${source}: the server must trust its authority`, Auth]
 }
 
+/** Says that a certificate has expired or is not valid yet; undefined if it is valid now. */
 function findInvalidity(certificate: string): string | undefined {
   const {validFrom, validTo} = readClientCertificate(certificate)
   if (validTo.getTime() < Date.now()) return `expired on ${dateTime(validTo)}`

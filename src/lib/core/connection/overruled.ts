@@ -12,28 +12,29 @@ export function describeOverruled(settings: Settings, {name, context}: SavedCont
   const describe = (variable: string, used: string) =>
     `${variable} takes precedence over context "${name}": using ${used}; unset it to use the context`
   const {server, token} = settings
-  const saved = parseSaved(context.url)
-  const used = server.value.map(formatAddress)
-  const isElsewhere = used.some((one) => !saved.map(formatAddress).includes(one))
+  const savedServers = parseSaved(context.url)
+  const usedAddresses = server.value.map(formatAddress)
+  const isElsewhere = usedAddresses.some((one) => !savedServers.map(formatAddress).includes(one))
   if (server.source.from === 'environment' && context.url !== '' && isElsewhere) {
-    return describe('NATS_URL', used.join(', '))
+    return describe('NATS_URL', usedAddresses.join(', '))
   }
 
   const {key, pair} = chooseLoginMethod(settings)
-  const inUrl = overridesUrl(settings, pair) ? undefined : server.value[0]?.user
-  const login = key?.setting ?? (inUrl ? {...server, value: inUrl} : (pair?.user ?? token))
+  const userInUrl = overridesUrl(settings, pair) ? undefined : server.value[0]?.user
+  const usedLogin =
+    key?.setting ?? (userInUrl ? {...server, value: userInUrl} : (pair?.user ?? token))
   const {creds, nsc, nkey, user_jwt: jwt, user} = context
-  const logins = [creds, nsc, nkey, jwt, user || saved[0]?.user, context.token]
+  const savedLogins = [creds, nsc, nkey, jwt, user || savedServers[0]?.user, context.token]
     .filter(Boolean)
     .map(String)
-  if (login?.source.from !== 'environment' || logins.length === 0) return undefined
+  if (usedLogin?.source.from !== 'environment' || savedLogins.length === 0) return undefined
   // Plugins get the text that a reference to a user or token stands for.
-  const isSame = logins.some((one) =>
+  const isSame = savedLogins.some((one) =>
     key
-      ? resolve(filePath(one)) === resolve(filePath(login.value))
-      : one === login.value || isReference(one),
+      ? resolve(filePath(one)) === resolve(filePath(usedLogin.value))
+      : one === usedLogin.value || isReference(one),
   )
-  return isSame ? undefined : describe(login.source.name, 'another login')
+  return isSame ? undefined : describe(usedLogin.source.name, 'another login')
 }
 
 /** An invalid URL is no error here, because it is not used. */

@@ -1,3 +1,4 @@
+// Checks the logins, the TLS files and the proxy before the first attempt to connect.
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {ProxyServer, Server} from '#core/wire/server.ts'
 import {type OpenLogin, openLogins} from './login/open.ts'

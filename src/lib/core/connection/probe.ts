@@ -1,3 +1,5 @@
+// For `context explain`: connects to each server separately, and records each step with its time.
+// The steps are the stages of the transport, the login, and a request to JetStream.
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
@@ -33,33 +35,33 @@ export async function probe(settings: Settings, reporter: Reporter): Promise<Pro
 /** The error for all servers, or only some of them (exit code 9). */
 export function probeError(probes: Probe[]): CliError {
   const failures = probes.flatMap(({failure}) => failure ?? [])
-  const isAll = failures.length === probes.length
-  const isConnected = probes.every(({steps}) => steps.at(-1)?.step === 'jetstream')
-  if (isAll && !isConnected) return connectionError(failures)
+  const haveAllFailed = failures.length === probes.length
+  const haveAllLoggedIn = probes.every(({steps}) => steps.at(-1)?.step === 'jetstream')
+  if (haveAllFailed && !haveAllLoggedIn) return connectionError(failures)
 
   const {server, problem, hint, exitCode} = failures[0]!
-  const where = isAll ? server : `${failures.length} of ${probes.length} servers: ${server}`
-  const what = isConnected ? 'logged in, but cannot check JetStream on' : 'cannot connect to'
+  const where = haveAllFailed ? server : `${failures.length} of ${probes.length} servers: ${server}`
+  const what = haveAllLoggedIn ? 'logged in, but cannot check JetStream on' : 'cannot connect to'
   return new CliError(`${what} ${where}: ${problem}`, {
-    exitCode: isAll ? exitCode : ExitCode.Partial,
+    exitCode: haveAllFailed ? exitCode : ExitCode.Partial,
     hint,
   })
 }
 
 async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   const steps: ProbeStep[] = []
-  let last = performance.now()
-  const note = (
+  let stepStartedAt = performance.now()
+  const addStep = (
     step: ProbeStep['step'],
     status: ProbeStep['status'],
     detail: ProbeStep['detail'] = {},
   ) => {
     const now = performance.now()
-    steps.push({step, status, duration: Math.round((now - last) * 1e6), detail})
-    last = now
+    steps.push({step, status, duration: Math.round((now - stepStartedAt) * 1e6), detail})
+    stepStartedAt = now
   }
 
-  const failed = (failure: ConnectionFailure): Probe => ({
+  const toFailedProbe = (failure: ConnectionFailure): Probe => ({
     server: failure.server,
     ok: false,
     steps,
@@ -67,32 +69,34 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   })
 
   const passed = (stage: ConnectStage, result: StageResult) =>
-    note(stage, 'ok', describeStage(result))
-  let attempt: FailedAttempt | undefined
+    addStep(stage, 'ok', describeStage(result))
+  let failedAttempt: FailedAttempt | undefined
   const session = new Session(
     prepared,
     {reporter: SILENT},
-    {servers: [server], onlyGiven: true, passed, failed: (one) => (attempt = one)},
+    {servers: [server], onlyGiven: true, passed, failed: (one) => (failedAttempt = one)},
   )
   let connection: NatsConnection
 
   try {
     connection = await session.open()
   } catch (error) {
-    if (!attempt) throw error
-    note(attempt.stage, 'failed')
-    return failed(explainFailure(attempt))
+    if (!failedAttempt) throw error
+    addStep(failedAttempt.stage, 'failed')
+    return toFailedProbe(explainFailure(failedAttempt))
   }
 
   try {
-    note('login', 'ok', await describeUser(connection, prepared, server))
+    // The transport does not report the login, which nats.js does. `describeUser` ignores its
+    // errors, so an error in this block is one of JetStream.
+    addStep('login', 'ok', await describeUser(connection, prepared, server))
     const jetstream = await askJetStream(connection, prepared.settings)
-    note('jetstream', jetstream.status, jetstream.detail)
+    addStep('jetstream', jetstream.status, jetstream.detail)
     return {server: formatUrl(server), ok: true, steps}
   } catch (error) {
-    note('jetstream', 'failed')
+    addStep('jetstream', 'failed')
     const {message: problem, hint = '', exitCode} = describeError(error)
-    return failed({server: formatUrl(server), problem, hint, exitCode})
+    return toFailedProbe({server: formatUrl(server), problem, hint, exitCode})
   } finally {
     await closeConnection(connection)
   }
@@ -110,7 +114,7 @@ function describeStage({
 
   if (tls) {
     const {subject, issuer, subjectaltname, valid_to} = certificate ?? {}
-    return compact({
+    return omitEmpty({
       protocol: tls,
       subject: String(subject?.CN ?? ''),
       names: subjectaltname?.replace(/(DNS|IP Address):/g, ''),
@@ -121,7 +125,7 @@ function describeStage({
 
   if (!info) return {}
   const {server_name, version, cluster, max_payload} = info as typeof info & {cluster?: string}
-  return compact({name: server_name, version, cluster, max_payload})
+  return omitEmpty({name: server_name, version, cluster, max_payload})
 }
 
 /**
@@ -141,7 +145,7 @@ async function describeUser(
       timeout: Math.min(settings.timeout.value, 1000),
     })
     const {data} = parsePlainJson(answer.string()) as {data?: {user?: string; account?: string}}
-    return compact({user: data?.user, account: data?.account, sent})
+    return omitEmpty({user: data?.user, account: data?.account, sent})
   } catch {
     return {sent}
   }
@@ -161,10 +165,11 @@ async function askJetStream(
   connection: NatsConnection,
   settings: Settings,
 ): Promise<Pick<ProbeStep, 'status' | 'detail'>> {
-  const {'js-api-prefix': given, 'js-domain': domain, timeout} = settings
-  const prefix = given?.value ?? (domain ? `$JS.${domain.value}.API` : '$JS.API')
-  const absent = (reason: string) => {
-    if (!given && !domain) return {status: 'none' as const, detail: {reason}}
+  const {'js-api-prefix': givenPrefix, 'js-domain': domain, timeout} = settings
+  const prefix = givenPrefix?.value ?? (domain ? `$JS.${domain.value}.API` : '$JS.API')
+  // A missing JetStream is only an error if the settings name a prefix or a domain.
+  const noneOrThrow = (reason: string) => {
+    if (!givenPrefix && !domain) return {status: 'none' as const, detail: {reason}}
     const options = {exitCode: ExitCode.NoResponders, hint: 'check --js-domain and --js-api-prefix'}
     throw new CliError(`no JetStream at ${prefix}: ${reason}`, options)
   }
@@ -173,21 +178,29 @@ async function askJetStream(
   try {
     answer = await connection.request(`${prefix}.INFO`, '', {timeout: timeout.value})
   } catch (error) {
-    if (describeError(error).exitCode === ExitCode.NoResponders) return absent('no response')
+    if (describeError(error).exitCode === ExitCode.NoResponders) return noneOrThrow('no response')
     throw error
   }
 
-  const {domain: named, streams, storage, memory, limits, tiers, error} = readAccount(answer)
-  if (error) return absent(error.description ?? 'refused')
+  const {
+    domain: reportedDomain,
+    streams,
+    storage,
+    memory,
+    limits,
+    tiers,
+    error,
+  } = readAccount(answer)
+  if (error) return noneOrThrow(error.description ?? 'refused')
 
   // Only the tiers have limits if there are some: those of the account are 0 then.
-  const of = (used = 0, limit = -1) =>
+  const formatUsage = (used = 0, limit = -1) =>
     tiers ? bytes(used) : `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
-  const detail = compact({
-    domain: named,
+  const detail = omitEmpty({
+    domain: reportedDomain,
     streams,
-    storage: of(storage, limits?.max_storage),
-    memory: of(memory, limits?.max_memory),
+    storage: formatUsage(storage, limits?.max_storage),
+    memory: formatUsage(memory, limits?.max_memory),
   })
   return {status: 'ok', detail}
 }
@@ -200,7 +213,7 @@ function readAccount(answer: Msg): Account {
   throw new CliError('invalid response from JetStream: not a JSON object')
 }
 
-function compact(values: {[name: string]: string | number | undefined}): ProbeStep['detail'] {
+function omitEmpty(values: {[name: string]: string | number | undefined}): ProbeStep['detail'] {
   const kept = Object.entries(values).filter(([, value]) => value !== undefined && value !== '')
   return Object.fromEntries(kept) as ProbeStep['detail']
 }

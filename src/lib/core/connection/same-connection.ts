@@ -6,7 +6,7 @@ import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {isContextNamed, selectedContext} from './context-store/store.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
 
-const CONNECTION = [
+const CONNECTION_FLAGS = [
   'context',
   'no-context',
   'server',
@@ -25,7 +25,7 @@ const CONNECTION = [
 
 type Given = {[name: string]: unknown}
 
-/** Selects the flags that another command needs to reach the same streams, without secrets. */
+/** The arguments that another command needs to reach the same streams, with masked secrets. */
 export function sameConnection(flags: Given): string[] {
   const given: Given = {
     ...flags,
@@ -33,7 +33,7 @@ export function sameConnection(flags: Given): string[] {
     // A password alone would log in without a user, and so possibly to another account.
     user: flags.user ?? (flags.password ? process.env.NATS_USER : undefined),
   }
-  return CONNECTION.flatMap((name) => {
+  return CONNECTION_FLAGS.flatMap((name) => {
     const value = given[name]
     if (value === true) return [`--${name}`]
     if (typeof value !== 'string') return []
@@ -51,25 +51,33 @@ function maskValue(flag: string, value: string, given: Given): string {
   return shownLocation(value, flag === 'jwt' || flag === 'seed')
 }
 
-/** The variable may have been set for one command only. */
+/**
+ * The context that the user has named in NATS_CONTEXT, unless it is the selected one. The variable
+ * may have been set for this command only, so a suggested command needs --context.
+ */
 function findContextOfVariable(flags: Given): string | undefined {
   if (flags['no-context'] || !isContextNamed({})) return undefined
   const {NATS_CONTEXT: name} = process.env
   return name === selectedContext() ? undefined : name
 }
 
+/**
+ * The commands that act in a JetStream domain. It matches only `nats `, after which --js-domain is
+ * inserted. Because of the flag `g`, `test` would keep a position between calls: use `search`.
+ */
 const JETSTREAM_COMMAND =
   /\bnats (?=(?:stream|consumer|kv|object|counter|dead-letters|backup|account|lint)\b)/g
 
-const OTHER_COMMAND =
+/** The other commands that connect to a server. `re[qp]` is for `request` and `reply`. */
+const OTHER_CONNECTING_COMMAND =
   /\bnats (?:pub|sub|re[qp]|apply|diff|export|events|service|bench|context explain|auth account (?:push|pull|query)|server (?!run|exec|generate|install|passwd))/
 
 /** Messages put values in double quotes, and commands never. */
 const QUOTED_VALUE = /("(?:[^"\\\n]|\\.)*")/
 
 /**
- * Completes a hint or notice that suggests a command, unless that has the flags already, or asks
- * for another login.
+ * Completes a hint or notice that suggests a command, unless that has the flags already.
+ * --js-domain is written into each JetStream command, and the other flags follow on a new line.
  *
  * @param indent the spaces before the added line
  */
@@ -77,16 +85,18 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   // The parts with an odd index are values.
   const parts = text.split(QUOTED_VALUE)
   const advice = parts.filter((_, index) => index % 2 === 0).join(' ')
-  if (advice.search(JETSTREAM_COMMAND) < 0 && !OTHER_COMMAND.test(advice)) return text
+  if (advice.search(JETSTREAM_COMMAND) < 0 && !OTHER_CONNECTING_COMMAND.test(advice)) return text
+  // This piece of text marks a hint that asks for another login.
   if (text.includes(LOGIN_FLAGS)) return text
 
+  // --minimal-requests is not needed to reach the server.
   const {'js-domain': domain, 'minimal-requests': _, ...others} = given
   const domainFlag = domain ? `--js-domain ${quoteForShell(String(domain))}` : ''
   const addDomain = (part: string, index: number) =>
     index % 2 === 0 ? part.replace(JETSTREAM_COMMAND, () => `nats ${domainFlag} `) : part
-  const inDomain = text.includes(domainFlag) ? text : parts.map(addDomain).join('')
+  const withDomain = text.includes(domainFlag) ? text : parts.map(addDomain).join('')
 
   const flags = shellLine`${sameConnection(others)}`
-  if (text.includes(flags)) return inDomain
-  return `${inDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
+  if (text.includes(flags)) return withDomain
+  return `${withDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
 }

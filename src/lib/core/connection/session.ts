@@ -1,3 +1,6 @@
+// A session passes the decisions of `Attempts` to the `Client`, and prints what happens to the
+// connection. As its `Dialer`, it gets `next` for each attempt, `informed` at the INFO, and then
+// `failed` or `connected`. As the `Watcher`, it gets `status`, `delayed` and `closed` at any time.
 import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {counted, duration, goDuration} from '#core/output/human.ts'
@@ -16,9 +19,9 @@ import {
   describeServer,
   explainServerError,
   type FailureKind,
-  HTTP_HINT,
   lostError,
-  refusesLogin,
+  MONITORING_PORT_HINT,
+  rejectsCredentialsOrAccount,
 } from './errors.ts'
 import type {FailedAttempt} from './failure.ts'
 import type {Prepared} from './prepare.ts'
@@ -39,6 +42,7 @@ export type SessionOptions = {
   servers: Server[]
   /** Whether to ignore the addresses that servers advertise. */
   onlyGiven?: boolean
+  /** Called after each successful stage of an attempt. */
   passed?: Route['passed']
   /** Gets each failed attempt. */
   failed?(attempt: FailedAttempt): void
@@ -49,7 +53,7 @@ const HTTP_NOTICE_MS = 300
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
 
-/** A connection from its first attempt to its end: carries out `Attempts`, and informs the user. */
+/** A connection from its first attempt to its end. */
 export class Session implements Dialer, Watcher {
   private readonly client: Client
   private readonly attempts: Attempts
@@ -58,14 +62,17 @@ export class Session implements Dialer, Watcher {
   private readonly options: SessionOptions
   private wasConnected = false
   private httpNotice?: NodeJS.Timeout
-  /** The last error of the current connection. */
+  /** The last error of the current connection, which may be the reason for a disconnect. */
   private lastError = {reason: '', at: -Infinity}
   /** Whether the server of the current connection has hung, or is shutting down. */
   private isUnhealthy = false
-  /** For how long it has hung before that was noticed. */
-  private silence = 0
-  /** Why the server ended the last login. It does not repeat that when it refuses the next one. */
-  private ending?: Error
+  /** For how long the server had hung before the disconnect, which counts as part of the outage. */
+  private hungForMs = 0
+  /**
+   * The server has ended the last connection because the login has expired or was revoked. It does
+   * not repeat that reason when it refuses the next login.
+   */
+  private expiryError?: Error
 
   constructor(prepared: Prepared, events: ConnectionEvents, options: SessionOptions) {
     const {settings, tls} = prepared
@@ -91,9 +98,9 @@ export class Session implements Dialer, Watcher {
     const {client, events, prepared} = this
     const connection = await client.connect()
     // An error may arrive together with the response to the login.
-    if (client.fault) {
+    if (client.fatalError) {
       void connection.close()
-      const attempt = this.describeAttempt(client.fault)
+      const attempt = this.describeAttempt(client.fatalError)
       this.options.failed?.(attempt)
       const {explainFailure} = await import('./failure.ts')
       throw connectionError([explainFailure(attempt)])
@@ -114,10 +121,10 @@ export class Session implements Dialer, Watcher {
   next(): Dial {
     const {settings, tls, proxy, logins} = this.prepared
     const attempt = this.attempts.next()
-    const {server, given} = attempt
-    if (given.isHttp && !this.wasConnected) {
+    const {server, givenServer} = attempt
+    if (givenServer.isHttp && !this.wasConnected) {
       this.httpNotice = setTimeout(
-        () => this.reporter.inform(`No answer yet; ${HTTP_HINT}`),
+        () => this.reporter.inform(`No answer yet; ${MONITORING_PORT_HINT}`),
         HTTP_NOTICE_MS,
       )
     }
@@ -129,9 +136,9 @@ export class Session implements Dialer, Watcher {
       proxy,
       timeout: settings.timeout.value,
       passed: this.options.passed,
-      duringHandshake: logins.get(given)!.prepareKey,
+      duringHandshake: logins.get(givenServer)!.prepareKey,
     }
-    return {...attempt, route, authenticate: logins.get(given)!.authenticate}
+    return {...attempt, route, authenticate: logins.get(givenServer)!.authenticate}
   }
 
   informed({connect_urls}: ServerInfo): void {
@@ -148,7 +155,7 @@ export class Session implements Dialer, Watcher {
     const attempt = this.describeAttempt(error, transport)
     const {classifyFailure, explainFailure} = await import('./failure.ts')
     const kind = classifyFailure(attempt)
-    const cause = (kind === 'login' && !(error instanceof CliError) && this.ending) || error
+    const cause = (kind === 'login' && !(error instanceof CliError) && this.expiryError) || error
     this.attempts.failed(explainFailure({...attempt, error: cause}), kind)
     this.options.failed?.(attempt)
   }
@@ -158,10 +165,10 @@ export class Session implements Dialer, Watcher {
     transport = getTransport(this.client.connection)!,
   ): FailedAttempt {
     const {settings, logins, tls} = this.prepared
-    const {server, given} = this.attempts.current
+    const {server, givenServer} = this.attempts.current
     const {stage, verifiesClients, encrypted} = transport
     const certificate = encrypted ? tls.getClientCertificate() : undefined
-    const {login} = logins.get(given)!
+    const {login} = logins.get(givenServer)!
     return {error, stage, verifiesClients, server, settings, login, certificate}
   }
 
@@ -174,12 +181,14 @@ export class Session implements Dialer, Watcher {
     clearTimeout(this.httpNotice)
     this.wasConnected = true
     this.isUnhealthy = false
-    this.ending = undefined
+    this.expiryError = undefined
     this.lastError = {reason: '', at: -Infinity}
     const outage = this.attempts.connected()
     if (outage === undefined) return
-    this.reporter.inform(`>>> Reconnected to ${this.url} after ${duration(this.silence + outage)}`)
-    this.silence = 0
+    this.reporter.inform(
+      `>>> Reconnected to ${this.url} after ${duration(this.hungForMs + outage)}`,
+    )
+    this.hungForMs = 0
   }
 
   status(status: Status): void {
@@ -198,7 +207,7 @@ export class Session implements Dialer, Watcher {
     } else if (status.type === 'staleConnection' && !this.recentError) {
       // nats.js also sends this status when it disconnects because of an error.
       this.isUnhealthy = true
-      this.silence = getLink(this.client.connection).silence
+      this.hungForMs = getLink(this.client.connection).timeSinceData
       this.lastError = {reason: 'the server does not answer pings', at: performance.now()}
     }
   }
@@ -211,6 +220,7 @@ export class Session implements Dialer, Watcher {
   private reportError(error: Error): void {
     const {refused} = this.events
     const {handler} = this.client
+    // A request, a subscription or a flush that fails with the refusal needs no extra line.
     if (isDenied(error)) {
       if (refused) {
         refused(error)
@@ -221,8 +231,11 @@ export class Session implements Dialer, Watcher {
     }
 
     this.lastError = {reason: error.message, at: performance.now()}
-    if (/authentication (expired|revoked)/i.test(error.message)) this.ending = error
-    if (!refusesLogin(error)) this.reporter.inform(`>>> The server reports: ${error.message}`)
+    if (/authentication (expired|revoked)/i.test(error.message)) this.expiryError = error
+    // The server disconnects after such an error, and the line about that has it as the reason.
+    if (!rejectsCredentialsOrAccount(error)) {
+      this.reporter.inform(`>>> The server reports: ${error.message}`)
+    }
   }
 
   private disconnected(): void {
@@ -249,14 +262,14 @@ export class Session implements Dialer, Watcher {
   closed(error?: Error): void {
     if (!error) return
 
-    if (error === this.client.fault && isFromServer(error)) {
+    if (error === this.client.fatalError && isFromServer(error)) {
       const server = describeServer(this.attempts.current.server, this.prepared.settings)
       const [problem, hint] = explainServerError(error)
       this.events.lost?.(lostError({server, problem, hint, exitCode: ExitCode.Unreachable}))
     } else {
-      // nats.js wraps the error with which the attempts ended.
+      // nats.js wraps the error with which the attempts ended, but not a fatal error of the client.
       this.events.lost?.(
-        error.cause instanceof CliError && !this.client.fault ? error.cause : error,
+        error.cause instanceof CliError && !this.client.fatalError ? error.cause : error,
       )
     }
   }
@@ -264,7 +277,8 @@ export class Session implements Dialer, Watcher {
 
 /**
  * The name that the certificate of a target must have. Servers advertise addresses before TLS
- * begins, so the name that the user gave counts for these, too.
+ * begins, so the host name that the user gave counts for these, too. An IP address names only one
+ * server: if the user gave one, each server needs a certificate for its own address.
  */
-const chooseCertifiedName = ({server, given}: Target): string =>
-  isIpAddress(given.host) ? server.host : given.host
+const chooseCertifiedName = ({server, givenServer}: Target): string =>
+  isIpAddress(givenServer.host) ? server.host : givenServer.host

@@ -8,14 +8,15 @@ import {type Settings, textSettings} from './settings/settings.ts'
 export type Variables = {[name: string]: string | undefined}
 
 /**
- * The variables with which a program, and each `nats` that it runs, uses the server and the context
- * of this command.
+ * The variables for a program that may run `nats` itself: `connectionVariables` with the secrets
+ * that user, password and token refer to, and the variables that pass on the context.
  */
 export async function exportSettings(settings: Settings, saved?: SavedContext): Promise<Variables> {
   const variables = connectionVariables(await withSecrets(settings))
   const overrides = findFlagsWithoutVariable(settings)
   if (Object.keys(overrides).length === 0) return {...variables, ...keepContext(saved)}
 
+  // Without a context, the flags become one that has no file and exists only in the variables.
   const {name = 'flags', path = '', context} = saved ?? {}
   const changed = {name, path, context: {...context, ...overrides}} as SavedContext
   return {...variables, ...keepContext(changed)}
@@ -24,10 +25,10 @@ export async function exportSettings(settings: Settings, saved?: SavedContext): 
 /** Flags such as --js-domain, as fields of a context, which is the only way to pass them on. */
 function findFlagsWithoutVariable(settings: Settings): {[key: string]: unknown} {
   const fields: {[key: string]: unknown} = {}
-  for (const [flag, setting] of Object.entries(textSettings)) {
-    const given = settings[flag as 'user']
-    if ('env' in setting || !('key' in setting)) continue
-    if (given?.source.from === 'flag') fields[setting.key] = given.value
+  for (const [flag, declaration] of Object.entries(textSettings)) {
+    const setting = settings[flag as 'user']
+    if ('env' in declaration || !('key' in declaration)) continue
+    if (setting?.source.from === 'flag') fields[declaration.key] = setting.value
   }
 
   if (settings.tlsfirst.source.from === 'flag') fields.tls_first = settings.tlsfirst.value
@@ -35,18 +36,19 @@ function findFlagsWithoutVariable(settings: Settings): {[key: string]: unknown} 
 }
 
 /**
- * The variables with which another program connects to the same server. Undefined ones are removed from
- * the environment.
+ * One variable for each connection setting that has one, such as NATS_URL. Those that are undefined
+ * must be removed from the environment.
  */
 export function connectionVariables(settings: Settings): Variables {
   const variables: Variables = {}
-  for (const [flag, setting] of Object.entries(textSettings)) {
+  for (const [flag, declaration] of Object.entries(textSettings)) {
     const value = settings[flag as 'user']?.value
-    if ('env' in setting) variables[setting.env] = value
+    if ('env' in declaration) variables[declaration.env] = value
   }
 
   // Pass on only the login that is used. As variables, the overruled ones would have the same
-  // precedence. A user without a password would be read as a token.
+  // precedence. A user without a password would be read as a token. A password goes with its user,
+  // and a seed with its JWT; if they have none, they are passed on as they are.
   const {pair, key} = chooseLoginMethod(settings)
   if (!pair) variables.NATS_USER = undefined
   if (!pair && settings.user) variables.NATS_PASSWORD = undefined

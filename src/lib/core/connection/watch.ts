@@ -34,7 +34,7 @@ export function watchConnection(connection: NatsConnection, events: LifeEvents):
     for await (const status of statuses) {
       if (stopped) return
       const {type} = status
-      if (type === 'staleConnection') silence = getLink(connection).silence
+      if (type === 'staleConnection') silence = getLink(connection).timeSinceData
       if (type === 'disconnect') events.lost?.(silence)
       if (type === 'reconnect') {
         silence = 0

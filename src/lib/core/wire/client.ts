@@ -1,3 +1,8 @@
+// nats.js runs the loop of attempts and does the handshake, but a `Dialer` chooses each attempt,
+// through the option `reconnectToServer`. For each attempt, nats.js causes these calls, in this
+// order: `chooseServer`, the wait, `runAttempt`, `attachTransport`, and `authenticate` after the
+// INFO. A transport counts as a connection only after the login, so nats.js reports one
+// `disconnect` and one `reconnect` for each outage, however many attempts it takes.
 import {
   type Auth,
   ClosedConnectionError,
@@ -44,22 +49,24 @@ export type ClientOptions = {
 }
 
 /** The stages that only pass if the server has sent something. */
-const RESPONSES: ConnectStage[] = ['tls', 'websocket', 'info']
+const RESPONSE_STAGES: ConnectStage[] = ['tls', 'websocket', 'info']
 
 /** A nats.js connection that uses our transport, and makes the attempts that a dialer chooses. */
 export class Client implements TransportOwner, ConnectionOwner {
   readonly connection: Connection
   readonly handler: Handler
   /** The protocol violation, or the error in a message handler, that ended the connection. */
-  fault: Error | undefined
+  fatalError: Error | undefined
   private readonly dialer: Dialer
   /** The current or last attempt, and its transport. */
-  private current!: Dial
+  private currentAttempt!: Dial
   private transport!: Transport
   private cancelResponseTimeout = () => {}
 
   constructor({name, timeout, inboxPrefix, requiresTls}: ClientOptions, dialer: Dialer) {
     this.dialer = dialer
+    // The factory is global, so it cannot know this client. A transport finds its client in the
+    // option `owner`, which nats.js passes to `Transport.connect`.
     setTransportFactory({factory: () => new Transport()})
 
     this.connection = new Connection({
@@ -88,52 +95,55 @@ export class Client implements TransportOwner, ConnectionOwner {
   /** @throws the error with which the dialer gave up */
   async connect(): Promise<NatsConnection> {
     await this.handler.dialLoop().catch((error: Error) => {
+      // nats.js wraps the error of `reconnectToServer` in one of its own.
       throw error.cause ?? error
     })
     return this.connection
   }
 
   private chooseServer() {
-    this.current = this.dialer.next()
+    this.currentAttempt = this.dialer.next()
     // nats.js only connects to the servers of its list. After the login, it adds the advertised ones.
-    this.connection.setServers([formatAddress(this.current.route.server)])
-    return {server: this.connection.getServers()[0]!, delay: this.current.wait}
+    this.connection.setServers([formatAddress(this.currentAttempt.route.server)])
+    return {server: this.connection.getServers()[0]!, delay: this.currentAttempt.wait}
   }
 
-  async attempt(dial: () => Promise<void>): Promise<void> {
-    const {handler, dialer, current} = this
+  /** Limits the time of an attempt, and tells the dialer its outcome. */
+  async runAttempt(connectAndLogIn: () => Promise<void>): Promise<void> {
+    const {handler, dialer, currentAttempt} = this
     // If the connection is closed while nats.js waits for an attempt, it still makes the attempt.
     if (handler.isEnding) throw new ClosedConnectionError()
 
     const timeOut = () => this.failAttempt(new TimeoutError())
-    const cancelTimeout = setDeadline(current.timeout, timeOut)
-    this.cancelResponseTimeout = setDeadline(current.responseTimeout, timeOut)
+    const cancelTimeout = setDeadline(currentAttempt.timeout, timeOut)
+    this.cancelResponseTimeout = setDeadline(currentAttempt.responseTimeout, timeOut)
     const cancelTimeouts = () => {
       cancelTimeout()
       this.cancelResponseTimeout()
     }
 
     try {
-      await dial().finally(cancelTimeouts)
+      await connectAndLogIn().finally(cancelTimeouts)
     } catch (error) {
       if (!handler.isEnding) await dialer.failed(error as Error, this.transport)
       throw error
     }
 
-    this.transport.establish()
+    this.transport.markEstablished()
     dialer.connected()
   }
 
-  dial(transport: Transport): Route {
-    const {route} = this.current
+  /** Keeps the transport of the attempt that begins, and returns the route that it has to open. */
+  attachTransport(transport: Transport): Route {
+    const {route} = this.currentAttempt
     this.transport = transport
-    this.fault = undefined
+    this.fatalError = undefined
 
     const passed = (stage: ConnectStage, result: StageResult) => {
       route.passed?.(stage, result)
       // The host name of an attempt that has timed out may still be resolved.
       if (transport !== this.transport) return
-      if (RESPONSES.includes(stage)) this.cancelResponseTimeout()
+      if (RESPONSE_STAGES.includes(stage)) this.cancelResponseTimeout()
       if (result.info) this.dialer.informed(result.info)
     }
     return {...route, passed}
@@ -142,15 +152,20 @@ export class Client implements TransportOwner, ConnectionOwner {
   /** If this threw an error, nats.js would close the connection for good. */
   private authenticate(nonce?: string): Auth {
     try {
-      return this.current.authenticate(nonce)
+      return this.currentAttempt.authenticate(nonce)
     } catch (error) {
       this.failAttempt(error as Error)
     }
   }
 
+  /**
+   * nats.js waits first for the transport to connect, and then for the answer to the login. Both
+   * are rejected here. `connectError` is the callback of nats.js for the latter, and is only set
+   * until a login succeeds.
+   */
   private failAttempt(error: Error): void {
     this.handler.connectError?.(error)
-    this.transport.abort(error)
+    this.transport.rejectConnect(error)
     this.transport.disconnect()
   }
 
@@ -164,7 +179,7 @@ export class Client implements TransportOwner, ConnectionOwner {
 
   /** Ends the current attempt to connect, or an established connection for good. */
   broken(error: Error): void {
-    this.fault = error
+    this.fatalError = error
     if (this.handler.connectError) this.failAttempt(error)
     else this.handler.close(error)
   }
@@ -175,7 +190,7 @@ export class Client implements TransportOwner, ConnectionOwner {
   }
 
   /** Handles an error from the server that is neither a refused login nor a refused permission. */
-  react(status: Status): void {
+  handleStatus(status: Status): void {
     if (status.type !== 'error' || status.error.name !== 'ProtocolError') return
 
     const {connectError} = this.handler

@@ -1,3 +1,9 @@
+// Everything that we change in nats.js: `super` is nats.js, and each method is overridden only
+// here.
+//
+// The server reports a missing permission with an -ERR that names only the subject. If nats.js
+// finds a request or subscription with that subject, it fails that. Otherwise the next
+// `Connection.flush` throws the refusal, unless the subject was passed to `expectRefusal`.
 import {
   ClosedConnectionError,
   type ConnectionOptions,
@@ -27,12 +33,7 @@ import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
 import {ResponseWait} from './wait.ts'
 
-/*
- * Everything that we change in nats.js. Each method is changed once, and its lines are in the order in which things
- * happen; `super` is nats.js. client.ts sets the options and creates the connection.
- */
-
-/** Gets events at once, while nats.js puts them in a queue. */
+/** Gets the events of a connection at once. `status()` of nats.js would put them in a queue. */
 export type Watcher = {
   status(status: Status): void
   /** A wait continues after the timeout. */
@@ -42,14 +43,15 @@ export type Watcher = {
   closed(error?: Error): void
 }
 
+/** Decides whether an attempt or a connection goes on, while a `Watcher` only observes. */
 export type ConnectionOwner = {
   /** Wraps each attempt to connect. */
-  attempt(dial: () => Promise<void>): Promise<void>
+  runAttempt(connectAndLogIn: () => Promise<void>): Promise<void>
   /** Called for each status, between the watcher and nats.js. */
-  react(status: Status): void
+  handleStatus(status: Status): void
 }
 
-/** Gets the messages that nats.js publishes and receives, but not those of tapped subscriptions. */
+/** For --trace: gets all messages, except those that bypass nats.js (`sendOperations`, `Tap`). */
 export type Traffic = {
   published(
     subject: string,
@@ -63,7 +65,7 @@ export type Traffic = {
 /** From this size on, copying costs more than a separate write. */
 const LARGE_BYTES = 16 * 1024
 /** The default timeout of nats.js. */
-const REQUEST_MS = 1000
+const DEFAULT_REQUEST_MS = 1000
 
 /** In the types of nats.js the constructor is private. */
 const BaseConnection = NatsConnectionImpl as unknown as new (
@@ -87,25 +89,32 @@ export class Connection extends BaseConnection {
     this.protocol = new Handler(this, options.owner)
   }
 
-  /** Its timeout is that of a `ResponseWait`, and not the timer of nats.js. */
+  /**
+   * Replaces the timer of nats.js with a `ResponseWait`.
+   *
+   * @param onCreated can change the request of nats.js, before any response arrives
+   */
   override request(
     subject: string,
     payload?: Payload,
     options?: RequestOptions,
-    prepare?: (request: RequestOne) => void,
+    onCreated?: (request: RequestOne) => void,
   ): Promise<Msg> {
     const {protocol} = this
     const answer = super.request(subject, payload, options)
     const request = protocol.newRequest as RequestOne | undefined
     protocol.newRequest = undefined
+    // nats.js creates no request with the option `noMux`, or if it fails before sending.
     if (!request) return answer
 
-    prepare?.(request)
+    onCreated?.(request)
     request.timer.cancel()
-    const timeout = options?.timeout ?? REQUEST_MS
-    const cancel = new ResponseWait(this).after(timeout, () => request.cancel(new TimeoutError()))
-    answer.then(cancel, cancel)
-    return protocol.confirmedBy(answer)
+    const timeout = options?.timeout ?? DEFAULT_REQUEST_MS
+    const cancelTimeout = new ResponseWait(this).after(timeout, () =>
+      request.cancel(new TimeoutError()),
+    )
+    answer.then(cancelTimeout, cancelTimeout)
+    return protocol.confirmWhenAnswered(answer)
   }
 
   /** A request that can have several responses. `read` gets each, until it chooses the result. */
@@ -116,33 +125,34 @@ export class Connection extends BaseConnection {
     read: (message: Msg, choose: (result: T) => void) => void,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      const prepare = (request: RequestOne) => {
-        const end = request.resolver.bind(request)
+      // nats.js passes each response to `resolver`, which would end the request at the first one.
+      const interceptResponses = (request: RequestOne) => {
+        const endRequest = request.resolver.bind(request)
         request.resolver = (error, message) => {
-          if (error) return end(error, message)
+          if (error) return endRequest(error, message)
           read(message, (result) => {
-            end(null, message)
+            endRequest(null, message)
             resolve(result)
           })
         }
       }
-      this.request(subject, payload, options, prepare).catch(reject)
+      this.request(subject, payload, options, interceptResponses).catch(reject)
     })
   }
 
-  /** Also rejects if the server refused a publication that was sent before it. */
+  /** Waits for a PONG. Also rejects if the server refused a publication that was sent before it. */
   override async flush(): Promise<void> {
     const {protocol} = this
-    protocol.flushing++
+    protocol.pendingFlushes++
     try {
       await super.flush()
     } finally {
-      protocol.flushing--
+      protocol.pendingFlushes--
     }
 
-    const {refused} = protocol
-    protocol.refused = undefined
-    if (refused) throw refused
+    const {refusalForFlush} = protocol
+    protocol.refusalForFlush = undefined
+    if (refusalForFlush) throw refusalForFlush
   }
 }
 
@@ -156,21 +166,24 @@ export class Handler extends BaseHandler {
    */
   readonly tap = new Tap(this)
   readonly link: Link
-  /** The request that nats.js has just created. */
+  /** Hands the request that nats.js has just created to `Connection.request`, which clears it. */
   newRequest: Request | undefined
-  /** The number of flushes that have not returned. */
-  flushing = 0
+  /** The number of calls of `Connection.flush` that have not returned. */
+  pendingFlushes = 0
   /** A refused publication that the next flush reports. */
-  refused: PermissionViolationError | undefined
+  refusalForFlush: PermissionViolationError | undefined
   /** Subjects whose refusal is handled by the code that publishes to them. */
   readonly handledSubjects = new Set<string>()
   /** The last refusal that nats.js reported to a request or subscription. */
-  private reported: Error | undefined
+  private lastReportedRefusal: Error | undefined
   /** The subjects of requests that failed because their inbox was refused. */
-  private readonly abandoned: string[] = []
-  /** The number of publications, and of those that the server has processed. */
-  sent = 0
-  confirmed = 0
+  private readonly failedRequestSubjects: string[] = []
+  /**
+   * The number of publications, and of those that the server has processed. A block of framed
+   * operations counts as one. `link` counts the bytes.
+   */
+  sentCount = 0
+  confirmedCount = 0
   /** Whether `close` was called. nats.js counts as closed only some time later. */
   isEnding = false
   private readonly owner: ConnectionOwner
@@ -190,23 +203,28 @@ export class Handler extends BaseHandler {
     this.link = new Link(peer, connection.options.timeout!)
     this.pongWatcher = new PongWatcher(this.link, () => this.disconnect())
 
+    // Notes which refusals nats.js reports by itself. It calls `handleError(error)` for the
+    // subscriptions, and `handleError(isInboxRefused, error)` for the requests. Both return whether
+    // they have reported the error.
     for (const list of [this.subscriptions, this.muxSubscriptions]) {
-      const handle = list.handleError.bind(list) as (...args: unknown[]) => boolean
+      const handleInNatsJs = list.handleError.bind(list) as (...args: unknown[]) => boolean
       list.handleError = (...args: unknown[]) => {
         const isInboxRefused = args[0] === true
         if (isInboxRefused) {
-          this.abandoned.push(...this.muxSubscriptions.all().map((one) => one.requestSubject))
+          this.failedRequestSubjects.push(
+            ...this.muxSubscriptions.all().map((one) => one.requestSubject),
+          )
         }
 
-        const isReported = handle(...args)
-        if (isReported) this.reported = args.at(-1) as Error
+        const isReported = handleInNatsJs(...args)
+        if (isReported) this.lastReportedRefusal = args.at(-1) as Error
         return isReported
       }
     }
   }
 
   override dial(server: Server): Promise<void> {
-    return this.owner.attempt(() => {
+    return this.owner.runAttempt(() => {
       this.tap.restart()
       this.link.restart()
       const {info} = this
@@ -234,7 +252,7 @@ export class Handler extends BaseHandler {
     if (payloads.length > 0 || typeof command !== 'string') {
       let bytes = command.length
       for (const {length} of payloads) bytes += length
-      this.count(bytes)
+      this.notePublication(bytes)
     }
     if (!this.connected || !payloads.some(({length}) => length >= LARGE_BYTES)) {
       super.sendCommand(command, ...payloads)
@@ -247,23 +265,23 @@ export class Handler extends BaseHandler {
     transport.sendParts([Buffer.from(command as string), ...payloads])
   }
 
-  /** To be called before a publication is sent. It may send a PING. */
-  count(bytes: number): void {
+  /** Counts a publication that is about to be sent. If a PING is due, it is sent first. */
+  notePublication(bytes: number): void {
     if (this.link.isPingDue) this.ping()
-    this.link.sent += bytes
-    this.sent++
+    this.link.sentBytes += bytes
+    this.sentCount++
   }
 
   private ping(): void {
     if (this.connected && !this.isClosed()) this.flush().catch(() => {})
   }
 
-  /** Sends a PING. */
+  /** Sends a PING, and resolves at its PONG. Unlike `Connection.flush`, it reports no refusal. */
   override flush(pong?: Deferred<void>): Promise<void> {
     this.link.notePing()
     const answered = super.flush(pong)
     this.pongWatcher.expectPong()
-    return this.confirmedBy(answered)
+    return this.confirmWhenAnswered(answered)
   }
 
   override processPong(): void {
@@ -272,12 +290,15 @@ export class Handler extends BaseHandler {
     super.processPong()
   }
 
-  /** Servers process operations in order, so each answer confirms everything sent before it. */
-  confirmedBy<T>(answer: Promise<T>): Promise<T> {
-    const {sent, link} = this
-    const bytes = link.sent
+  /**
+   * Counts everything that was sent so far as confirmed once `answer` resolves, because servers
+   * process operations in order. Returns `answer`.
+   */
+  confirmWhenAnswered<T>(answer: Promise<T>): Promise<T> {
+    const {sentCount, link} = this
+    const bytes = link.sentBytes
     const confirm = () => {
-      this.confirmed = Math.max(this.confirmed, sent)
+      this.confirmedCount = Math.max(this.confirmedCount, sentCount)
       link.noteConfirmed(bytes)
     }
     answer.then(confirm, () => {})
@@ -308,27 +329,29 @@ export class Handler extends BaseHandler {
   override dispatchStatus(status: Status): void {
     if (
       status.type === 'error' &&
-      status.error !== this.reported &&
+      status.error !== this.lastReportedRefusal &&
       status.error instanceof PermissionViolationError &&
       !this.handledSubjects.has(status.error.subject)
     ) {
       // The server can refuse both the inbox and the subject of a request, which fails only once.
-      const index = this.abandoned.indexOf(status.error.subject)
+      const index = this.failedRequestSubjects.indexOf(status.error.subject)
       if (index >= 0) {
-        this.abandoned.splice(index, 1)
+        this.failedRequestSubjects.splice(index, 1)
         return
       }
-      this.refused = status.error
+      this.refusalForFlush = status.error
     }
 
     this.watcher?.status(status)
-    this.owner.react(status)
+    this.owner.handleStatus(status)
     super.dispatchStatus(status)
   }
 
-  /** Whether neither nats.js nor a flush reports a refusal. */
+  /**
+   * Whether a refusal belongs to no request or subscription, and no running flush will throw it.
+   */
   isUnreported(refusal: Error): boolean {
-    return refusal === this.refused && this.flushing === 0
+    return refusal === this.refusalForFlush && this.pendingFlushes === 0
   }
 
   override close(error?: Error): Promise<void> {
@@ -349,8 +372,8 @@ export class Handler extends BaseHandler {
  * closed at once.
  */
 export function isConfirmed(connection: NatsConnection): boolean {
-  const {sent, confirmed} = (connection as Connection).protocol
-  return sent === confirmed
+  const {sentCount, confirmedCount} = (connection as Connection).protocol
+  return sentCount === confirmedCount
 }
 
 /**
@@ -359,7 +382,7 @@ export function isConfirmed(connection: NatsConnection): boolean {
  */
 export function noteAnswer(connection: NatsConnection): void {
   const {protocol} = connection as Connection
-  protocol.confirmed = protocol.sent
+  protocol.confirmedCount = protocol.sentCount
 }
 
 /** A refused publication to this subject causes no warning, and fails no flush. */
@@ -391,11 +414,11 @@ export function sendNow(connection: NatsConnection, bytes: Uint8Array): boolean 
     return false
   }
 
-  protocol.count(bytes.length)
+  protocol.notePublication(bytes.length)
   protocol.transport.send(bytes)
   return (protocol.transport as Transport).stream?.writableLength === 0
 }
 
-/** Writes what nats.js has collected for the next write. */
+/** Writes what nats.js has collected for the next write. It sends no PING. */
 const flushPending = (handler: Handler): void =>
   (handler as unknown as {flushPending(): void}).flushPending()

@@ -1,3 +1,8 @@
+// The link is the way to the server and back. It knows what was sent, confirmed and received,
+// whether it is slow, and whether the server is silent. A server processes operations in order, and
+// sends in order. So a PONG proves that the server has everything that was sent before the PING,
+// and that everything has arrived that the server had for us then. Every flush is a PING, and long
+// transfers add their own.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Probe} from './probe.ts'
 import {Window} from './window.ts'
@@ -17,7 +22,10 @@ const SAMPLE_MS = 500
 const SAMPLE_BYTES = 32 * 1024
 /** A link is slow if a PONG waits this long behind other data. */
 const SLOW_MS = 1000
-/** 50 Mbit/s: from here on, the 32 MiB that a consumer pushes arrive within the write deadline. */
+/**
+ * In bytes per millisecond: 50 Mbit/s. A link with this rate is never slow, because the 32 MiB that
+ * a consumer pushes arrive within the write deadline of the server.
+ */
 const FAST_RATE = 6400
 /** On a slow link many waits are long, and one notice in this time explains them all. */
 const NOTICE_INTERVAL_MS = 30_000
@@ -26,12 +34,13 @@ const NOTICE_INTERVAL_MS = 30_000
 export type Ping = {
   sentAt: number
   /** The counters of the link when it was sent. */
-  sent: number
-  received: number
+  sentBytes: number
+  receivedBytes: number
+  /** Undefined until the PONG arrives; 0 if the connection was lost before. */
   answeredAt: number | undefined
 }
 
-const createPing = (): Ping => ({sentAt: 0, sent: 0, received: 0, answeredAt: undefined})
+const createPing = (): Ping => ({sentAt: 0, sentBytes: 0, receivedBytes: 0, answeredAt: undefined})
 
 /** What a link needs of its connection. */
 type Peer = {
@@ -41,42 +50,43 @@ type Peer = {
   /** Whether only a part of a message has arrived. */
   isReceiving(): boolean
   ping(): void
+  /** Opens a second connection, which shows whether the server still responds. */
   probe(): Probe
+  /** Tells the user why a wait continues after the timeout. */
   delayed(reason: string): void
 }
 
-/**
- * What is known about the way to the server and back. A server processes operations in order, and
- * sends in order. So a PONG proves that the server has everything that was sent before the PING,
- * and that everything has arrived that the server had for us then.
- */
+/** Times are in milliseconds, and points in time are those of `performance.now()`. */
 export class Link {
   readonly peer: Peer
-  /** In milliseconds. */
+  /** --timeout. */
   readonly timeout: number
-  /** The shortest round trip of this connection, in milliseconds. */
+  /** The shortest round trip since the last login. */
   roundTrip = 0
-  /** Bytes from the server. */
-  received = 0
-  /** When the last data arrived, or this program did not read. */
+  receivedBytes = 0
+  /** When data last arrived, or when this program was last found not to read. */
   private activeAt = 0
   /** Bytes for the server, and those that it is known to have. */
-  sent = 0
-  private confirmed = 0
+  sentBytes = 0
+  private confirmedBytes = 0
   readonly upload = new Window()
   readonly download = new Window()
   /** Unanswered PINGs, from the oldest. */
-  private pings: Ping[] = []
+  private unansweredPings: Ping[] = []
+  /** The last PING that was sent, even if it is answered. */
   private lastPing = createPing()
+  /** The PING that will be sent next. A wait can already hold it: `notePing` fills it in. */
   private nextPing = createPing()
   /** When the last answered PING was sent. */
   private caughtUpAt = 0
-  private loginAt: number | undefined
-  private pingBytes = MIN_PING_BYTES
+  /** When nats.js read the INFO of this connection. */
+  private firstDataAt: number | undefined
+  /** During an upload, a PING is due after this many bytes. */
+  private bytesPerPing = MIN_PING_BYTES
   private wasSlow = false
   /** The number of downloads that need to know whether the link is slow. */
-  private watchers = 0
-  /** Checks the server during the present silence. */
+  private speedWatchers = 0
+  /** The second connection, while the server is silent during a long upload. */
   private probe: Probe | undefined
   private explainedAt = -Infinity
 
@@ -102,110 +112,120 @@ export class Link {
 
   /** Bytes that may still be on their way to the server. */
   get unconfirmed(): number {
-    return this.sent - this.confirmed
+    return this.sentBytes - this.confirmedBytes
   }
 
   get oldestPing(): Ping | undefined {
-    return this.pings[0]
+    return this.unansweredPings[0]
   }
 
-  /** Whether the server has ever sent much more than the link could carry at once. */
+  /**
+   * Whether a PONG has ever waited `SLOW_MS` behind data that arrived below `FAST_RATE`. The
+   * present wait for a PONG counts, too. Once true, it stays true.
+   */
   get isSlow(): boolean {
-    this.checkSpeed()
+    this.noteIfSlow()
     return this.wasSlow
   }
 
   get isPingDue(): boolean {
-    return this.bytesAfterPing >= this.pingBytes
+    return this.bytesAfterPing >= this.bytesPerPing
   }
 
   /** Bytes that no answer and no PING follows. */
   private get bytesAfterPing(): number {
-    return this.sent - Math.max(this.confirmed, this.pings.at(-1)?.sent ?? 0)
+    return (
+      this.sentBytes - Math.max(this.confirmedBytes, this.unansweredPings.at(-1)?.sentBytes ?? 0)
+    )
   }
 
   /** Keeps `isSlow` up to date until the returned function is called. */
   watchSpeed(): () => void {
-    this.watchers++
-    return () => void this.watchers--
+    this.speedWatchers++
+    return () => void this.speedWatchers--
   }
 
   /** To be called for each attempt to connect. What was in flight is lost. */
   restart(): void {
-    this.checkSpeed()
+    this.noteIfSlow()
     this.endProbe()
-    for (const ping of [...this.pings, this.nextPing]) ping.answeredAt = 0
-    this.pings = []
+    for (const ping of [...this.unansweredPings, this.nextPing]) ping.answeredAt = 0
+    this.unansweredPings = []
     this.nextPing = createPing()
-    this.confirmed = this.sent
-    this.loginAt = undefined
+    this.confirmedBytes = this.sentBytes
+    this.firstDataAt = undefined
   }
 
+  /** nats.js answers the INFO with CONNECT and PING at once, so the login takes a round trip. */
   noteLogin(): void {
-    this.roundTrip = this.activeAt - (this.loginAt ?? this.activeAt)
+    this.roundTrip = this.activeAt - (this.firstDataAt ?? this.activeAt)
   }
 
   noteReceived(bytes: number): void {
     const now = performance.now()
-    this.received += bytes
+    this.receivedBytes += bytes
     this.activeAt = now
-    this.loginAt ??= now
+    this.firstDataAt ??= now
     this.download.add(bytes, now)
     this.endProbe()
 
-    const {sentAt, received} = this.lastPing
-    const isDue = now - sentAt >= SAMPLE_MS && this.received - received >= SAMPLE_BYTES
-    if (isDue && this.watchers > 0 && this.pings.length === 0) this.peer.ping()
+    const {sentAt, receivedBytes} = this.lastPing
+    const isSampleDue =
+      now - sentAt >= SAMPLE_MS && this.receivedBytes - receivedBytes >= SAMPLE_BYTES
+    if (isSampleDue && this.speedWatchers > 0 && this.unansweredPings.length === 0) this.peer.ping()
   }
 
-  /** The server has answered something that was sent when `sent` had this value. */
-  noteConfirmed(sent: number, sentAt?: number): void {
-    if (sent <= this.confirmed) return
-    this.upload.add(sent - this.confirmed, this.activeAt, sentAt)
-    this.confirmed = sent
+  /** The server has answered something that was sent when `this.sentBytes` had this value. */
+  noteConfirmed(sentBytes: number, sentAt?: number): void {
+    if (sentBytes <= this.confirmedBytes) return
+    this.upload.add(sentBytes - this.confirmedBytes, this.activeAt, sentAt)
+    this.confirmedBytes = sentBytes
   }
 
   notePing(): void {
     const ping = this.nextPing
     ping.sentAt = performance.now()
-    ping.sent = this.sent
-    ping.received = this.received
-    this.pings.push(ping)
+    ping.sentBytes = this.sentBytes
+    ping.receivedBytes = this.receivedBytes
+    this.unansweredPings.push(ping)
     this.lastPing = ping
     this.nextPing = createPing()
   }
 
   notePong(): void {
-    this.checkSpeed()
-    const ping = this.pings.shift()
+    this.noteIfSlow()
+    const ping = this.unansweredPings.shift()
     if (!ping) return
 
     ping.answeredAt = this.activeAt
     this.caughtUpAt = ping.sentAt
     this.roundTrip = Math.max(0, Math.min(this.roundTrip, this.activeAt - ping.sentAt))
-    this.noteConfirmed(ping.sent, ping.sentAt)
-    this.pingBytes = Math.max(MIN_PING_BYTES, PING_MS * this.upload.rate)
+    this.noteConfirmed(ping.sentBytes, ping.sentAt)
+    this.bytesPerPing = Math.max(MIN_PING_BYTES, PING_MS * this.upload.rate)
   }
 
   /**
-   * The PING whose PONG shows that the server has what was sent so far. `request` sends it.
+   * The PING whose PONG shows that the server has what was sent so far. This may be one that is not
+   * sent yet: most responses arrive before a wait needs it, and otherwise `sendIfUnsent` sends it.
    *
    * @returns undefined if too little data is on its way to matter
    */
-  findConfirmation(): Ping | undefined {
+  findConfirmingPing(): Ping | undefined {
     if (this.unconfirmed < SMALL_BYTES) return undefined
-    return this.bytesAfterPing < SMALL_BYTES ? this.pings.at(-1) : this.nextPing
+    return this.bytesAfterPing < SMALL_BYTES ? this.unansweredPings.at(-1) : this.nextPing
   }
 
-  /** Sends a PING of `findConfirmation`, unless that has happened. */
-  request(ping: Ping): void {
+  sendIfUnsent(ping: Ping): void {
     if (ping === this.nextPing) this.peer.ping()
   }
 
-  /** Whether everything has arrived that the server had sent at a time. Finds out if unknown. */
+  /**
+   * Whether everything has arrived that the server had sent at `time`. If that is unknown, it
+   * returns false and makes sure that a PING is on its way, so that a later call can tell.
+   */
   hasCaughtUp(time: number): boolean {
     if (this.caughtUpAt >= time) return true
-    if ((this.pings.at(-1)?.sentAt ?? 0) < time) this.peer.ping()
+    if ((this.unansweredPings.at(-1)?.sentAt ?? 0) < time) this.peer.ping()
     return false
   }
 
@@ -214,29 +234,36 @@ export class Link {
    * nothing until a message is complete, and the operating system accepts it long before.
    */
   get uploadTime(): number {
-    const bytes = (this.oldestPing?.sent ?? this.sent) - this.confirmed
+    const bytes = (this.oldestPing?.sentBytes ?? this.sentBytes) - this.confirmedBytes
     if (bytes < SMALL_BYTES) return 0
+    // Half the measured rate allows for a link that has become slower.
     return bytes / Math.max(MIN_RATE, this.upload.rate / 2) + this.roundTrip
   }
 
-  /** Whether the server has sent nothing for the timeout, although something waits since `start`. */
-  isSilent(start: number): boolean {
+  /**
+   * Whether the server has sent nothing for the timeout, although something has waited since
+   * `start`. A long upload excuses the silence, unless the probe that this opens gets no answer
+   * either.
+   */
+  checkIfSilent(start: number): boolean {
     const {timeout, uploadTime} = this
     this.probeIfSilent(start)
-    const silence = this.measureSilence(start)
+    const silence = this.measureSilentWait(start)
     if (silence < timeout) return false
     return silence >= uploadTime || this.probe?.isUnanswered(timeout / 2) === true
   }
 
-  /** A stuck server must not get all the time that a large message may need. */
+  /**
+   * A stuck server must not get all the time that a large message may need. The probe opens after a
+   * quarter of the timeout and gets half of it, so that its result can be known at the timeout.
+   */
   probeIfSilent(start: number): void {
     const {timeout, peer} = this
     if (this.uploadTime <= timeout || !peer.isConnected()) return
-    if (this.measureSilence(start) >= timeout / 4) this.probe ??= peer.probe()
+    if (this.measureSilentWait(start) >= timeout / 4) this.probe ??= peer.probe()
   }
 
-  /** The time since the last data from the server. */
-  get silence(): number {
+  get timeSinceData(): number {
     return performance.now() - this.activeAt
   }
 
@@ -258,18 +285,22 @@ export class Link {
     this.probe = undefined
   }
 
-  private measureSilence(start: number): number {
+  /**
+   * For how long the server has sent nothing while a response or a PONG was expected. The time
+   * starts again if this program does not read.
+   */
+  private measureSilentWait(start: number): number {
     const now = performance.now()
     if (this.peer.isPaused()) this.activeAt = now
     const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
     return now - Math.max(waitsSince, this.activeAt)
   }
 
-  private checkSpeed(): void {
+  private noteIfSlow(): void {
     const ping = this.oldestPing
     if (!ping) return
 
-    const bytes = this.received - ping.received
+    const bytes = this.receivedBytes - ping.receivedBytes
     const delay = this.activeAt - ping.sentAt - this.roundTrip
     if (delay >= SLOW_MS && bytes >= SMALL_BYTES && bytes < FAST_RATE * delay) this.wasSlow = true
   }

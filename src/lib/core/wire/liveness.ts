@@ -1,30 +1,35 @@
+// Decides when a PING is lost. Then the socket is closed, so that nats.js reconnects.
+// - The server is stuck if it sends nothing at all for the timeout.
+// - If only our direction is blocked, messages still arrive. They excuse a late PONG for as long as
+//   they would occupy the slowest link (`MIN_RATE`). The rest of the wait is idle time, and too
+//   much of that means that the PING is lost.
+// The time in which this program does not read does not count.
 import type {NatsConnection} from '@nats-io/nats-core'
 import {isConnected} from './internals.ts'
 import {type Link, MIN_RATE, type Ping} from './link.ts'
 
 const INTERVAL_MS = 250
-/** The time in which the link was idle that adds up to a lost PING, in timeouts. */
+/** A PING is lost after an idle time of this many times --timeout. */
 const MAX_IDLE_TIMEOUTS = 6
-/** After this time, a server disconnects a client whose PONGs are as late. */
+/** The limit on a link that is never idle. By default, servers wait as long for a PONG. */
 const MAX_DELAY_MS = 240_000
 
-/**
- * Disconnects from a server that does not answer a PING, so that nats.js reconnects. Every flush
- * sends a PING. It is lost if the server is silent. If only our direction is blocked, messages
- * still arrive: then it is lost if they are too few to have delayed the PONG for so long. The time
- * while this program does not read does not count.
- */
+/** Checks the oldest unanswered PING regularly, for as long as there is one. */
 export class PongWatcher {
   private readonly link: Link
   private readonly disconnect: () => void
   private readonly interval: number
   private timer: NodeJS.Timeout | undefined
-  /** The oldest unanswered PING, for how long (ms) it has been that, and the idle part of that time. */
+  /**
+   * The oldest unanswered PING, the milliseconds since it became that, and the idle ones of these.
+   */
   private oldest: {ping?: Ping; waited: number; idle: number} = {waited: 0, idle: 0}
-  /** The milliseconds for which the received data may still keep the slowest link busy. */
-  private busy = 0
-  /** What the previous check has found. */
-  private previous = {received: 0, isSilent: false}
+  /**
+   * For how much longer the received data would occupy the slowest link. Data adds to it, and time
+   * uses it up. It is at most the timeout, so that one burst cannot excuse a long wait.
+   */
+  private backlogMs = 0
+  private previousCheck = {receivedBytes: 0, isSilent: false}
 
   constructor(link: Link, disconnect: () => void) {
     this.link = link
@@ -35,26 +40,27 @@ export class PongWatcher {
   /** To be called after each PING. */
   expectPong(): void {
     if (this.timer || !this.link.peer.isConnected()) return
-    this.previous = {received: this.link.received, isSilent: false}
+    this.previousCheck = {receivedBytes: this.link.receivedBytes, isSilent: false}
     this.timer = setInterval(() => this.check(), this.interval).unref()
   }
 
   private check(): void {
-    const {oldestPing, peer, received, timeout} = this.link
+    const {oldestPing, peer, receivedBytes, timeout} = this.link
     if (!oldestPing || !peer.isConnected()) {
       this.stop()
       return
     }
 
-    const newBytes = received - this.previous.received
-    const isSilent = this.link.isSilent(oldestPing.sentAt)
+    const newBytes = receivedBytes - this.previousCheck.receivedBytes
+    const isSilent = this.link.checkIfSilent(oldestPing.sentAt)
     // Two checks in a row: data may be waiting to be read, and requests report their timeouts first.
     // If data has arrived between them, this program was busy, and the server was not silent.
-    const isStuck = isSilent && this.previous.isSilent && newBytes === 0
-    this.previous = {received, isSilent}
+    const isStuck = isSilent && this.previousCheck.isSilent && newBytes === 0
+    this.previousCheck = {receivedBytes, isSilent}
 
     if (oldestPing !== this.oldest.ping) this.oldest = {ping: oldestPing, waited: 0, idle: 0}
-    this.busy = Math.min(timeout, this.busy + newBytes / MIN_RATE)
+    this.backlogMs = Math.min(timeout, this.backlogMs + newBytes / MIN_RATE)
+    // The state above stays up to date during a pause. Only the time is not counted.
     if (peer.isPaused()) return
 
     this.countInterval()
@@ -64,11 +70,12 @@ export class PongWatcher {
     }
   }
 
+  /** Adds the time between two checks to the wait. What the backlog does not cover is idle. */
   private countInterval(): void {
-    const {oldest, interval, busy} = this
+    const {oldest, interval, backlogMs} = this
     oldest.waited += interval
-    oldest.idle += Math.max(0, interval - busy)
-    this.busy = Math.max(0, busy - interval)
+    oldest.idle += Math.max(0, interval - backlogMs)
+    this.backlogMs = Math.max(0, backlogMs - interval)
   }
 
   private isOverdue(): boolean {

@@ -20,7 +20,7 @@ export class Probe {
       if (stage === 'connect' || stage === 'proxy') this.connectedAt = performance.now()
     }
     const owner: TransportOwner = {
-      dial: () => ({...route, passed}),
+      attachTransport: () => ({...route, passed}),
       noteReceived() {},
       read() {},
       broken() {},

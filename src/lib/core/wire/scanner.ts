@@ -4,6 +4,7 @@ const TAB = 9
 const LF = 10
 const CR = 13
 const SPACE = 32
+/** After its name, HMSG has a subject, a subscription ID, a reply subject and two sizes. */
 const MAX_TOKENS = 5
 const MAX_SIZE = 64 * 1024 * 1024
 
@@ -81,12 +82,16 @@ export class Scanner {
   private readonly wanted: {has(sid: number): boolean}
   private readonly onMessage: (frame: Frame) => void
   private readonly frame = new Frame()
-  private readonly tokens = new Int32Array(2 * MAX_TOKENS)
-  /** The start of an incomplete operation. */
-  private carry: Buffer | undefined
-  private carried = 0
-  /** Reused for all incomplete operations. */
-  private block = Buffer.alloc(0)
+  /** For the first line of the current message: token n is from `[2 * n]` to `[2 * n + 1]`. */
+  private readonly tokenBounds = new Int32Array(2 * MAX_TOKENS)
+  /**
+   * An operation that the last chunk has left incomplete, of which `filledBytes` have arrived. If
+   * its size is known, the buffer has that size. Otherwise it ends with the last byte that arrived.
+   */
+  private partial: Buffer | undefined
+  private filledBytes = 0
+  /** The memory of `partial`, which is reused for all incomplete operations. */
+  private partialStorage = Buffer.alloc(0)
 
   constructor(next: Next, wanted: {has(sid: number): boolean}, onMessage: (frame: Frame) => void) {
     this.next = next
@@ -95,16 +100,16 @@ export class Scanner {
   }
 
   get isIncomplete(): boolean {
-    return this.carry !== undefined
+    return this.partial !== undefined
   }
 
   parse(chunk: Buffer): void {
     let at = 0
-    while (this.carry && at < chunk.length) at = this.complete(chunk, at)
+    while (this.partial && at < chunk.length) at = this.continuePartial(chunk, at)
     while (at < chunk.length) {
-      const end = this.operation(chunk, at)
+      const end = this.parseOperation(chunk, at)
       if (end > chunk.length) {
-        this.keep(chunk.subarray(at), end === Infinity ? 0 : end - at)
+        this.keepPartial(chunk.subarray(at), end === Infinity ? 0 : end - at)
         return
       }
       at = end
@@ -116,51 +121,56 @@ export class Scanner {
    *
    * @param size of the whole operation; 0 if unknown
    */
-  private keep(part: Buffer, size: number): void {
+  private keepPartial(part: Buffer, size: number): void {
     const needed = Math.max(size, part.length)
-    if (this.block.length < needed) this.block = Buffer.allocUnsafeSlow(needed)
-    this.carry = this.block.subarray(0, needed)
-    this.carry.set(part)
-    this.carried = part.length
+    if (this.partialStorage.length < needed) this.partialStorage = Buffer.allocUnsafeSlow(needed)
+    this.partial = this.partialStorage.subarray(0, needed)
+    this.partial.set(part)
+    this.filledBytes = part.length
   }
 
   /**
-   * Continues the incomplete operation.
+   * Adds bytes of the chunk to the incomplete operation, and handles it if it is then complete.
    *
-   * @returns the start of the next one
+   * @returns the position in the chunk after the bytes that were used
    */
-  private complete(chunk: Buffer, at: number): number {
-    const carry = this.carry!
+  private continuePartial(chunk: Buffer, at: number): number {
+    const partial = this.partial!
     let to: number
-    if (carry.length > this.carried) {
-      to = Math.min(chunk.length, at + carry.length - this.carried)
-      carry.set(chunk.subarray(at, to), this.carried)
-      this.carried += to - at
-      if (this.carried < carry.length) return to
+    if (partial.length > this.filledBytes) {
+      to = Math.min(chunk.length, at + partial.length - this.filledBytes)
+      partial.set(chunk.subarray(at, to), this.filledBytes)
+      this.filledBytes += to - at
+      if (this.filledBytes < partial.length) return to
     } else {
       // Its size is unknown until its first line is complete.
       const newline = chunk.indexOf(LF, at)
       to = newline < 0 ? chunk.length : newline + 1
-      this.keep(Buffer.concat([carry, chunk.subarray(at, to)]), 0)
+      this.keepPartial(Buffer.concat([partial, chunk.subarray(at, to)]), 0)
       if (newline < 0) return to
     }
 
-    const whole = this.carry!
-    const end = this.operation(whole, 0)
-    this.carry = undefined
-    if (end > whole.length) this.keep(whole, end)
+    // Either the operation is complete now, or only its first line. That line has the size of the
+    // message, so it is kept again, with room for the rest.
+    const kept = this.partial!
+    const end = this.parseOperation(kept, 0)
+    this.partial = undefined
+    if (end > kept.length) this.keepPartial(kept, end)
     return to
   }
 
   /**
    * Handles an operation if it is complete.
    *
-   * @returns its end, or Infinity if its first line is incomplete
+   * @returns its end, which is beyond the chunk if it is incomplete; Infinity if even its first
+   *   line is incomplete
    */
-  private operation(chunk: Buffer, at: number): number {
+  private parseOperation(chunk: Buffer, at: number): number {
+    // `| 32` turns a letter into lower case. Of what servers send, only MSG begins with m (0x6d),
+    // and only HMSG with h (0x68).
     const letter = chunk[at]! | 32
-    if (letter === 0x6d) return this.message(chunk, at, at + 3, 0)
-    if (letter === 0x68) return this.message(chunk, at, at + 4, 1)
+    if (letter === 0x6d) return this.parseMessage(chunk, at, at + 3, 0)
+    if (letter === 0x68) return this.parseMessage(chunk, at, at + 4, 1)
     const newline = chunk.indexOf(LF, at)
     if (newline < 0) return Infinity
     this.next.parse(chunk.subarray(at, newline + 1))
@@ -170,14 +180,17 @@ export class Scanner {
   /**
    * `MSG subject sid [reply] size` or `HMSG subject sid [reply] headers-size size`, followed by the
    * bytes.
+   *
+   * @param extraTokens 1 for HMSG, which also has the size of the headers
+   * @returns as `parseOperation`
    */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every message
-  private message(chunk: Buffer, at: number, from: number, headers: 0 | 1): number {
-    const {tokens} = this
-    // With `| 0`, the executable is compiled for integers.
+  private parseMessage(chunk: Buffer, at: number, afterName: number, extraTokens: 0 | 1): number {
+    const {tokenBounds} = this
+    // `| 0` lets the JavaScript engine of the executable compile these loops for integers.
     const length = chunk.length | 0
     let count = 0
-    let i = from | 0
+    let i = afterName | 0
 
     while (i < length && chunk[i] !== LF) {
       if (isSeparator(chunk[i]!)) {
@@ -186,21 +199,21 @@ export class Scanner {
       }
 
       if (count === MAX_TOKENS) throw notTheProtocol()
-      tokens[2 * count] = i
+      tokenBounds[2 * count] = i
 
       // Most bytes need only the first comparison.
       while (i < length && ((chunk[i]! | 0) > SPACE || !isSeparator(chunk[i]!))) i++
-      tokens[2 * count++ + 1] = i
+      tokenBounds[2 * count++ + 1] = i
     }
 
     if (i >= length) return Infinity
 
-    const sid = count > 2 ? this.integer(chunk, 1) : -1
-    const size = count > 2 ? this.integer(chunk, count - 1) : -1
-    const headersSize = headers ? this.integer(chunk, count - 2) : 0
-    const hasReply = count === 4 + headers
+    const sid = count > 2 ? this.parseInteger(chunk, 1) : -1
+    const size = count > 2 ? this.parseInteger(chunk, count - 1) : -1
+    const headersSize = extraTokens ? this.parseInteger(chunk, count - 2) : 0
+    const hasReply = count === 4 + extraTokens
     if (
-      !(hasReply || count === 3 + headers) ||
+      !(hasReply || count === 3 + extraTokens) ||
       sid < 0 ||
       size < 0 ||
       size > MAX_SIZE ||
@@ -210,6 +223,7 @@ export class Scanner {
       throw notTheProtocol()
     }
 
+    // `i` is at the LF of the first line. Headers and body follow, and then CR LF.
     const end = i + 1 + size + 2
     if (end > length) return end
     if (chunk[end - 2] !== CR || chunk[end - 1] !== LF) throw notTheProtocol()
@@ -222,10 +236,10 @@ export class Scanner {
     const {frame} = this
     frame.chunk = chunk
     frame.sid = sid
-    frame.subjectStart = tokens[0]!
-    frame.subjectEnd = tokens[1]!
-    frame.replyStart = hasReply ? tokens[4]! : 0
-    frame.replyEnd = hasReply ? tokens[5]! : 0
+    frame.subjectStart = tokenBounds[0]!
+    frame.subjectEnd = tokenBounds[1]!
+    frame.replyStart = hasReply ? tokenBounds[4]! : 0
+    frame.replyEnd = hasReply ? tokenBounds[5]! : 0
     frame.headersStart = i + 1
     frame.start = i + 1 + headersSize
     frame.end = end - 2
@@ -233,9 +247,10 @@ export class Scanner {
     return end
   }
 
-  private integer(chunk: Buffer, token: number): number {
-    const from = this.tokens[2 * token]! | 0
-    const to = this.tokens[2 * token + 1]! | 0
+  /** The value of a token, or -1 unless it has at most 15 digits, which a number holds exactly. */
+  private parseInteger(chunk: Buffer, token: number): number {
+    const from = this.tokenBounds[2 * token]! | 0
+    const to = this.tokenBounds[2 * token + 1]! | 0
     if (to - from > 15) return -1
 
     let value = 0

@@ -1,3 +1,9 @@
+// Opens the sockets of one attempt, up to the INFO of the server; nats.js then does the login. For
+// plain TCP, the executable uses Bun's own socket, which starts faster. nats.js calls `connect`,
+// `send`, `close`, `closed`, `disconnect` and `discard`, but gets the received data from the owner.
+//
+// `disconnect` only destroys the stream. When a stream has closed, for whatever reason, or at
+// `close`, `closeAndReport` settles what waits for it. After `discard`, the owner hears nothing.
 import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
@@ -37,7 +43,7 @@ export type ShownCertificate = {
 /** The owner of a transport, which nats.js passes on with the connection options. */
 export type TransportOwner = {
   /** Returns the route of the attempt that begins. */
-  dial(transport: Transport): Route
+  attachTransport(transport: Transport): Route
   /** Data has arrived. With a websocket, `read` only follows when a frame is complete. */
   noteReceived(bytes: number): void
   read(chunk: Buffer): void
@@ -55,6 +61,9 @@ export type TransportOwner = {
 export class Transport implements NatsTransport {
   readonly lang = 'nats.js'
   readonly version = version
+  /**
+   * The stage that is running, or that has failed. It stays `login` once nats.js has taken over.
+   */
   stage: ConnectStage = 'resolve'
   isClosed = false
   closeError?: Error
@@ -69,29 +78,30 @@ export class Transport implements NatsTransport {
   /** OCSP response of the server. */
   staple?: Buffer
   /** Rejects `connect`, in any stage. */
-  abort: (error: Error) => void = () => {}
+  rejectConnect: (error: Error) => void = () => {}
   private owner!: TransportOwner
-  /** Received before nats.js starts reading. */
-  private early: Buffer[] | undefined = []
-  private onEarly?: (early: Buffer) => void
-  /** Rejects the stage that waits for the server. */
-  private fail: (error?: Error) => void = () => {}
-  private isBroken = false
+  /** What has arrived before nats.js starts reading; undefined from then on. */
+  private earlyChunks: Buffer[] | undefined = []
+  /** Gets everything that has arrived so far, while `readInfo` waits. */
+  private onEarlyData?: (received: Buffer) => void
+  /** Rejects `readInfo`, if that still waits. */
+  private rejectInfo: (error?: Error) => void = () => {}
+  private hasReadFailed = false
   private resolveClosed!: (error?: Error) => void
   private readonly whenClosed = new Promise<Error | undefined>((resolve) => {
     this.resolveClosed = resolve
   })
   /** To be called when the server has accepted the login. */
-  establish!: () => void
+  markEstablished!: () => void
   private readonly whenEstablished = new Promise<void>((resolve) => {
-    this.establish = resolve
+    this.markEstablished = resolve
   })
 
   connect(_address: unknown, options: ConnectionOptions): Promise<void> {
     this.owner = (options as {owner?: TransportOwner}).owner!
-    this.route = this.owner.dial(this)
+    this.route = this.owner.attachTransport(this)
     return new Promise((resolve, reject) => {
-      this.abort = reject
+      this.rejectConnect = reject
       this.passStages().then(resolve, reject)
     })
   }
@@ -105,7 +115,7 @@ export class Transport implements NatsTransport {
       // The request for a websocket may have a token, so TLS cannot wait for the INFO.
       const startsWithTls = server.scheme === 'wss' || (server.scheme === 'ws' && tls.required)
       if (startsWithTls || tls.first) await this.encrypt()
-      if (isWebSocket(server)) await this.upgrade()
+      if (isWebSocket(server)) await this.openWebSocket()
 
       this.stage = 'info'
       const info = checkInfo(await this.readInfo())
@@ -116,6 +126,7 @@ export class Transport implements NatsTransport {
         if (tls.required || info.tls_required) {
           this.verifiesClients = info.tls_verify === true
           await this.encrypt()
+          // `readInfo` listens to the plain socket, which the TLS socket has now replaced.
           this.listen()
         }
       }
@@ -132,11 +143,12 @@ export class Transport implements NatsTransport {
     }
   }
 
+  /** nats.js begins to iterate when it is ready for data, which from then on goes to the owner. */
   // biome-ignore lint/correctness/useYield: nats.js would parse yielded chunks, and print errors
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-    const {early = []} = this
-    this.early = undefined
-    for (const chunk of early) this.read(chunk)
+    const {earlyChunks = []} = this
+    this.earlyChunks = undefined
+    for (const chunk of earlyChunks) this.passToOwner(chunk)
     await this.whenClosed
   }
 
@@ -159,7 +171,7 @@ export class Transport implements NatsTransport {
   }
 
   async close(error?: Error): Promise<void> {
-    this.finish(error)
+    this.closeAndReport(error)
   }
 
   isEncrypted(): boolean {
@@ -177,11 +189,12 @@ export class Transport implements NatsTransport {
     this.disconnect()
   }
 
+  /** Opens the TCP connection to the server or the proxy. `EXECUTABLE` is set by the build. */
   private async open(host: string, port: number): Promise<void> {
     if (this.stage === 'resolve' && isIpAddress(host)) this.stage = 'connect'
 
     if (EXECUTABLE === 'bun' && this.prefersBun()) await this.connectWithBun(host, port)
-    else await this.use(this.connectWithNode(host, port), 'connect')
+    else await this.switchToSocket(this.connectWithNode(host, port), 'connect')
 
     if (this.stage === 'connect') {
       // A socket that was reset at once has no address any more.
@@ -191,7 +204,7 @@ export class Transport implements NatsTransport {
   }
 
   /** Milliseconds for each address of a host that has several. */
-  private get attemptTimeout(): number {
+  private get addressTimeout(): number {
     return Math.max(250, Math.ceil(this.route.timeout / 3))
   }
 
@@ -203,10 +216,13 @@ export class Transport implements NatsTransport {
     await tryAddresses(addresses, {
       connect: async (address) => {
         if (this.isClosed) throw new ClosedByPeer()
-        await this.use(new BunSocket(address, port, (chunk) => this.take(chunk)), 'connect')
+        await this.switchToSocket(
+          new BunSocket(address, port, (chunk) => this.receive(chunk)),
+          'connect',
+        )
       },
       cancel: () => this.disconnect(),
-      timeout: this.attemptTimeout,
+      timeout: this.addressTimeout,
     })
   }
 
@@ -218,7 +234,7 @@ export class Transport implements NatsTransport {
 
   private connectWithNode(host: string, port: number): Socket {
     const {proxy, server} = this.route
-    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: this.attemptTimeout}
+    const options = {host, port, noDelay: true, autoSelectFamilyAttemptTimeout: this.addressTimeout}
 
     // The libraries for proxies and websockets read from the socket themselves.
     const {connect} = process.getBuiltinModule('node:net')
@@ -239,7 +255,8 @@ export class Transport implements NatsTransport {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
       callback: (size, buffer) => {
         const chunk = buffer.subarray(0, size) as Buffer
-        this.take(this.early ? Buffer.from(chunk) : chunk)
+        // An early chunk is kept, so it must not stay in the buffer of the next read.
+        this.receive(this.earlyChunks ? Buffer.from(chunk) : chunk)
         return true
       },
     }
@@ -295,7 +312,7 @@ export class Transport implements NatsTransport {
     const options: TlsOptions & {requestOCSP: boolean} = {
       ...given,
       requestOCSP: true,
-      // The runtime would pass `servername`, which may lack the dot.
+      // The runtime would pass `servername`, but a certificate may have the name with its dot.
       checkServerIdentity: (_, peer) => given.checkServerIdentity(certified, peer),
     }
     const plain = this.socket instanceof BunSocket ? this.socket.toDuplex() : this.socket
@@ -309,16 +326,17 @@ export class Transport implements NatsTransport {
     delayWriteErrors(socket)
     this.encrypted = true
     if (duringHandshake) setImmediate(duringHandshake)
-    await this.use(socket, 'secureConnect')
+    await this.switchToSocket(socket, 'secureConnect')
     passed?.('tls', {
       certificate: socket.getPeerCertificate(),
       tls: socket.getProtocol() ?? undefined,
     })
   }
 
-  private async upgrade(): Promise<void> {
+  private async openWebSocket(): Promise<void> {
     this.stage = 'websocket'
     const {createWebSocketStream, WebSocket} = await import('ws')
+    // For wss://, the socket is encrypted already. The library only has to speak HTTP over it.
     const url = requestUrl(this.route.server).replace(/^wss/, 'ws')
     const web = new WebSocket(url, {
       createConnection: () => this.socket as Socket,
@@ -330,32 +348,40 @@ export class Transport implements NatsTransport {
     web.once('open', () => {
       this.stream = createWebSocketStream(web)
       const socket = this.socket as Socket
-      socket.prependListener('data', ({length}) => this.early || this.owner.noteReceived(length))
+      // Bytes are counted on the socket, so that a frame that is still arriving is no silence.
+      socket.prependListener(
+        'data',
+        ({length}) => this.earlyChunks || this.owner.noteReceived(length),
+      )
     })
-    await opened(web, 'open')
+    await waitForOpen(web, 'open')
     this.route.passed?.('websocket', {})
   }
 
-  private use(socket: Socket | BunSocket, event: 'connect' | 'secureConnect'): Promise<void> {
+  /** Makes a new socket the current one, and waits until it is open. */
+  private switchToSocket(
+    socket: Socket | BunSocket,
+    event: 'connect' | 'secureConnect',
+  ): Promise<void> {
     this.socket = socket
     this.stream = socket
-    return opened(socket, event)
+    return waitForOpen(socket, event)
   }
 
   /** Reads the first line of the server, which nats.js reads again later. */
   private readInfo(): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      this.fail = reject
-      this.onEarly = (early) => {
-        const end = early.indexOf('\r\n')
-        const mayBeInfo = 'INFO'.startsWith(early.toString('latin1', 0, 4).toUpperCase())
-        if (end < 0 && mayBeInfo && early.length <= MAX_INFO_BYTES) return
+      this.rejectInfo = reject
+      this.onEarlyData = (received) => {
+        const end = received.indexOf('\r\n')
+        const mayBeInfo = 'INFO'.startsWith(received.toString('latin1', 0, 4).toUpperCase())
+        if (end < 0 && mayBeInfo && received.length <= MAX_INFO_BYTES) return
 
-        this.onEarly = undefined
+        this.onEarlyData = undefined
         if (!mayBeInfo) return reject(new Error('it does not start with INFO'))
         if (end < 0) return reject(new ServerFault('its INFO does not end'))
 
-        const [, json = ''] = early.toString('utf8', 0, end).match(/^INFO\s+(.*)$/is) ?? []
+        const [, json = ''] = received.toString('utf8', 0, end).match(/^INFO\s+(.*)$/is) ?? []
         try {
           resolve(parsePlainJson(json))
         } catch (error) {
@@ -366,44 +392,50 @@ export class Transport implements NatsTransport {
     })
   }
 
+  /** Handles the data and the end of the current stream. */
   private listen(): void {
     const stream: NodeJS.EventEmitter = this.stream!
     let failure: Error | undefined
-    stream.on('data', (chunk: Buffer) => this.take(chunk))
+    stream.on('data', (chunk: Buffer) => this.receive(chunk))
     stream.on('error', (error) => {
       failure ??= error
     })
     stream.once('end', () => stream === this.stream && this.disconnect())
 
     // The socket below TLS has these listeners, too, but only the current stream counts.
-    stream.once('close', () => stream === this.stream && this.finish(failure))
+    stream.once('close', () => stream === this.stream && this.closeAndReport(failure))
   }
 
-  private take(chunk: Buffer) {
-    if (!this.early) return this.read(chunk)
-    this.early.push(chunk)
-    this.onEarly?.(Buffer.concat(this.early))
+  /**
+   * Gets all data: from `data` events, from `reusedBuffer`, or from the callback of `BunSocket`.
+   */
+  private receive(chunk: Buffer) {
+    if (!this.earlyChunks) return this.passToOwner(chunk)
+    this.earlyChunks.push(chunk)
+    this.onEarlyData?.(Buffer.concat(this.earlyChunks))
   }
 
-  private read(chunk: Buffer): void {
-    if (this.isClosed || this.isBroken) return
+  private passToOwner(chunk: Buffer): void {
+    if (this.isClosed || this.hasReadFailed) return
 
+    // The bytes of a websocket were counted when they arrived on the socket.
     this.owner.noteReceived(this.stream === this.socket ? chunk.length : 0)
     try {
       this.owner.read(chunk)
     } catch (error) {
-      this.isBroken = true
+      this.hasReadFailed = true
       this.owner.broken(error as Error)
     }
   }
 
-  private finish(error?: Error): void {
+  private closeAndReport(error?: Error): void {
     if (this.isClosed) return
 
     this.isClosed = true
     this.closeError = error
     this.disconnect()
-    this.fail(error)
+    this.rejectInfo(error)
+    // In an earlier stage, `connect` rejects instead.
     if (this.stage !== 'login') return
 
     this.owner.closed(error)
@@ -412,7 +444,7 @@ export class Transport implements NatsTransport {
 }
 
 /** Waits for an event. Rejects if the socket closes first, with its error if any. */
-function opened(socket: NodeJS.EventEmitter, event: string): Promise<void> {
+function waitForOpen(socket: NodeJS.EventEmitter, event: string): Promise<void> {
   return new Promise((resolve, reject) => {
     let failure: Error | undefined
     socket.once(event, resolve)

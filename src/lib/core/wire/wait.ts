@@ -1,35 +1,37 @@
+// Decides when a response, acknowledgement or heartbeat is late. Use a `ResponseWait` for these and
+// never a timer, which would also expire because our own data occupies a slow link. `request` of a
+// connection does that already. A wait for `ms` milliseconds has these rules:
+//
+// 1. Its time begins when the data that was sent before has reached the server, which the PONG of a
+//    "confirming" PING shows. On a fast link, the time begins at once.
+// 2. If other data has arrived meanwhile, the response may be behind more of it. Then the wait only
+//    ends when a PING that was sent after its time is answered. The same applies if `ms` is below
+//    --timeout, because a distant link can use up so short a time by itself.
+// 3. If the server is silent for --timeout, or the connection is lost, no PONG is awaited.
 import type {NatsConnection} from '@nats-io/nats-core'
 import {setDeadline} from '#core/base/timer.ts'
 import {getLink, type Link, type Ping, SMALL_BYTES} from './link.ts'
 
 /** How often a wait is checked while it depends on a PONG. */
 const CHECK_MS = 50
-/** If data is ahead of a request, a PING after this time finds out when the request has arrived. */
-const FIRST_CHECK_MS = 250
+/** The confirming PING is sent after a quarter of the wait, and at the latest after this time. */
+const MAX_PING_DELAY_MS = 250
 /** A PONG that takes less than this, besides the round trip, has not waited behind other data. */
 const PROMPT_MS = 100
 /** A wait that ends this soon after the timeout needs no explanation. */
 export const NOTICE_MS = 250
 
-/**
- * The time that a server has had to respond. All timeouts for responses, acknowledgements and
- * heartbeats use this, so that our own data does not cause them:
- *
- * 1. The time begins when the data that was sent before has reached the server. On a fast link,
- *    it begins at once.
- * 2. If other data has arrived meanwhile, the response may be behind more of it. Then the time is
- *    only over when a PING that was sent at its end is answered. So is a time below `--timeout`,
- *    which a distant link can use up by itself.
- * 3. Neither helps a server that sends nothing for `--timeout`, or a lost connection.
- *
- * A wait that takes longer than `--timeout` prints the reason.
- */
+/** The time that a server has had to respond. If it outlasts --timeout, the reason is printed. */
 export class ResponseWait {
   private readonly link: Link
   /** The `performance.now()` at which it began. */
   start = 0
-  /** Shows when the server has the data that was sent before the start. */
-  private confirmation: Ping | undefined
+  /**
+   * Undefined if little data was on its way at the start. The link fills in its times, once it is
+   * sent and answered.
+   */
+  private confirmingPing: Ping | undefined
+  /** The bytes that the link had received at the start. */
   private receivedBefore = 0
   /** When a check first found that it outlasts the timeout. */
   private extendedAt: number | undefined
@@ -42,14 +44,14 @@ export class ResponseWait {
 
   restart(): void {
     this.start = performance.now()
-    this.confirmation = this.link.findConfirmation()
-    this.receivedBefore = this.link.received
+    this.confirmingPing = this.link.findConfirmingPing()
+    this.receivedBefore = this.link.receivedBytes
     this.extendedAt = undefined
   }
 
   /** Whether the server has had `ms` milliseconds. To be called regularly, because it sends PINGs. */
   exceeds(ms: number): boolean {
-    if (this.isOver(ms)) return true
+    if (this.checkIfOver(ms)) return true
     this.explainExtension(ms)
     return false
   }
@@ -63,8 +65,8 @@ export class ResponseWait {
     let cancel: () => void
     const schedule = () => {
       const left = Math.ceil(this.start + ms - performance.now())
-      const limit = this.confirmation ? findFirstCheck(ms) : Infinity
-      cancel = setDeadline(left > 0 ? Math.min(left, limit) : Math.min(ms, CHECK_MS), check)
+      const untilPing = this.confirmingPing ? findPingDelay(ms) : Infinity
+      cancel = setDeadline(left > 0 ? Math.min(left, untilPing) : Math.min(ms, CHECK_MS), check)
     }
     const check = () => (this.exceeds(ms) ? act() : schedule())
 
@@ -80,37 +82,40 @@ export class ResponseWait {
     })
   }
 
+  /** Whether the data that was sent before the start may still be on its way. */
   private get isSending(): boolean {
-    return this.confirmation !== undefined && this.confirmation.answeredAt === undefined
+    return this.confirmingPing !== undefined && this.confirmingPing.answeredAt === undefined
   }
 
+  /** Whether the response may be behind other data from the server. */
   private get isReceiving(): boolean {
-    const {received, peer} = this.link
-    return received - this.receivedBefore >= SMALL_BYTES || peer.isReceiving()
+    const {receivedBytes, peer} = this.link
+    return receivedBytes - this.receivedBefore >= SMALL_BYTES || peer.isReceiving()
   }
 
-  private isOver(ms: number): boolean {
-    const {link, start, confirmation} = this
+  /** Also sends the PINGs, and opens the probe, that a later call needs to decide. */
+  private checkIfOver(ms: number): boolean {
+    const {link, start, confirmingPing} = this
     const now = performance.now()
-    if (confirmation && this.isSending && now - start >= findFirstCheck(ms)) {
-      link.request(confirmation)
+    if (confirmingPing && this.isSending && now - start >= findPingDelay(ms)) {
+      link.sendIfUnsent(confirmingPing)
       link.probeIfSilent(start)
     }
-    if (now < this.findEnd(ms)) return false
+    if (now < this.findEarliestEnd(ms)) return false
 
-    if (!link.peer.isConnected() || link.isSilent(start)) return true
+    if (!link.peer.isConnected() || link.checkIfSilent(start)) return true
     if (this.isSending) return false
 
     const isBusy = this.isReceiving || link.peer.isPaused()
-    return (ms >= link.timeout && !isBusy) || link.hasCaughtUp(this.findEnd(ms))
+    return (ms >= link.timeout && !isBusy) || link.hasCaughtUp(this.findEarliestEnd(ms))
   }
 
-  /** The earliest time at which it can be over. */
-  private findEnd(ms: number): number {
-    const {link, start, confirmation} = this
-    if (!confirmation?.answeredAt) return start + ms
+  private findEarliestEnd(ms: number): number {
+    const {link, start, confirmingPing} = this
+    // There is no such PING, it is not answered yet, or it was lost with the connection (0).
+    if (!confirmingPing?.answeredAt) return start + ms
 
-    const {sentAt, answeredAt} = confirmation
+    const {sentAt, answeredAt} = confirmingPing
     const delay = answeredAt - Math.max(start, sentAt) - link.roundTrip
     return (delay < PROMPT_MS ? start : answeredAt) + ms
   }
@@ -130,13 +135,15 @@ export class ResponseWait {
 
   private findReason(ms: number): string {
     if (this.isSending) return 'the data may still be on its way to the server, if the link is slow'
-    if (performance.now() < this.findEnd(ms)) return 'the data took long to reach the server'
+    if (performance.now() < this.findEarliestEnd(ms)) {
+      return 'the data took long to reach the server'
+    }
     if (this.isReceiving) return 'data from the server is arriving slowly'
     return 'the server is slow to answer pings'
   }
 }
 
-const findFirstCheck = (ms: number): number => Math.min(ms / 4, FIRST_CHECK_MS)
+const findPingDelay = (ms: number): number => Math.min(ms / 4, MAX_PING_DELAY_MS)
 
 /**
  * Waits for work that has a longer limit of its own, and gives the reason if it outlasts `--timeout`.
@@ -160,19 +167,22 @@ export function explainIfLate<T>(
 
 /**
  * Whether the response to a message is overdue, for benchmarks, which only keep the time of each
- * message. Unlike `ResponseWait`, it always sends a PING first.
+ * message. Unlike `ResponseWait`, it always sends a PING first. All times are in milliseconds.
  *
- * @param age milliseconds since the message was sent
- * @param waited milliseconds since its first attempt, for the notice about `--timeout`
+ * @param age the time since the message was last sent
+ * @param limit the time that the server has for the response
+ * @param waited the time since the first attempt to send it, for the notice about --timeout
  */
-export function isOverdue(nc: NatsConnection, age: number, ms: number, waited = age): boolean {
-  if (age <= ms) return false
+export function isOverdue(nc: NatsConnection, age: number, limit: number, waited = age): boolean {
+  if (age <= limit) return false
 
   const link = getLink(nc)
-  const start = performance.now() - age
-  if (link.hasCaughtUp(start + ms) || link.isSilent(start) || !link.peer.isConnected()) return true
+  const sentAt = performance.now() - age
+  if (link.hasCaughtUp(sentAt + limit) || link.checkIfSilent(sentAt) || !link.peer.isConnected()) {
+    return true
+  }
 
-  if (age >= ms + NOTICE_MS && waited >= link.timeout + NOTICE_MS) {
+  if (age >= limit + NOTICE_MS && waited >= link.timeout + NOTICE_MS) {
     link.explainDelay('the link or the server is slow')
   }
   return false

@@ -30,7 +30,7 @@ function connect({timeout = 1000, bytes = 0, arrival = 0, isStuck = false, isPau
     delayed: (reason: string) => notices.push({at: performance.now(), reason}),
   }
   const link = new Link(peer, timeout)
-  link.sent = bytes
+  link.sentBytes = bytes
   return {
     nc: {protocol: {link}, isClosed: () => false} as unknown as NatsConnection,
     timeout,

@@ -134,7 +134,7 @@ export class LinkTrial {
     const {connection} = this
     if (!connection) return {read: 0}
 
-    const {received: read} = getLink(connection)
+    const {receivedBytes: read} = getLink(connection)
     const {socket, stream} = getTransport(connection) ?? {}
     const written = isConnected(connection) ? socket?.bytesWritten : undefined
     return {read, written, isPaused: stream?.isPaused()}

@@ -1,3 +1,6 @@
+// `server exec` runs a command with temporary servers, and sets NATS_URL to them. The context that
+// the user has selected is for other servers, so it is hidden from the commands inside. A context
+// that one of these commands selects does apply.
 import {parsePlainJson} from '#core/base/json.ts'
 import {readIfExists, replaceFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
@@ -6,7 +9,7 @@ import {configFolder} from '#core/os/platform.ts'
 export const EXEC_VARIABLE = 'NATS_SERVER_EXEC'
 
 export type ExecSession = {
-  /** The configuration folder whose selected context does not apply. */
+  /** The configuration folder of `server exec` itself. Only its selected context is hidden. */
   configFolder: string
   /**
    * A temporary file with the name of the context that a command has selected since the servers
@@ -27,8 +30,8 @@ export function readExecSession(): ExecSession | undefined {
 }
 
 /**
- * Whether the selected context was selected outside of `server exec`, and so is for another server.
- * A script that has its own configuration folder, or removes NATS_URL, means that context.
+ * Whether the selected context is hidden, because `recordSelection` has not recorded it. Nothing is
+ * hidden from a script that has its own configuration folder, or has removed NATS_URL.
  */
 export function isSelectedOutside(name: string): boolean {
   const session = readExecSession()

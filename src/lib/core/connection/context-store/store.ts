@@ -1,3 +1,9 @@
+// Saved contexts, in the files of the Go client: `context/NAME.json`, `context.txt` with the name
+// of the selected context, and `previous-context.txt`. Reading is synchronous, which is faster for
+// small files: most commands do it when they start.
+//
+// `nats shell`, and commands that run programs, "keep" their context: they pass a copy of it in a
+// variable, so that it stays the same if its file or the selection changes.
 import {existsSync, lstatSync, readdirSync, readFileSync} from 'node:fs'
 import {basename, dirname, join, normalize, resolve, sep} from 'node:path'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
@@ -8,12 +14,6 @@ import {isMissing, readIfExists} from '#core/os/files.ts'
 import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
 import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
 import {isSelectedOutside} from './exec.ts'
-
-/*
- * Saved contexts, in the files of the Go client: `context/NAME.json`, `context.txt` with the name of the selected
- * context, and `previous-context.txt`. Reading is synchronous, which is faster for small files: most commands do it
- * when they start.
- */
 
 export type SavedContext = {name: string; path: string; context: Context}
 
@@ -70,71 +70,75 @@ export function readContext(name: string): Context {
 
 export function readIfSaved(name: string): Context | undefined {
   const path = contextPath(name)
-  const text = reading(`context "${name}"`, () => readIfExists(path))
+  const text = readOrExplain(`context "${name}"`, () => readIfExists(path))
   return text === undefined ? undefined : contextFromText(text, name, path)
 }
 
-/** Finds a context by its name or, like the Go client, by a .json file anywhere. */
-export function findContext(named: string): SavedContext {
-  const text = /\.json$/i.test(named)
-    ? reading(`the context ${quote(named)}`, () => readIfExists(named))
+/**
+ * Finds a context by its name or, like the Go client, by a .json file anywhere. If there is no such
+ * file, `a.json` is taken for the name of a context, while `folder/a.json` is an error.
+ */
+export function findContext(nameOrPath: string): SavedContext {
+  const text = /\.json$/i.test(nameOrPath)
+    ? readOrExplain(`the context ${quote(nameOrPath)}`, () => readIfExists(nameOrPath))
     : undefined
 
   if (text === undefined) {
-    if (/[/\\].*\.json$/is.test(named)) {
-      throw new NotFoundError(`context not found: there is no file ${quote(named)}`)
+    if (/[/\\].*\.json$/is.test(nameOrPath)) {
+      throw new NotFoundError(`context not found: there is no file ${quote(nameOrPath)}`)
     }
-    return {name: named, path: contextPath(named), context: readContext(named)}
+    return {name: nameOrPath, path: contextPath(nameOrPath), context: readContext(nameOrPath)}
   }
 
-  const name = basename(named).replace(/\.json$/i, '')
+  const name = basename(nameOrPath).replace(/\.json$/i, '')
   return {
     name,
-    path: named,
-    context: contextFromText(text, name, named, 'correct the file in an editor'),
+    path: nameOrPath,
+    context: contextFromText(text, name, nameOrPath, 'correct the file in an editor'),
   }
 }
 
-/** The context of a command: from its flag, NATS_CONTEXT, or else the selected one. */
+/** The context of a command: that of its flag, the kept one, NATS_CONTEXT, or the selected one. */
 export function contextInUse(flags: {
   context?: string
   'no-context'?: boolean
 }): SavedContext | undefined {
   if (flags['no-context']) return undefined
   if (flags.context) return findContext(flags.context)
-  const {NATS_CONTEXT: named = '', [KEPT]: text} = process.env
-  const kept = text ? (parsePlainJson(text) as Kept) : undefined
+  const {NATS_CONTEXT: named = '', [KEPT]: keptJson} = process.env
+  const kept = keptJson ? (parsePlainJson(keptJson) as KeptContext) : undefined
   if (kept?.named === named) return kept.saved
   return named ? findContext(named) : readSelectedContext()
 }
 
 /**
- * Whether the user asked for a context by its name. `nats shell` sets NATS_CONTEXT also for the
- * selected one.
+ * Whether the user asked for a context by its name. NATS_CONTEXT does not count while any context
+ * is kept, because it is then also set for the selected one.
  */
 export function isContextNamed(flags: {context?: string}): boolean {
-  const {NATS_CONTEXT: named, [KEPT]: kept} = process.env
-  return Boolean(flags.context || (named && !kept))
+  const {NATS_CONTEXT: named, [KEPT]: keptJson} = process.env
+  return Boolean(flags.context || (named && !keptJson))
 }
 
-/**
- * The variable with the context of `nats shell`. The shell keeps using it if its file or the
- * selection changes.
- */
+/** The variable with the kept context: a `KeptContext` as JSON. */
 export const KEPT = 'NATS_SHELL_CONTEXT'
 /**
- * The context applies only while NATS_CONTEXT is `named`, so that a program can still choose
- * another one.
+ * `named` is the value that NATS_CONTEXT was given: a name, a path, or ''. The kept context applies
+ * only while that is unchanged, so that a program can still choose another one. Without `saved`,
+ * commands use no context.
  */
-type Kept = {named: string; saved?: SavedContext}
+type KeptContext = {named: string; saved?: SavedContext}
 
 /**
  * The environment variables that make commands use this context, or none, also in other processes.
  */
 export function keepContext(saved: SavedContext | undefined): {[name: string]: string | undefined} {
-  const isNamed = saved && dirname(saved.path) === contextFolder()
-  const named = isNamed ? saved.name : saved?.path && resolve(saved.path)
-  return {NATS_CONTEXT: named, [KEPT]: JSON.stringify({named: named ?? '', saved} satisfies Kept)}
+  const isInContextFolder = saved && dirname(saved.path) === contextFolder()
+  const nameOrPath = isInContextFolder ? saved.name : saved?.path && resolve(saved.path)
+  return {
+    NATS_CONTEXT: nameOrPath,
+    [KEPT]: JSON.stringify({named: nameOrPath ?? '', saved} satisfies KeptContext),
+  }
 }
 
 /** Whether a context has a file, even a broken one or a dangling symbolic link. */
@@ -145,6 +149,7 @@ export const contextExists = (name: string) =>
 export function findSpelling(name: string): string {
   const names = contextNames()
   if (names.includes(name) || nameProblem(name) || !contextExists(name)) return name
+  // This file system ignores case, whatever the platform is. So names are compared as on macOS.
   return names.find((other) => fileKey(other, 'darwin') === fileKey(name, 'darwin')) ?? name
 }
 
@@ -202,7 +207,7 @@ function readName(path: string): string | undefined {
   }
 }
 
-function reading<T>(object: string, read: () => T): T {
+function readOrExplain<T>(object: string, read: () => T): T {
   try {
     return read()
   } catch (error) {

@@ -1,7 +1,18 @@
+// The settings can have several credentials: a login in the URL, a token, a "pair" of user and
+// password, and "keys" (creds, nsc, nkey, or JWT and seed). Of two that exclude each other, the
+// lower rank wins: a flag over a variable, and both over the context. With equal ranks, as in the
+// Go client:
+//
+// - The URL wins over a token and a pair, except that the pair of a context wins over its URL.
+// - Among keys, the first in `KEY_KINDS` wins. A pair wins over an nkey.
+// - A pair is sent together with any other key: for an auth callout, that JWT leads to the callout,
+//   which checks the password.
+//
+// A token does not exclude a pair or a key, and a login in the URL does not exclude a key.
 import {parsePlainJson} from '#core/base/json.ts'
 import type {Server} from '#core/wire/server.ts'
 import {describeSource, rankSources, type Setting, type Settings} from '../settings/settings.ts'
-import {findSystemLogin} from './exec-login.ts'
+import {findExecLogin} from './exec-login.ts'
 
 const LABELS = {creds: 'credentials file', nsc: 'credentials of nsc', nkey: 'nkey', jwt: 'JWT'}
 const KEY_KINDS = ['creds', 'nsc', 'nkey', 'jwt'] as const
@@ -12,7 +23,7 @@ export type Login = {
   token?: string
   /** Signs the nonce of the server. */
   key?: {kind: keyof typeof LABELS; setting: Setting}
-  /** The JWT of the last attempt to log in. */
+  /** The JWT of the last attempt to log in. `openLogin` adds it, after it has read the key. */
   jwt?: string
   /** The sent credentials as text, without secrets: `user "app" (NATS_USER)`. */
   sent: string[]
@@ -32,23 +43,15 @@ export const readClaims = (jwt: string): LoginClaims =>
 
 type UserAndPassword = {user: Setting; password: Setting}
 
-/**
- * Chooses the credentials for a server. Of two that exclude each other, a flag wins over a variable,
- * and both over the context. If they come from the same place, it is as in the Go client:
- *
- * - a login in the URL > a token, and user and password (but not those of a context);
- * - creds > nkey > JWT and seed; user and password > nkey.
- *
- * A token is sent in addition to user and password or a key, and so is a login in the URL. User and
- * password are sent with a JWT from the same place, which an auth callout needs as its sentinel.
- */
+/** Chooses the credentials for a server. */
 export function chooseLogin(settings: Settings, server: Server): Login {
   // A server of `server exec` needs no login, and would refuse all but that of its system account.
-  const system = findSystemLogin(server)
-  if (system) {
-    const isSystem = [server.password, settings.password?.value].includes(system.password)
-    return isSystem
-      ? {...system, sent: ['user "sys" (nats server exec)'], unused: []}
+  // So all other credentials are dropped, and are not even listed as unused.
+  const execLogin = findExecLogin(server)
+  if (execLogin) {
+    const hasExecPassword = [server.password, settings.password?.value].includes(execLogin.password)
+    return hasExecPassword
+      ? {...execLogin, sent: ['user "sys" (nats server exec)'], unused: []}
       : {sent: [], unused: []}
   }
 
@@ -82,16 +85,17 @@ export function chooseLoginMethod(settings: Settings): {
   const [key, ...others] = keys.toSorted((a, b) => rank(a) - rank(b))
   if (!key) return {pair, unused: []}
 
+  // Without a pair, this is Infinity.
   const pairRank = rankSources(pair?.user, pair?.password)
-  const isTogether = pairRank === rank(key) && key.kind !== 'nkey'
-  if (pair && pairRank <= rank(key) && !isTogether) {
+  const sendsBoth = pairRank === rank(key) && key.kind !== 'nkey'
+  if (pair && pairRank <= rank(key) && !sendsBoth) {
     return {pair, unused: keys.map((one) => `${describe(one)}: user and password take precedence`)}
   }
 
   const losers = others.map(describe)
-  if (pair && !isTogether) losers.unshift(describeSource(pair.user, 'user'))
+  if (pair && !sendsBoth) losers.unshift(describeSource(pair.user, 'user'))
   const unused = losers.map((loser) => `${loser}: ${describe(key)} takes precedence`)
-  return {key, pair: isTogether ? pair : undefined, unused}
+  return {key, pair: sendsBoth ? pair : undefined, unused}
 }
 
 function addFromUrl(
@@ -134,6 +138,7 @@ function addFromSettings(
 
   if (token) {
     login.token = token.value
+    // `resolveSettings` turns --user or NATS_USER without a password into a token with that source.
     const why = token.source.name.toLowerCase().endsWith('user')
       ? ', a user without a password'
       : ''
@@ -154,7 +159,7 @@ function addFromSettings(
   }
 }
 
-/** Whether other credentials are used instead of those in the URL. */
+/** Whether a pair or a token is used instead of a login in the URL. */
 export function overridesUrl({server, token}: Settings, pair?: UserAndPassword): boolean {
   const rank = rankSources(pair?.user, pair?.password, token)
   const urlRank = rankSources(server)

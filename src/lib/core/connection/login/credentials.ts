@@ -18,7 +18,10 @@ const SEED = /\bS[UAOCNX][A-Z2-7]{56}\b/
 const JWT = /\beyJ[\w-]+\.[\w-]+\.[\w-]*/
 /** An Ed25519 signature in base64url. Those of post-quantum algorithms are longer. */
 const SIGNATURE_LENGTH = 86
-/** With this nonce, the seed is checked, but the slow derivation of its key is left for later. */
+/**
+ * In place of a nonce: the secrets are read and checked, but `signNonce` skips the slow derivation
+ * of the key.
+ */
 const CHECK_ONLY = ''
 
 /**
@@ -26,11 +29,12 @@ const CHECK_ONLY = ''
  * and read again on each reconnect, to use renewed credentials. JWTs and seeds are found anywhere
  * in a text, as by the Go client.
  */
-export async function signer(
+export async function createSigner(
   {key}: Login,
   {seed, jwt: givenJwt}: Settings,
 ): Promise<Authenticator | undefined> {
   if (!key) {
+    // If there is a JWT but no key, user and password have taken precedence over JWT and seed.
     if (!seed || givenJwt) return undefined
     throw new UsageError(
       `${describeSource(seed, 'seed')} needs a JWT`,
@@ -40,20 +44,22 @@ export async function signer(
 
   const {kind, setting} = key
   if (kind === 'jwt') {
-    const readJwt = await valueOrFile(setting, 'jwt', JWT)
-    const readSeed = seed && (await valueOrFile(seed, 'seed', SEED))
-    return checked((nonce) => {
-      const jwt = findJwt(readJwt(), setting, 'jwt')
+    const readJwt = await openValueOrLocation(setting, 'jwt', JWT)
+    const readSeed = seed && (await openValueOrLocation(seed, 'seed', SEED))
+    return checkNow((nonce) => {
+      const jwt = extractJwt(readJwt(), setting, 'jwt')
+      // A bearer JWT needs no signature.
       if (!readSeed) return {jwt, nkey: '', sig: ''}
-      return {jwt, ...signNonce(findSeed(readSeed(), seed, 'seed'), nonce)}
+      return {jwt, ...signNonce(extractSeed(readSeed(), seed, 'seed'), nonce)}
     })
   }
 
   const read = await openSecret(setting, kind)
   if (kind === 'nkey') {
-    findSeed(read(), setting, kind)
+    // This only checks the seed. `checkNow` would fail, because this login needs a real nonce.
+    extractSeed(read(), setting, kind)
     return (nonce) => {
-      if (nonce) return signNonce(findSeed(read(), setting, kind), nonce)
+      if (nonce) return signNonce(extractSeed(read(), setting, kind), nonce)
       throw new CliError('the server does not use nkeys', {
         exitCode: ExitCode.Auth,
         hint: `omit ${describeSource(setting, kind)}`,
@@ -61,13 +67,19 @@ export async function signer(
     }
   }
 
-  return checked((nonce) => {
+  return checkNow((nonce) => {
     const text = read()
-    return {jwt: findJwt(text, setting, kind), ...signNonce(findSeed(text, setting, kind), nonce)}
+    return {
+      jwt: extractJwt(text, setting, kind),
+      ...signNonce(extractSeed(text, setting, kind), nonce),
+    }
   })
 }
 
-/** The authenticators of nats.js do the same, but would make every command load nkeys. */
+/**
+ * Without a nonce from the server, the signature is empty. The authenticators of nats.js do the
+ * same, but would make every command load nkeys.
+ */
 function signNonce(seed: string, nonce: string | undefined): {nkey: string; sig: string} {
   if (nonce === CHECK_ONLY) return {nkey: '', sig: ''}
   const key = fromSeed(encode(seed))
@@ -76,48 +88,54 @@ function signNonce(seed: string, nonce: string | undefined): {nkey: string; sig:
 }
 
 /** Returns the function after a first call, which reports missing or damaged credentials. */
-function checked(sign: Authenticator): Authenticator {
+function checkNow(sign: Authenticator): Authenticator {
   sign(CHECK_ONLY)
   return sign
 }
 
 /** The claims in a credentials file. */
 export async function credentialClaims(setting: Setting): Promise<LoginClaims> {
-  return readClaims(findJwt((await openSecret(setting, 'creds'))(), setting, 'creds'))
+  return readClaims(extractJwt((await openSecret(setting, 'creds'))(), setting, 'creds'))
 }
 
 /** Returns a function that reads a JWT or seed, which is given as a value or in a file. */
-const valueOrFile = async (
+const openValueOrLocation = async (
   setting: Setting,
   name: 'jwt' | 'seed',
   secret: RegExp,
 ): Promise<() => string> =>
   secret.test(setting.value) ? () => setting.value : openSecret(setting, name)
 
-function findJwt(text: string, setting: Setting, name: SettingName): string {
-  const [jwt] = text.match(JWT) ?? [broken(setting, name, 'has no JWT')]
+/** @throws UsageError unless the text has a JWT with a complete signature */
+function extractJwt(text: string, setting: Setting, name: SettingName): string {
+  const [jwt] = text.match(JWT) ?? [throwBadSecret(setting, name, 'has no JWT')]
   const [head = '', claims = '', signature = ''] = jwt.split('.')
   try {
+    // Parsing only checks that these parts are JSON.
     for (const part of [head, claims]) parsePlainJson(Buffer.from(part, 'base64url').toString())
     if (signature.length === SIGNATURE_LENGTH) return jwt
+    // Only another algorithm may have a longer signature.
     const isEd25519 = /"ed25519(-nkey)?"/.test(Buffer.from(head, 'base64url').toString())
     if (!isEd25519 && signature.length > SIGNATURE_LENGTH) return jwt
   } catch {}
-  return broken(setting, name, 'has a damaged JWT')
+  return throwBadSecret(setting, name, 'has a damaged JWT')
 }
 
-function findSeed(text: string, setting: Setting, name: SettingName): string {
-  const [seed] = text.match(SEED) ?? [broken(setting, name, 'has no nkey seed')]
-  if (!seed.startsWith('SU')) broken(setting, name, 'has an nkey seed that is not a user seed')
+/** @throws UsageError unless the text has the seed of a user, with a correct checksum */
+function extractSeed(text: string, setting: Setting, name: SettingName): string {
+  const [seed] = text.match(SEED) ?? [throwBadSecret(setting, name, 'has no nkey seed')]
+  if (!seed.startsWith('SU')) {
+    throwBadSecret(setting, name, 'has an nkey seed that is not a user seed')
+  }
   try {
     fromSeed(encode(seed))
     return seed
   } catch {
-    return broken(setting, name, 'has a damaged nkey seed')
+    return throwBadSecret(setting, name, 'has a damaged nkey seed')
   }
 }
 
-function broken(setting: Setting, name: SettingName, problem: string): never {
+function throwBadSecret(setting: Setting, name: SettingName, problem: string): never {
   const place = shownLocation(setting.value, name === 'jwt' || name === 'seed')
   throw new UsageError(
     `${describeSource(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`,

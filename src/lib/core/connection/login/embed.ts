@@ -1,33 +1,43 @@
-// Passes secrets on to threads and programs that cannot read them again.
+// Passes secrets on to threads and programs that cannot read them again. To embed a secret is to
+// replace its location with a data: URL of its content. `LOCATIONS` are the settings that name a
+// location, and `TEXT_SECRETS` are the secret itself unless they look like one (`isReference`).
 import {type Settings, textSettings} from '../settings/settings.ts'
 import {LOCATIONS} from './location.ts'
 import {
-  hasOutput,
+  hasAskedPasswordManager,
   isPipe,
   isReference,
   listPasswordManagerSettings,
   openSecret,
   openTextSecrets,
   readLocation,
-  TEXTS,
+  TEXT_SECRETS,
 } from './secrets.ts'
 
-/** The settings for another program, which has no locations for user, password and token. */
+/**
+ * The settings for another program. Pipes are embedded. User, password and token become the secrets
+ * of the last login, because other programs do not understand references.
+ */
 export async function withSecrets(settings: Settings): Promise<Settings> {
-  const readSettings = await openTextSecrets(await embedPipes(settings), {usesLast: true})
+  const readSettings = await openTextSecrets(await embedPipes(settings), {prefersLastLogin: true})
   return readSettings()
 }
 
-/** The settings for another thread, which can neither read a pipe again nor should ask the user. */
+/**
+ * The settings for another thread. Pipes are embedded, because they cannot be read again, and so is
+ * what 1Password has returned already, so that the user is not asked again.
+ */
 export async function withSharedSecrets(settings: Settings): Promise<Settings> {
-  const known = listPasswordManagerSettings(settings).filter((name) => hasOutput(settings[name]!))
-  return embedSecrets(await embedPipes(settings), known)
+  const alreadyRead = listPasswordManagerSettings(settings).filter((name) =>
+    hasAskedPasswordManager(settings[name]!),
+  )
+  return embedSecrets(await embedPipes(settings), alreadyRead)
 }
 
 /** The variables of a program, with the content of the pipes that they name. */
 export function embedPipesOfVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const changed = {...env}
-  for (const name of [...TEXTS, ...LOCATIONS]) {
+  for (const name of [...TEXT_SECRETS, ...LOCATIONS]) {
     const variable = textSettings[name].env
     const value = env[variable]
     if (namesPipe(name, value)) changed[variable] = toDataUrl(readLocation(value!, variable))
@@ -38,17 +48,19 @@ export function embedPipesOfVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv
 /** Whether the value of a setting is the location of a pipe. */
 export function namesPipe(name: string, value = ''): boolean {
   const isIn = (names: readonly string[]) => names.includes(name)
-  return (isIn(LOCATIONS) || (isIn(TEXTS) && isReference(value))) && isPipe(value)
+  return (isIn(LOCATIONS) || (isIn(TEXT_SECRETS) && isReference(value))) && isPipe(value)
 }
 
 function embedPipes(settings: Settings): Promise<Settings> {
-  const names = [...TEXTS, ...LOCATIONS].filter((name) => namesPipe(name, settings[name]?.value))
+  const names = [...TEXT_SECRETS, ...LOCATIONS].filter((name) =>
+    namesPipe(name, settings[name]?.value),
+  )
   return embedSecrets(settings, names)
 }
 
 async function embedSecrets(
   settings: Settings,
-  names: (typeof TEXTS | typeof LOCATIONS)[number][],
+  names: (typeof TEXT_SECRETS | typeof LOCATIONS)[number][],
 ): Promise<Settings> {
   const changed = {...settings}
   for (const name of names) {

@@ -7,10 +7,7 @@ export const LOOPBACK = ['127.0.0.1', 'localhost']
  * The only login that a server of `server exec` knows: that of its system account. Undefined for
  * other servers.
  */
-export function findSystemLogin({
-  host,
-  port,
-}: Server): {user: string; password: string} | undefined {
+export function findExecLogin({host, port}: Server): {user: string; password: string} | undefined {
   const {system} = readExecSession() ?? {}
   if (!system?.ports.includes(port) || !LOOPBACK.includes(host)) return undefined
   return {user: 'sys', password: system.password}

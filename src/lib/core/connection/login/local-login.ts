@@ -1,4 +1,5 @@
 // The logins for the system accounts of the servers that `server exec` and `server run` start.
+// `server exec` passes its login in a variable, and `server run` saves it in a file for each port.
 import {readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {parsePlainJson} from '#core/base/json.ts'
@@ -7,7 +8,7 @@ import {ownCache} from '#core/os/platform.ts'
 import type {Server} from '#core/wire/server.ts'
 import {findSystemContext, LOGINS} from '../settings/partner.ts'
 import type {Settings} from '../settings/settings.ts'
-import {findSystemLogin, LOOPBACK} from './exec-login.ts'
+import {findExecLogin, LOOPBACK} from './exec-login.ts'
 
 /** What `server run` saves for each of its ports while it runs. */
 export type RunLogin = {
@@ -25,14 +26,18 @@ export const runLoginFile = (port: number): string => join(ownCache('run'), `${p
  */
 export function withSystemLogin(settings: Settings): Settings | undefined {
   const {value: servers, source} = settings.server
-  if (!servers.every(findSystemLogin)) return withRunLogin(settings)
+  if (!servers.every(findExecLogin)) return withRunLogin(settings)
+  // Other credentials may stay, because `chooseLogin` ignores them for a server of `server exec`.
   return {
     ...settings,
-    server: {source, value: servers.map((server) => ({...server, ...findSystemLogin(server)}))},
+    server: {source, value: servers.map((server) => ({...server, ...findExecLogin(server)}))},
   }
 }
 
-/** The same for `server run` alone. It replaces neither a login nor a context NAME-sys. */
+/**
+ * Adds the login of `server run`, if all servers are of the same run. Returns undefined if the
+ * settings have a login, or if the context NAME in use has a partner NAME-sys for that account.
+ */
 export function withRunLogin(settings: Settings): Settings | undefined {
   // Behind a proxy, the loopback address is that of another machine.
   if (settings['socks-proxy'] || settings['http-proxy'] || hasLogin(settings)) return undefined
@@ -49,6 +54,7 @@ export function withRunLogin(settings: Settings): Settings | undefined {
   }
 }
 
+// `nsc` is not in the list, because it has no flag or variable.
 const hasLogin = (settings: Settings): boolean =>
   LOGINS.some((name) => settings[name]) ||
   settings.nsc !== undefined ||

@@ -1,3 +1,5 @@
+// To "open" a login is to check its secrets now, and to return functions that read them again for
+// each attempt to connect. So a reconnect uses secrets that were renewed meanwhile.
 import type {Auth} from '@nats-io/nats-core'
 import type {Server} from '#core/wire/server.ts'
 import type {Settings} from '../settings/settings.ts'
@@ -5,11 +7,14 @@ import {chooseLogin, type Login} from './auth.ts'
 import {openTextSecrets} from './secrets.ts'
 
 export type OpenLogin = {
-  /** The credentials of the last attempt. */
+  /** The credentials of the last attempt. `authenticate` updates this. */
   login: Login
   /** Reads the current secrets, and signs the nonce of a server. */
   authenticate(nonce?: string): Auth
-  /** Derives the key from the seed, which the build caches. This makes `authenticate` faster. */
+  /**
+   * Derives the key from the seed ahead of time, which makes `authenticate` faster. The replacement
+   * for tweetnacl (scripts/build/slim/nacl.cjs) caches derived keys.
+   */
   prepareKey(): void
 }
 
@@ -29,10 +34,11 @@ export async function openLogins(settings: Settings): Promise<Map<Server, OpenLo
 
 async function openLogin(readSettings: () => Settings, server: Server): Promise<OpenLogin> {
   const settings = readSettings()
-  const first = chooseLogin(settings, server)
+  const firstLogin = chooseLogin(settings, server)
+  // For a seed without a key, `createSigner` only reports a missing JWT.
   const sign =
-    first.key || settings.seed
-      ? await (await import('./credentials.ts')).signer(first, settings)
+    firstLogin.key || settings.seed
+      ? await (await import('./credentials.ts')).createSigner(firstLogin, settings)
       : undefined
 
   const authenticate = (nonce?: string) => {
@@ -41,18 +47,20 @@ async function openLogin(readSettings: () => Settings, server: Server): Promise<
     opened.login = {...login, jwt: signed?.jwt}
 
     // Several kinds may be sent together, as with multiAuthenticator of nats.js.
-    // A JWT needs no nkey, which a server with nkey users would prefer to the password.
     const {user, password: pass, token: auth_token} = login
-    const omitted = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
-    return {user, pass, auth_token, ...signed, ...omitted} as Auth
+    // Beside a password, a JWT is sent without the public key that `signed` has. A server with nkey
+    // users would prefer that key to the password.
+    const withoutNkey = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
+    return {user, pass, auth_token, ...signed, ...withoutNkey} as Auth
   }
   const prepareKey = () => {
     try {
+      // Signing any text derives the key.
       sign?.('unused')
     } catch {
       // `authenticate` reads the secrets again, and reports their errors.
     }
   }
-  const opened: OpenLogin = {login: first, authenticate, prepareKey}
+  const opened: OpenLogin = {login: firstLogin, authenticate, prepareKey}
   return opened
 }

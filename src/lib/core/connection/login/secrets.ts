@@ -1,4 +1,7 @@
-// The one reader of passwords, tokens, credentials and TLS files.
+// The one reader of passwords, tokens, credentials and TLS files: all go through `openSecret`. A
+// "location" says where a secret is: a path, or a URL such as env://NAME. User, password and token
+// are the secret itself, unless they are a "reference": a location that is unlikely to be a
+// password, which excludes ordinary paths.
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'
@@ -19,8 +22,11 @@ import {
   shownLocation,
 } from './location.ts'
 
-/** A program runs once for a setting: it may be slow, or ask the user. */
-const outputs = new WeakMap<Setting, Promise<string>>()
+/**
+ * 1Password runs once for a setting, because it may be slow or ask the user. The key is the object,
+ * so a copy of a setting would run it again.
+ */
+const passwordManagerOutputs = new WeakMap<Setting, Promise<string>>()
 
 /**
  * Returns a function that reads the location of a setting: a path, file://…, data:…, env://NAME,
@@ -33,9 +39,10 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
   const where = describeSource(setting, name)
   const [, scheme] = value.match(/^(data|env|op|nsc):/) ?? []
 
+  // The setting `nsc` always names a user of nsc, even without the scheme.
   switch (name === 'nsc' ? name : scheme) {
     case 'data':
-      return () => embedded(value)
+      return () => decodeDataUrl(value)
     case 'env': {
       const variable = value.slice('env://'.length)
       const text = process.env[variable]
@@ -48,8 +55,9 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
       const {runCredentialProgram} = await import('../credential-stores/programs.ts')
       const hint = 'install the 1Password command line, or give a file'
       const output =
-        outputs.get(setting) ?? runCredentialProgram(where, 'op', ['read', value], hint)
-      outputs.set(setting, output)
+        passwordManagerOutputs.get(setting) ??
+        runCredentialProgram(where, 'op', ['read', value], hint)
+      passwordManagerOutputs.set(setting, output)
       const secret = await output
       return () => secret
     }
@@ -63,44 +71,45 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
   }
 }
 
-function openFile(location: string, where: string, orSecret = false): () => string {
-  const first = readLocation(location, where, orSecret)
+function openFile(location: string, where: string, acceptsSecret = false): () => string {
+  const first = readLocation(location, where, acceptsSecret)
   if (isPipe(location)) return () => first
 
   return () => {
-    const text = readLocation(location, where, orSecret)
+    const text = readLocation(location, where, acceptsSecret)
     // A file that is being replaced must not count as "no password" or "no authority".
     if (text !== '' || first === '') return text
-    throw new UsageError(`${where}: ${shownLocation(location, orSecret)} is empty`)
+    throw new UsageError(`${where}: ${shownLocation(location, acceptsSecret)} is empty`)
   }
 }
 
-/** These settings are the secret itself, unless they begin like a location. */
-export const TEXTS = ['user', 'password', 'token'] as const
+/** These settings are the secret itself, unless they are a reference. */
+export const TEXT_SECRETS = ['user', 'password', 'token'] as const
 export const isReference = (text: string): boolean =>
   /^((env|file|op):\/\/|data:[^,]*,)/.test(text) || DESCRIPTOR.test(text)
 
-/** The text that each setting had when it was last read, which is that of the last login. */
-const lastTexts = new WeakMap<Setting, string>()
+/** The secret that each reference had when it was last read, which is that of the last login. */
+const lastReadSecrets = new WeakMap<Setting, string>()
 
 /**
  * Returns a function that replaces user, password and token by the secrets that they refer to.
  *
- * @param usesLast prefers the secrets of the last login: a file may be renewed before the server
+ * @param prefersLastLogin uses the secrets of the last login, because a file may already have a new
+ *   password that the server does not accept yet
  */
 export async function openTextSecrets(
   settings: Settings,
-  {usesLast = false} = {},
+  {prefersLastLogin = false} = {},
 ): Promise<() => Settings> {
-  const readers: [(typeof TEXTS)[number], () => Setting][] = []
-  for (const name of TEXTS) {
+  const readers: [(typeof TEXT_SECRETS)[number], () => Setting][] = []
+  for (const name of TEXT_SECRETS) {
     const setting = settings[name]
     if (!setting || !isReference(setting.value)) continue
-    const last = usesLast ? lastTexts.get(setting) : undefined
+    const last = prefersLastLogin ? lastReadSecrets.get(setting) : undefined
     const read = last === undefined ? await openSecret(setting, name) : () => last
     const readSetting = () => {
       const value = read().replace(/(\r?\n)+$/, '')
-      lastTexts.set(setting, value)
+      lastReadSecrets.set(setting, value)
       return {...setting, value}
     }
     readers.push([name, readSetting])
@@ -113,16 +122,17 @@ export async function openTextSecrets(
   }
 }
 
-/** Whether another program has the secret of a setting. It may ask the user. */
+/** Whether a value names a secret in nsc or 1Password. These programs may ask the user. */
 export const needsProgram = (setting?: Setting): boolean => /^(nsc|op):/.test(setting?.value ?? '')
 
 /** The names of the settings whose secret is in 1Password. */
 export const listPasswordManagerSettings = (settings: Settings) =>
-  [...TEXTS, ...LOCATIONS].filter((name) => settings[name]?.value.startsWith('op://'))
+  [...TEXT_SECRETS, ...LOCATIONS].filter((name) => settings[name]?.value.startsWith('op://'))
 
-/** Whether the program of a setting has been asked for its secret. */
-export const hasOutput = (setting: Setting): boolean => outputs.has(setting)
+export const hasAskedPasswordManager = (setting: Setting): boolean =>
+  passwordManagerOutputs.has(setting)
 
+/** Whether a location can be read only once, like a pipe or /dev/stdin. */
 export function isPipe(location?: string): boolean {
   try {
     return location !== undefined && identifyStream(filePath(location)) !== undefined
@@ -133,16 +143,20 @@ export function isPipe(location?: string): boolean {
 }
 
 /** The content of a data: URL, which is how contexts embed files. */
-function embedded(url: string): string {
+function decodeDataUrl(url: string): string {
   const [, head = '', body = ''] = url.match(/^data:([^,]*),(.*)$/s) ?? []
-  return secretText(
+  return decodeSecret(
     head.endsWith(';base64') ? Buffer.from(body, 'base64') : Buffer.from(decodeURIComponent(body)),
   )
 }
 
-/** @param where the source of the location in errors, which mask possible secrets */
-export function readLocation(location: string, where: string, orSecret = false): string {
-  const shown = shownLocation(location, orSecret)
+/**
+ * @param where the source of the location in errors, which mask possible secrets
+ * @param acceptsSecret whether the setting may be the secret itself, like --seed. Errors then show
+ *   only what looks like a path.
+ */
+export function readLocation(location: string, where: string, acceptsSecret = false): string {
+  const shown = shownLocation(location, acceptsSecret)
   try {
     return readFileOrPipe(filePath(location), shown)
   } catch (error) {
@@ -155,20 +169,20 @@ export function readLocation(location: string, where: string, orSecret = false):
 }
 
 /** What was read from pipes. It outlasts a command, because the commands of a shell share them. */
-const piped = new Map<string, string>()
+const pipeContents = new Map<string, string>()
 
 function readFileOrPipe(path: string, shown: string): string {
-  const stream = identifyStream(path)
-  const known = stream && piped.get(stream)
+  const pipeId = identifyStream(path)
+  const known = pipeId && pipeContents.get(pipeId)
   if (known !== undefined) return known
 
-  const text = secretText(readWhole(path, undefined, shown))
-  if (stream) piped.set(stream, text)
+  const text = decodeSecret(readWhole(path, undefined, shown))
+  if (pipeId) pipeContents.set(pipeId, text)
   return text
 }
 
 /** Secrets and certificates are ASCII, but comments around them may have any encoding. */
-function secretText(bytes: Uint8Array): string {
+function decodeSecret(bytes: Uint8Array): string {
   try {
     return decodeText(bytes)
   } catch {

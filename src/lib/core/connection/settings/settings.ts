@@ -93,18 +93,18 @@ export function resolveSettings(
   version = 'dev',
 ): Settings {
   const fromContext = (key?: string) =>
-    given(key && context?.context[key], {from: 'context', name: context?.name ?? ''})
-  const find = (flag: TextSetting): Setting | undefined => {
+    toSettingIfSet(key && context?.context[key], {from: 'context', name: context?.name ?? ''})
+  const findText = (flag: TextSetting): Setting | undefined => {
     const {env: variable, key} = textSettings[flag] as {env?: string; key?: string}
     return (
-      given(flags[flag], {from: 'flag', name: `--${flag}`}) ??
-      given(variable && env[variable], {from: 'environment', name: variable ?? ''}) ??
+      toSettingIfSet(flags[flag], {from: 'flag', name: `--${flag}`}) ??
+      toSettingIfSet(variable && env[variable], {from: 'environment', name: variable ?? ''}) ??
       fromContext(key)
     )
   }
 
-  const check = (flag: TextSetting, valid: RegExp, wanted: string) => {
-    const setting = find(flag)
+  const findChecked = (flag: TextSetting, valid: RegExp, wanted: string) => {
+    const setting = findText(flag)
     if (!setting) return undefined
 
     const fail = (problem: string) =>
@@ -116,10 +116,10 @@ export function resolveSettings(
     return setting
   }
 
-  const prefix = (flag: TextSetting) =>
-    check(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
+  const findPrefix = (flag: TextSetting) =>
+    findChecked(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
   const texts = Object.fromEntries(
-    Object.keys(textSettings).map((flag) => [flag, find(flag as TextSetting)]),
+    Object.keys(textSettings).map((flag) => [flag, findText(flag as TextSetting)]),
   ) as {
     [flag in TextSetting]?: Setting
   }
@@ -131,29 +131,31 @@ export function resolveSettings(
   }
 
   return {
+    // The fields below replace those of `texts` that need to be parsed, checked or combined.
     ...texts,
-    ...login(texts, fromContext('user')),
-    ...chooseProxy(texts['socks-proxy'], texts['http-proxy']),
+    ...treatLoneUserAsToken(texts, fromContext('user')),
+    ...unsetWeakerProxy(texts['socks-proxy'], texts['http-proxy']),
     context: context?.name,
     readOnly: findReadOnly(env, context),
     server: servers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
-    tlsname: check('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
+    tlsname: findChecked('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
     'minimal-requests': findBoolean('minimal-requests', flags, env, context),
     timeout: resolveTimeout(flags, env),
-    'connection-name': check('connection-name', /^/, 'a name') ?? {
+    'connection-name': findChecked('connection-name', /^/, 'a name') ?? {
       value: `NATS CLI Version ${version}`,
       source: byDefault,
     },
-    'inbox-prefix': prefix('inbox-prefix'),
-    'js-domain': check('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
-    'js-api-prefix': prefix('js-api-prefix'),
-    'js-event-prefix': prefix('js-event-prefix'),
+    'inbox-prefix': findPrefix('inbox-prefix'),
+    'js-domain': findChecked('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
+    'js-api-prefix': findPrefix('js-api-prefix'),
+    'js-event-prefix': findPrefix('js-event-prefix'),
   }
 }
 
-const given = (value: unknown, source: SettingSource): Setting | undefined =>
+/** Undefined unless the value is a text that is not empty. */
+const toSettingIfSet = (value: unknown, source: SettingSource): Setting | undefined =>
   typeof value === 'string' && value !== '' ? {value, source} : undefined
 
 const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
@@ -162,8 +164,12 @@ const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
 export const rankSources = (...settings: ({source: SettingSource} | undefined)[]): number =>
   settings.reduce((best, one) => (one ? Math.min(best, RANKS[one.source.from]) : best), Infinity)
 
-/** @throws UsageError if both come from the same place */
-function chooseProxy(
+/**
+ * Returns what to spread over the settings so that at most one proxy remains.
+ *
+ * @throws UsageError if both come from the same place
+ */
+function unsetWeakerProxy(
   socks?: Setting,
   http?: Setting,
 ): Pick<Settings, 'socks-proxy' | 'http-proxy'> {
@@ -189,6 +195,7 @@ export async function withServersOfNsc(settings: Settings): Promise<Settings> {
     : settings
 }
 
+/** Parses the setting `server`. If it has no URL, the result is the default server. */
 export function servers(text: Setting | undefined): Setting<Server[]> {
   const value = text && parseServers(text.value, describeSource(text, 'server'))
   if (text && value?.length) return {value, source: text.source}
@@ -196,22 +203,22 @@ export function servers(text: Setting | undefined): Setting<Server[]> {
 }
 
 /**
- * A user without a password from a flag or variable is a token, and replaces any other token. User
- * and password of the context are then also sent.
+ * If a flag or variable gives a user, and no flag or variable a password, that user is a token and
+ * replaces any other token. User and password of the context are then also sent.
  */
-function login(
+function treatLoneUserAsToken(
   {user, password, token}: {[name in 'user' | 'password' | 'token']?: Setting},
-  saved?: Setting,
+  contextUser?: Setting,
 ) {
   const isToken =
     user && user.source.from !== 'context' && (!password || password.source.from === 'context')
-  return isToken ? {user: saved, password, token: user} : {user, password, token}
+  return isToken ? {user: contextUser, password, token: user} : {user, password, token}
 }
 
 /** How long to wait for connections and responses. Contexts have no timeout. */
 export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
-  const {value: text, source} = given(flags.timeout, {from: 'flag', name: '--timeout'}) ??
-    given(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {
+  const {value: text, source} = toSettingIfSet(flags.timeout, {from: 'flag', name: '--timeout'}) ??
+    toSettingIfSet(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {
       value: DEFAULT_TIMEOUT,
       source: byDefault,
     }
@@ -227,6 +234,7 @@ export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setti
   )
 }
 
+/** Whether the value of a variable means true. Unknown values do. */
 export const isOn = (variable: string): boolean => !/^(|0|false|no|off)$/i.test(variable)
 
 function findBoolean(

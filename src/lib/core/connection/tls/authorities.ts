@@ -1,3 +1,7 @@
+// Without --tlsca, connections trust the file of the system (or SSL_CERT_FILE), SSL_CERT_DIR and
+// NODE_EXTRA_CA_CERTS. Each system also has a "store" with more authorities. That of Windows
+// (`store`) is read at once. The `keychain` of macOS and the `folders` of other systems are slow to
+// read, so they are only added after a server has shown a certificate of an unknown authority.
 import {existsSync, readdirSync, readFileSync, statSync} from 'node:fs'
 import {delimiter, join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -6,12 +10,12 @@ import {isUnknownAuthority} from './invalid-certificate.ts'
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
-type Trust = {ca?: string[]; allowPartialTrustChain?: boolean}
-/** Certificates of the store or keychain, and of the folders of the system. */
-type Further = {stored?: string[]; fromFolders?: string[]}
+type TrustOptions = {ca?: string[]; allowPartialTrustChain?: boolean}
+/** Certificates from the store of Windows or the keychain, and from the folders of the system. */
+type SystemCertificates = {fromStore?: string[]; fromFolders?: string[]}
 
 /** As in Go, each certificate of these files is trusted, also that of an intermediate authority. */
-const trustFiles = (ca: string[]): Trust => ({ca, allowPartialTrustChain: true})
+const trustEach = (ca: string[]): TrustOptions => ({ca, allowPartialTrustChain: true})
 
 /** The certificate authorities that connections trust. */
 export class Authorities {
@@ -19,10 +23,11 @@ export class Authorities {
   private readonly store: ReturnType<typeof findCertificateStore> | undefined
   private readonly readStore: () => string[]
   /** The certificates of the keychain or the folders, once they were read. */
-  private added?: string[]
+  private lateCertificates?: string[]
 
   constructor(store = findCertificateStore(), readStore = readCertificateStore) {
     const {SSL_CERT_FILE, SSL_CERT_DIR} = process.env
+    // Either variable replaces the folders. Only an existing file replaces a store or keychain.
     const isReplaced =
       store === 'folders'
         ? SSL_CERT_FILE || SSL_CERT_DIR
@@ -32,56 +37,65 @@ export class Authorities {
   }
 
   /**
-   * @param given the content of --tlsca, which replaces all others
+   * @param tlsca the content of --tlsca, which replaces all others
    * @throws CliError (5) if SSL_CERT_FILE cannot be read
    */
-  read(given?: string): Trust {
-    const {store, added = []} = this
-    if (given) return trustFiles([given])
-    if (store === 'folders') return readSystemAuthorities({fromFolders: added})
-    return readSystemAuthorities({stored: store === 'store' ? this.readStore() : added})
+  read(tlsca?: string): TrustOptions {
+    const {store, lateCertificates = []} = this
+    if (tlsca) return trustEach([tlsca])
+    if (store === 'folders') return readSystemAuthorities({fromFolders: lateCertificates})
+    return readSystemAuthorities({
+      fromStore: store === 'store' ? this.readStore() : lateCertificates,
+    })
   }
 
   /**
-   * Reads the keychain of macOS or the folders of the system if an error shows that they are needed.
-   * The folders would delay every start. On a managed Mac, the keychain can take longer than a
-   * server waits for the handshake.
+   * Reads the keychain of macOS or the folders of the system if an error shows that they are
+   * needed. The folders would delay every start. On a managed Mac, the keychain can take longer
+   * than a server waits for the handshake.
    *
-   * @param given the content of --tlsca. An empty file allows the keychain, but not the folders.
+   * @param tlsca the content of --tlsca; undefined without that setting. With an empty file, the
+   *   usual authorities apply, but not the folders.
    * @returns whether there are more authorities now
    */
-  addMoreAfter(error: Error, given?: string): boolean {
+  addMoreAfter(error: Error, tlsca?: string): boolean {
     const {store} = this
-    if (given || (given === '' && store === 'folders')) return false
-    if (!store || store === 'store' || this.added || !isUnknownAuthority(error)) return false
-    this.added =
+    if (tlsca || (tlsca === '' && store === 'folders')) return false
+    if (!store || store === 'store' || this.lateCertificates || !isUnknownAuthority(error)) {
+      return false
+    }
+    this.lateCertificates =
       store === 'keychain' ? this.readStore() : readFolders(AUTHORITY_FOLDERS, this.read().ca ?? [])
-    return this.added.length > 0
+    return this.lateCertificates.length > 0
   }
 }
 
 /**
  * Reads SSL_CERT_FILE or the authorities of the system, the folders of SSL_CERT_DIR, and
- * NODE_EXTRA_CA_CERTS. Without any, those of the runtime apply.
+ * NODE_EXTRA_CA_CERTS. An SSL_CERT_FILE that does not exist adds nothing. Without any authorities,
+ * the result is empty, so that those of the runtime apply.
  */
-function readSystemAuthorities({stored = [], fromFolders = []}: Further): Trust {
+function readSystemAuthorities({
+  fromStore = [],
+  fromFolders = [],
+}: SystemCertificates): TrustOptions {
   const {SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS} = process.env
-  const system = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
-  const authorities = system && existsSync(system) ? [readSystemFile(system)] : []
+  const systemPath = SSL_CERT_FILE || authorityFiles().find((path) => existsSync(path))
+  const authorities = systemPath && existsSync(systemPath) ? [readSystemFile(systemPath)] : []
   // Like the runtimes, go on without a file that cannot be read.
   const extra = NODE_EXTRA_CA_CERTS && readText(NODE_EXTRA_CA_CERTS)
   if (extra) authorities.push(extra)
   if (SSL_CERT_DIR) authorities.push(...readFolders(SSL_CERT_DIR.split(delimiter), authorities))
   authorities.push(...fromFolders)
 
-  if (authorities.length === 0 && stored.length === 0) return {}
+  if (authorities.length === 0 && fromStore.length === 0) return {}
 
   // Passing any authorities turns off those of the runtime. So add these if the system has no file
   // of public ones. The store of Windows is not enough: it downloads most authorities only when
   // they are first needed.
-  if (!system) authorities.push(...process.getBuiltinModule('node:tls').rootCertificates)
+  if (!systemPath) authorities.push(...process.getBuiltinModule('node:tls').rootCertificates)
   // A store also has intermediate authorities that are only trusted through their roots.
-  return stored.length > 0 ? {ca: [...authorities, ...stored]} : trustFiles(authorities)
+  return fromStore.length > 0 ? {ca: [...authorities, ...fromStore]} : trustEach(authorities)
 }
 
 /** Going on without this file would trust the authorities of the runtime in its place. */

@@ -1,3 +1,6 @@
+// The runtime verifies the chain of a server's certificate before it calls `checkServerIdentity`.
+// But Node and Bun accept names, signatures and keys that Go refuses. So this file checks the host
+// name in their place, and adds the rules of Go. To do so, it has to find the verified chain again.
 import {isIP} from 'node:net'
 import type {DetailedPeerCertificate, PeerCertificate} from 'node:tls'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -10,10 +13,13 @@ import {
   parseCertificate,
 } from './chain.ts'
 
-/** The server's certificate comes first. A whole chain ends with a trusted certificate. */
-type Chain = {certificates: Certificate[]; isWhole: boolean}
+/**
+ * The server's certificate comes first. With `reachesTrusted`, the last is a trusted one. Without
+ * it, the runtime has verified a chain, but only the presented certificates are known.
+ */
+type Chain = {certificates: Certificate[]; reachesTrusted: boolean}
 
-/** The values of `CertificateFields.signature` that Go accepts. */
+/** The values of `CertificateFields.signatureAlgorithm` that Go accepts. */
 const STRONG_SIGNATURES = [
   /^2a864886f70d01010[bcd]$/, // RSA with SHA-256, SHA-384 or SHA-512
   /^60864801650304020[123]$/, // RSA-PSS with these
@@ -32,48 +38,55 @@ const warnedHosts = new Set<string>()
  * @param authorities the trusted certificates as PEM, unless they are those of the runtime
  */
 export function createCertificateCheck(authorities: string[] | undefined, reporter: Reporter) {
-  // An import would read the authorities of the runtime in any case, which delays the start.
+  // An `import` of `rootCertificates` would read them even if they are not used, which is slow.
   const trusted = decodeCertificates(
     authorities ?? process.getBuiltinModule('node:tls').rootCertificates,
   )
 
   return (host: string, peer: PeerCertificate): Error | undefined => {
     try {
-      checkName(host, chooseChain(peer as DetailedPeerCertificate, trusted), reporter)
+      checkHost(host, chooseChain(peer as DetailedPeerCertificate, trusted), reporter)
       return undefined
     } catch (error) {
       if (error instanceof CliError) return error
-      return refuse(`cannot be read: ${(error as Error).message}`, 'replace it on the server')
+      return certificateError(
+        `cannot be read: ${(error as Error).message}`,
+        'replace it on the server',
+      )
     }
   }
 }
 
-const refuse = (problem: string, hint: string): CliError =>
+const certificateError = (problem: string, hint: string): CliError =>
   new CliError(`the server certificate ${problem}`, {exitCode: ExitCode.Unreachable, hint})
 
 /** @throws CliError if every chain is weak */
 function chooseChain(peer: DetailedPeerCertificate, trusted: Buffer[]): Chain {
-  const shown = listCertificateChain(peer).map(parseCertificate)
-  const chains = findChains(shown, trusted).map((certificates) => ({certificates, isWhole: true}))
+  const presented = listCertificateChain(peer).map(parseCertificate)
+  const chains = findChains(presented, trusted).map((certificates) => ({
+    certificates,
+    reachesTrusted: true,
+  }))
   // Node leaves out issuers that a server sends in the wrong order, and a runtime may have more
   // authorities than it lists.
-  const [first = {certificates: shown, isWhole: false}] = chains
+  const [first = {certificates: presented, reachesTrusted: false}] = chains
 
   const chain = chains.find((one) => !findWeakness(one)) ?? first
   const weakness = findWeakness(chain)
-  if (weakness) throw refuse(weakness, 'replace it on the server')
+  if (weakness) throw certificateError(weakness, 'replace it on the server')
   return chain
 }
 
-function findWeakness({certificates, isWhole}: Chain): string | undefined {
+function findWeakness({certificates, reachesTrusted}: Chain): string | undefined {
   for (const [index, certificate] of certificates.entries()) {
-    const {x509, signature} = certificate
+    const {x509, signatureAlgorithm} = certificate
     const whose = index === 0 ? 'has' : 'has an authority with'
     if (!hasStrongKey(certificate)) return `${whose} a weak or unsupported key`
 
     // Nothing depends on the signature of the trusted certificate, and old roots have SHA-1.
-    const isTrusted = index === certificates.length - 1 && (isWhole || x509.subject === x509.issuer)
-    const isStrong = STRONG_SIGNATURES.some((pattern) => pattern.test(signature))
+    const isTrusted =
+      index === certificates.length - 1 && (reachesTrusted || x509.subject === x509.issuer)
+    const isStrong = STRONG_SIGNATURES.some((pattern) => pattern.test(signatureAlgorithm))
     if (!isStrong && !isTrusted) return `${whose} a weak or unsupported signature`
   }
 }
@@ -86,11 +99,11 @@ function hasStrongKey({x509}: Certificate): boolean {
 }
 
 /** @throws CliError unless the first certificate of the chain is for the host */
-function checkName(host: string, {certificates, isWhole}: Chain, reporter: Reporter): void {
+function checkHost(host: string, {certificates, reachesTrusted}: Chain, reporter: Reporter): void {
   const {x509, alternativeNames} = certificates[0]!
   const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
   const notForHost = (names: string) =>
-    refuse(
+    certificateError(
       `is not valid for ${host}, only for ${names || 'another name'}`,
       'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
     )
@@ -102,9 +115,10 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
       : hosts.some((pattern) => matchesHost(pattern, host))
     if (!isForHost) throw notForHost(x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
 
-    // The runtimes compare constraints with a wildcard as it is written.
+    // The runtimes check the constraints, but compare a wildcard as it is written. So they let
+    // `*.a.test` pass for `n.a.test`, even if that host is excluded.
     if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
-      throw refuse(
+      throw certificateError(
         `has an authority that is not allowed to sign for ${host}`,
         'use another certificate authority',
       )
@@ -113,16 +127,20 @@ function checkName(host: string, {certificates, isWhole}: Chain, reporter: Repor
   }
 
   const commonNames = [...(x509.subject ?? '').matchAll(/^CN=(.*)$/gm)].map(([, name]) => name!)
+  // A wildcard for a whole top-level domain, such as `*.com`, matches nothing.
   const isForHost = (name: string) => !/^\*\.[^.]*$/.test(name) && matchesHost(name, host)
   if (isIP(host) || !commonNames.some(isForHost)) throw notForHost(commonNames.join(', '))
 
   const remedy = `reissue it with the subject alternative name DNS:${host}`
   // Constraints apply to alternative names, so a common name would get around them.
   if (constraints.length > 0) {
-    throw refuse('has no alternative name, and its authority has name constraints', remedy)
+    throw certificateError(
+      'has no alternative name, and its authority has name constraints',
+      remedy,
+    )
   }
-  if (!isWhole) {
-    throw refuse(
+  if (!reachesTrusted) {
+    throw certificateError(
       'has no alternative name, and its chain cannot be checked for name constraints',
       remedy,
     )

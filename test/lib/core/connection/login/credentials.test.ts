@@ -2,7 +2,7 @@ import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {chooseLogin} from '#core/connection/login/auth.ts'
-import {signer} from '#core/connection/login/credentials.ts'
+import {createSigner} from '#core/connection/login/credentials.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
 import {operatorAuth} from '#support/fixtures/auth.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
@@ -23,7 +23,7 @@ test.each(['jwt', 'creds'] as const)(
 
     save(first)
     const settings = resolveSettings(kind === 'jwt' ? {jwt: file, seed} : {creds: file}, {})
-    const sign = await signer(chooseLogin(settings, settings.server.value[0]!), settings)
+    const sign = await createSigner(chooseLogin(settings, settings.server.value[0]!), settings)
     expect(sign!('nonce')).toMatchObject({jwt: first.jwt})
     save(second)
     expect(sign!('nonce')).toMatchObject({jwt: second.jwt})
