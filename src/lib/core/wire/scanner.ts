@@ -137,7 +137,8 @@ export class Scanner {
   private continuePartial(chunk: Buffer, at: number): number {
     const partial = this.partial!
     let to: number
-    if (partial.length > this.filledBytes) {
+    const isSizeKnown = partial.length > this.filledBytes
+    if (isSizeKnown) {
       to = Math.min(chunk.length, at + partial.length - this.filledBytes)
       partial.set(chunk.subarray(at, to), this.filledBytes)
       this.filledBytes += to - at
@@ -203,7 +204,8 @@ export class Scanner {
 
       // Most bytes need only the first comparison.
       while (i < length && ((chunk[i]! | 0) > SPACE || !isSeparator(chunk[i]!))) i++
-      tokenBounds[2 * count++ + 1] = i
+      tokenBounds[2 * count + 1] = i
+      count++
     }
 
     if (i >= length) return Infinity

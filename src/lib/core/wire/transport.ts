@@ -266,8 +266,9 @@ export class Transport implements NatsTransport {
     const addresses: string[] = []
     socket.on('lookup', (error, address) => {
       if (error) return
+      addresses.push(address)
       // All addresses are reported in the same turn of the event loop.
-      if (addresses.push(address) === 1) {
+      if (addresses.length === 1) {
         queueMicrotask(() => this.route.passed?.('resolve', {addresses}))
       }
       this.stage = 'connect'
@@ -349,10 +350,9 @@ export class Transport implements NatsTransport {
       this.stream = createWebSocketStream(web)
       const socket = this.socket as Socket
       // Bytes are counted on the socket, so that a frame that is still arriving is no silence.
-      socket.prependListener(
-        'data',
-        ({length}) => this.earlyChunks || this.owner.noteReceived(length),
-      )
+      socket.prependListener('data', ({length}) => {
+        if (!this.earlyChunks) this.owner.noteReceived(length)
+      })
     })
     await waitForOpen(web, 'open')
     this.route.passed?.('websocket', {})
@@ -400,10 +400,14 @@ export class Transport implements NatsTransport {
     stream.on('error', (error) => {
       failure ??= error
     })
-    stream.once('end', () => stream === this.stream && this.disconnect())
 
     // The socket below TLS has these listeners, too, but only the current stream counts.
-    stream.once('close', () => stream === this.stream && this.closeAndReport(failure))
+    stream.once('end', () => {
+      if (stream === this.stream) this.disconnect()
+    })
+    stream.once('close', () => {
+      if (stream === this.stream) this.closeAndReport(failure)
+    })
   }
 
   /**

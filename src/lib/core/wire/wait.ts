@@ -66,7 +66,9 @@ export class ResponseWait {
     const schedule = () => {
       const left = Math.ceil(this.start + ms - performance.now())
       const untilPing = this.confirmingPing ? findPingDelay(ms) : Infinity
-      cancel = setDeadline(left > 0 ? Math.min(left, untilPing) : Math.min(ms, CHECK_MS), check)
+      // Once its time is up, the wait depends on a PONG, and is checked again and again.
+      const untilCheck = left > 0 ? Math.min(left, untilPing) : Math.min(ms, CHECK_MS)
+      cancel = setDeadline(untilCheck, check)
     }
     const check = () => (this.exceeds(ms) ? act() : schedule())
 
@@ -107,7 +109,8 @@ export class ResponseWait {
     if (this.isSending) return false
 
     const isBusy = this.isReceiving || link.peer.isPaused()
-    return (ms >= link.timeout && !isBusy) || link.hasCaughtUp(this.findEarliestEnd(ms))
+    const needsPong = isBusy || ms < link.timeout
+    return !needsPong || link.hasCaughtUp(this.findEarliestEnd(ms))
   }
 
   private findEarliestEnd(ms: number): number {
