@@ -35,8 +35,10 @@ export type AttemptOptions = {
   random?: () => number
 }
 
-/** The time from one round through all addresses to the next. Up to half of it is added at random. */
+/** The time from one round through all addresses to the next. */
 const ROUND_MS = 1000
+/** Up to this part of a round's time is added at random. */
+const MAX_JITTER = 0.5
 /**
  * A round takes at least this long for each address, so that a large cluster gets no more attempts
  * a second than a small one.
@@ -237,7 +239,7 @@ export class Attempts {
       // The first round may begin one round time early, which usually means at once. `nextRoundAt`
       // still advances by a whole round, so connections that are lost as fast as they are made
       // wait.
-      const headStart = outage.roundNumber === 0 ? this.chooseRoundTime(targets, 1) : 0
+      const headStart = outage.roundNumber === 0 ? findMinRoundTime(targets) * (1 + MAX_JITTER) : 0
       let wait = Math.max(0, this.nextRoundAt - headStart - this.now())
       this.nextRoundAt = Math.max(this.nextRoundAt, this.now()) + this.chooseRoundTime(targets)
       outage.roundNumber++
@@ -260,8 +262,8 @@ export class Attempts {
     }
   }
 
-  private chooseRoundTime({length}: Target[], chance = this.random()): number {
-    return Math.max(ROUND_MS, length * ADDRESS_MS) * (1 + chance / 2)
+  private chooseRoundTime(targets: Target[]): number {
+    return findMinRoundTime(targets) * (1 + MAX_JITTER * this.random())
   }
 
   /**
@@ -314,6 +316,8 @@ export class Attempts {
 }
 
 const isGiven = ({server, givenServer}: Target): boolean => server === givenServer
+
+const findMinRoundTime = ({length}: Target[]): number => Math.max(ROUND_MS, length * ADDRESS_MS)
 
 export function shuffled<T>(items: T[], random = Math.random): T[] {
   return items

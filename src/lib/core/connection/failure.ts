@@ -51,6 +51,11 @@ const CHECK_PATH = 'check the server, and any proxy or load balancer in front of
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const OTHER_PORTS = 'a monitoring port takes no clients, and a websocket port needs ws://'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
+/** The codes of the errors for an answer that is not TLS. */
+const NOT_TLS_CODES =
+  /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
+const CERTIFICATE_REFUSED =
+  /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
 
 export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
   const [problem, hint, exitCode = Unreachable] = explain(attempt)
@@ -279,8 +284,9 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
   if (fact) return [`${rejected}, which ${fact}${notSent}`, hint!, Auth]
 
   const remedy = findRemedy(error)
-  // The credentials are named only if they are the problem, and not for a limit or the account.
-  if (remedy) return [remedy === RENEW_CREDENTIALS_HINT ? rejected : reason, remedy, Auth]
+  // The credentials are not named if the problem is a limit or the account.
+  const isAboutCredentials = remedy === RENEW_CREDENTIALS_HINT
+  if (remedy) return [isAboutCredentials ? rejected : reason, remedy, Auth]
   if (sent.length === 0 && certificate) {
     // A server does not say whether it maps certificates to users.
     return [
@@ -335,12 +341,6 @@ function explainProxy({error, settings, server}: FailedAttempt): Explanation {
     `check the proxy (${from})`,
   ]
 }
-
-/** The codes of the errors for an answer that is not TLS. */
-const NOT_TLS_CODES =
-  /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNEXPECTED_MESSAGE|HTTP_REQUEST|RECORD_LAYER/
-const CERTIFICATE_REFUSED =
-  /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
 
 function explainTls(attempt: FailedAttempt): Explanation | undefined {
   const {error, verifiesClients, server, settings} = attempt

@@ -36,6 +36,7 @@ export async function probe(settings: Settings, reporter: Reporter): Promise<Pro
 export function probeError(probes: Probe[]): CliError {
   const failures = probes.flatMap(({failure}) => failure ?? [])
   const haveAllFailed = failures.length === probes.length
+  // Only a probe that has logged in gets to the step `jetstream`, whether or not that fails.
   const haveAllLoggedIn = probes.every(({steps}) => steps.at(-1)?.step === 'jetstream')
   if (haveAllFailed && !haveAllLoggedIn) return connectionError(failures)
 
@@ -71,10 +72,13 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   const passed = (stage: ConnectStage, result: StageResult) =>
     addStep(stage, 'ok', describeStage(result))
   let failedAttempt: FailedAttempt | undefined
+  const failed = (attempt: FailedAttempt) => {
+    failedAttempt = attempt
+  }
   const session = new Session(
     prepared,
     {reporter: SILENT},
-    {servers: [server], onlyGiven: true, passed, failed: (one) => (failedAttempt = one)},
+    {servers: [server], onlyGiven: true, passed, failed},
   )
   let connection: NatsConnection
 

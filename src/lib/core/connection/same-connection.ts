@@ -94,9 +94,10 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   const domainFlag = domain ? `--js-domain ${quoteForShell(String(domain))}` : ''
   const addDomain = (part: string, index: number) =>
     index % 2 === 0 ? part.replace(JETSTREAM_COMMAND, () => `nats ${domainFlag} `) : part
-  const withDomain = text.includes(domainFlag) ? text : parts.map(addDomain).join('')
+  const lacksDomain = domainFlag !== '' && !text.includes(domainFlag)
+  const withDomain = lacksDomain ? parts.map(addDomain).join('') : text
 
   const flags = shellLine`${sameConnection(others)}`
-  if (text.includes(flags)) return withDomain
+  if (flags === '' || text.includes(flags)) return withDomain
   return `${withDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
 }

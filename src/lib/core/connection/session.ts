@@ -147,7 +147,8 @@ export class Session implements Dialer, Watcher {
 
   async failed(error: Error, transport: Transport): Promise<void> {
     clearTimeout(this.httpNotice)
-    if (this.prepared.tls.trustMore(error)) {
+    const hasMoreAuthorities = this.prepared.tls.trustMore(error)
+    if (hasMoreAuthorities) {
       this.attempts.repeat()
       return
     }
@@ -155,7 +156,8 @@ export class Session implements Dialer, Watcher {
     const attempt = this.describeAttempt(error, transport)
     const {classifyFailure, explainFailure} = await import('./failure.ts')
     const kind = classifyFailure(attempt)
-    const cause = (kind === 'login' && !(error instanceof CliError) && this.expiryError) || error
+    const isRefusedByServer = kind === 'login' && !(error instanceof CliError)
+    const cause = isRefusedByServer ? (this.expiryError ?? error) : error
     this.attempts.failed(explainFailure({...attempt, error: cause}), kind)
     this.options.failed?.(attempt)
   }

@@ -5,6 +5,8 @@ import {chooseLogin, chooseLoginMethod} from './login/auth.ts'
 import {withSecrets} from './login/embed.ts'
 import {type Settings, textSettings} from './settings/settings.ts'
 
+type PlainTextSetting = Exclude<keyof typeof textSettings, 'server' | 'timeout'>
+
 export type Variables = {[name: string]: string | undefined}
 
 /**
@@ -26,7 +28,7 @@ export async function exportSettings(settings: Settings, saved?: SavedContext): 
 function findFlagsWithoutVariable(settings: Settings): {[key: string]: unknown} {
   const fields: {[key: string]: unknown} = {}
   for (const [flag, declaration] of Object.entries(textSettings)) {
-    const setting = settings[flag as 'user']
+    const setting = settings[flag as PlainTextSetting]
     if ('env' in declaration || !('key' in declaration)) continue
     if (setting?.source.from === 'flag') fields[declaration.key] = setting.value
   }
@@ -42,7 +44,8 @@ function findFlagsWithoutVariable(settings: Settings): {[key: string]: unknown} 
 export function connectionVariables(settings: Settings): Variables {
   const variables: Variables = {}
   for (const [flag, declaration] of Object.entries(textSettings)) {
-    const value = settings[flag as 'user']?.value
+    // The values of `server` and `timeout` are not text. Their variables are replaced below.
+    const value = settings[flag as PlainTextSetting]?.value
     if ('env' in declaration) variables[declaration.env] = value
   }
 

@@ -88,7 +88,8 @@ export function chooseLoginMethod(settings: Settings): {
   // Without a pair, this is Infinity.
   const pairRank = rankSources(pair?.user, pair?.password)
   const sendsBoth = pairRank === rank(key) && key.kind !== 'nkey'
-  if (pair && pairRank <= rank(key) && !sendsBoth) {
+  const pairWins = pairRank <= rank(key) && !sendsBoth
+  if (pair && pairWins) {
     return {pair, unused: keys.map((one) => `${describe(one)}: user and password take precedence`)}
   }
 
@@ -139,9 +140,8 @@ function addFromSettings(
   if (token) {
     login.token = token.value
     // `resolveSettings` turns --user or NATS_USER without a password into a token with that source.
-    const why = token.source.name.toLowerCase().endsWith('user')
-      ? ', a user without a password'
-      : ''
+    const wasLoneUser = token.source.name.toLowerCase().endsWith('user')
+    const why = wasLoneUser ? ', a user without a password' : ''
     login.sent.push(`token (${describeSource(token, 'token')}${why})`)
   }
 
@@ -163,5 +163,6 @@ function addFromSettings(
 export function overridesUrl({server, token}: Settings, pair?: UserAndPassword): boolean {
   const rank = rankSources(pair?.user, pair?.password, token)
   const urlRank = rankSources(server)
-  return rank < urlRank || (rank === urlRank && pair?.user.source.from === 'context')
+  const isPairOfContext = pair?.user.source.from === 'context'
+  return rank < urlRank || (rank === urlRank && isPairOfContext)
 }

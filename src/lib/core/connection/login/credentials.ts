@@ -108,7 +108,9 @@ const openValueOrLocation = async (
 
 /** @throws UsageError unless the text has a JWT with a complete signature */
 function extractJwt(text: string, setting: Setting, name: SettingName): string {
-  const [jwt] = text.match(JWT) ?? [throwBadSecret(setting, name, 'has no JWT')]
+  const jwt = text.match(JWT)?.[0]
+  if (!jwt) throw badSecret(setting, name, 'has no JWT')
+
   const [head = '', claims = '', signature = ''] = jwt.split('.')
   try {
     // Parsing only checks that these parts are JSON.
@@ -118,26 +120,27 @@ function extractJwt(text: string, setting: Setting, name: SettingName): string {
     const isEd25519 = /"ed25519(-nkey)?"/.test(Buffer.from(head, 'base64url').toString())
     if (!isEd25519 && signature.length > SIGNATURE_LENGTH) return jwt
   } catch {}
-  return throwBadSecret(setting, name, 'has a damaged JWT')
+  throw badSecret(setting, name, 'has a damaged JWT')
 }
 
 /** @throws UsageError unless the text has the seed of a user, with a correct checksum */
 function extractSeed(text: string, setting: Setting, name: SettingName): string {
-  const [seed] = text.match(SEED) ?? [throwBadSecret(setting, name, 'has no nkey seed')]
+  const seed = text.match(SEED)?.[0]
+  if (!seed) throw badSecret(setting, name, 'has no nkey seed')
   if (!seed.startsWith('SU')) {
-    throwBadSecret(setting, name, 'has an nkey seed that is not a user seed')
+    throw badSecret(setting, name, 'has an nkey seed that is not a user seed')
   }
   try {
     fromSeed(encode(seed))
     return seed
   } catch {
-    return throwBadSecret(setting, name, 'has a damaged nkey seed')
+    throw badSecret(setting, name, 'has a damaged nkey seed')
   }
 }
 
-function throwBadSecret(setting: Setting, name: SettingName, problem: string): never {
+function badSecret(setting: Setting, name: SettingName, problem: string): UsageError {
   const place = shownLocation(setting.value, name === 'jwt' || name === 'seed')
-  throw new UsageError(
+  return new UsageError(
     `${describeSource(setting, name)}: ${place === MASK ? 'the value' : place} ${problem}`,
     HINTS[name],
   )

@@ -50,8 +50,8 @@ async function openLogin(readSettings: () => Settings, server: Server): Promise<
     const {user, password: pass, token: auth_token} = login
     // Beside a password, a JWT is sent without the public key that `signed` has. A server with nkey
     // users would prefer that key to the password.
-    const withoutNkey = pass !== undefined && login.key?.kind !== 'nkey' ? {nkey: undefined} : {}
-    return {user, pass, auth_token, ...signed, ...withoutNkey} as Auth
+    const omitsNkey = pass !== undefined && login.key?.kind !== 'nkey'
+    return {user, pass, auth_token, ...signed, ...(omitsNkey && {nkey: undefined})} as Auth
   }
   const prepareKey = () => {
     try {

@@ -80,6 +80,7 @@ const MAX_NAME_BYTES = 255
 const SUBJECT_PREFIX = /^[^\s.*>]+(\.[^\s.*>]+)*$/
 /** A host name, or an IP address. */
 const HOST = /^([\w-]+(\.[\w-]+)*\.?|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i
+const ANY_TEXT = /^/
 const byDefault: SettingSource = {from: 'default', name: 'default'}
 
 /**
@@ -92,6 +93,7 @@ export function resolveSettings(
   context?: NamedContext,
   version = 'dev',
 ): Settings {
+  // `key` and `variable` are undefined for a setting that has none, and then give no value.
   const fromContext = (key?: string) =>
     toSettingIfSet(key && context?.context[key], {from: 'context', name: context?.name ?? ''})
   const findText = (flag: TextSetting): Setting | undefined => {
@@ -143,7 +145,7 @@ export function resolveSettings(
     tlsname: findChecked('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
     'minimal-requests': findBoolean('minimal-requests', flags, env, context),
     timeout: resolveTimeout(flags, env),
-    'connection-name': findChecked('connection-name', /^/, 'a name') ?? {
+    'connection-name': findChecked('connection-name', ANY_TEXT, 'a name') ?? {
       value: `NATS CLI Version ${version}`,
       source: byDefault,
     },
@@ -271,8 +273,7 @@ function findReadOnly(
 export function describeSource({source}: {source: SettingSource}, setting: SettingName): string {
   const {from, name} = source
   if (from !== 'context') return name
-  const {key} = {nsc: {key: 'nsc'}, ...booleanSettings, ...textSettings}[setting] as {
-    key?: string
-  }
+  const declarations = {nsc: {key: 'nsc'}, ...booleanSettings, ...textSettings}
+  const {key} = declarations[setting] as {key?: string}
   return `context "${name}" (${source.key ?? key})`
 }

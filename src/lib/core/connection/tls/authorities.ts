@@ -61,9 +61,9 @@ export class Authorities {
   addMoreAfter(error: Error, tlsca?: string): boolean {
     const {store} = this
     if (tlsca || (tlsca === '' && store === 'folders')) return false
-    if (!store || store === 'store' || this.lateCertificates || !isUnknownAuthority(error)) {
-      return false
-    }
+    const hasUnreadStore = (store === 'keychain' || store === 'folders') && !this.lateCertificates
+    if (!hasUnreadStore || !isUnknownAuthority(error)) return false
+
     this.lateCertificates =
       store === 'keychain' ? this.readStore() : readFolders(AUTHORITY_FOLDERS, this.read().ca ?? [])
     return this.lateCertificates.length > 0

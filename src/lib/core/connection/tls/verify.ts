@@ -69,9 +69,10 @@ function chooseChain(peer: DetailedPeerCertificate, trusted: Buffer[]): Chain {
   }))
   // Node leaves out issuers that a server sends in the wrong order, and a runtime may have more
   // authorities than it lists.
-  const [first = {certificates: presented, reachesTrusted: false}] = chains
+  const presentedOnly = {certificates: presented, reachesTrusted: false}
 
-  const chain = chains.find((one) => !findWeakness(one)) ?? first
+  const strongChain = chains.find((one) => !findWeakness(one))
+  const chain = strongChain ?? chains[0] ?? presentedOnly
   const weakness = findWeakness(chain)
   if (weakness) throw certificateError(weakness, 'replace it on the server')
   return chain
@@ -99,47 +100,49 @@ function hasStrongKey({x509}: Certificate): boolean {
 }
 
 /** @throws CliError unless the first certificate of the chain is for the host */
-function checkHost(host: string, {certificates, reachesTrusted}: Chain, reporter: Reporter): void {
-  const {x509, alternativeNames} = certificates[0]!
-  const constraints = certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
-  const notForHost = (names: string) =>
-    certificateError(
-      `is not valid for ${host}, only for ${names || 'another name'}`,
-      'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
-    )
-
-  if (alternativeNames) {
-    const {hosts, addresses} = alternativeNames
-    const isForHost = isIP(host)
-      ? addresses.some((address) => formatIp(address) === normalizeIp(host))
-      : hosts.some((pattern) => matchesHost(pattern, host))
-    if (!isForHost) throw notForHost(x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
-
-    // The runtimes check the constraints, but compare a wildcard as it is written. So they let
-    // `*.a.test` pass for `n.a.test`, even if that host is excluded.
-    if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
-      throw certificateError(
-        `has an authority that is not allowed to sign for ${host}`,
-        'use another certificate authority',
-      )
-    }
+function checkHost(host: string, chain: Chain, reporter: Reporter): void {
+  const {x509, alternativeNames} = chain.certificates[0]!
+  if (!alternativeNames) {
+    checkCommonName(host, chain, reporter)
     return
   }
 
+  const {hosts, addresses} = alternativeNames
+  const isForHost = isIP(host)
+    ? addresses.some((address) => formatIp(address) === normalizeIp(host))
+    : hosts.some((pattern) => matchesHost(pattern, host))
+  if (!isForHost) {
+    throw notForHost(host, x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
+  }
+
+  // The runtimes check the constraints, but compare a wildcard as it is written. So they let
+  // `*.a.test` pass for `n.a.test`, even if that host is excluded.
+  const constraints = listConstraints(chain)
+  if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
+    throw certificateError(
+      `has an authority that is not allowed to sign for ${host}`,
+      'use another certificate authority',
+    )
+  }
+}
+
+/** Unlike Go, this accepts a certificate without alternative names, but warns about it. */
+function checkCommonName(host: string, chain: Chain, reporter: Reporter): void {
+  const {x509} = chain.certificates[0]!
   const commonNames = [...(x509.subject ?? '').matchAll(/^CN=(.*)$/gm)].map(([, name]) => name!)
   // A wildcard for a whole top-level domain, such as `*.com`, matches nothing.
   const isForHost = (name: string) => !/^\*\.[^.]*$/.test(name) && matchesHost(name, host)
-  if (isIP(host) || !commonNames.some(isForHost)) throw notForHost(commonNames.join(', '))
+  if (isIP(host) || !commonNames.some(isForHost)) throw notForHost(host, commonNames.join(', '))
 
   const remedy = `reissue it with the subject alternative name DNS:${host}`
   // Constraints apply to alternative names, so a common name would get around them.
-  if (constraints.length > 0) {
+  if (listConstraints(chain).length > 0) {
     throw certificateError(
       'has no alternative name, and its authority has name constraints',
       remedy,
     )
   }
-  if (!reachesTrusted) {
+  if (!chain.reachesTrusted) {
     throw certificateError(
       'has no alternative name, and its chain cannot be checked for name constraints',
       remedy,
@@ -151,6 +154,15 @@ function checkHost(host: string, {certificates, reachesTrusted}: Chain, reporter
     `the certificate of ${host} has only a common name, which the Go client rejects; ${remedy}`,
   )
 }
+
+const listConstraints = ({certificates}: Chain) =>
+  certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
+
+const notForHost = (host: string, names: string): CliError =>
+  certificateError(
+    `is not valid for ${host}, only for ${names || 'another name'}`,
+    'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
+  )
 
 /** Only ASCII, because some other letters become ASCII in lower case. */
 const toLowerCase = (name: string) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase())

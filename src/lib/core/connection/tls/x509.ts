@@ -33,13 +33,14 @@ export function readFields(der: Buffer): CertificateFields {
   const [body, algorithm] = readChildren(readValues(der)[0])
   const fields = readChildren(body).filter(({tag}) => tag !== TAGS.version)
   const [, , issuer] = fields
-  const extensions = readChildren(readChildren(findTag(fields, TAGS.extensions))[0]).map(
-    readChildren,
-  )
+  const [extensionList] = readChildren(findTag(fields, TAGS.extensions))
+  const extensions = readChildren(extensionList).map(readChildren)
 
   const readExtension = (oid: string) => {
     const extension = extensions.find(([id]) => toHex(id) === oid)
-    return extension && readChildren(readChildren(extension.at(-1))[0])
+    if (!extension) return undefined
+    const [valueList] = readChildren(extension.at(-1))
+    return readChildren(valueList)
   }
   const names = readExtension(OIDS.alternativeNames)
   const constraints = readExtension(OIDS.nameConstraints)
