@@ -11,6 +11,9 @@ type Pooled = {
   events: ConnectionEvents
 }
 
+/** Undefined if the connection cannot be opened. Only the caller of `connect` gets that error. */
+const ifOpened = ({connection}: Pooled) => connection.catch(() => undefined)
+
 /** Keeps connections open between the commands of a shell. */
 export class ConnectionPool {
   private readonly pooled = new Map<string, Pooled>()
@@ -58,7 +61,7 @@ export class ConnectionPool {
    */
   async release(connection: NatsConnection, isReusable: boolean): Promise<void> {
     for (const [key, pooled] of this.pooled) {
-      if ((await pooled.connection) !== connection) continue
+      if ((await ifOpened(pooled)) !== connection) continue
       pooled.events = this.idle
       removeSubscriptions(connection)
       if (isReusable && isConnected(connection)) return
@@ -69,14 +72,15 @@ export class ConnectionPool {
 
   /** The sockets of all connections. */
   async sockets(): Promise<unknown[]> {
-    const connections = await Promise.all(
-      [...this.pooled.values()].map(({connection}) => connection),
-    )
-    return connections.flatMap(listSockets)
+    const connections = await Promise.all([...this.pooled.values()].map(ifOpened))
+    return connections.flatMap((connection) => (connection ? listSockets(connection) : []))
   }
 
   async close(): Promise<void> {
-    for (const {connection} of this.pooled.values()) await closeConnection(await connection)
+    for (const pooled of this.pooled.values()) {
+      const connection = await ifOpened(pooled)
+      if (connection) await closeConnection(connection)
+    }
     this.pooled.clear()
   }
 }
