@@ -73,6 +73,14 @@ test('hides passwords, tokens, seeds and JWTs', async () => {
   expect(trace[1]).toBe('>>> nobody\n***, ***, *** and *** for app')
 })
 
+test('hides a password that was given by its location', async () => {
+  const server = await startServer({config: passwordAuth([{user: 'app', password: 'p4ssw0rd'}])})
+  const password = `data:;base64,${btoa('p4ssw0rd')}`
+  const {connection, trace} = await traced(server, {user: 'app', password})
+  await connection.request('nobody', 'it is p4ssw0rd').catch(() => {})
+  expect(trace[1]).toBe('>>> nobody\nit is ***')
+})
+
 test('hides values of keys, also in direct responses', async () => {
   const server = await startServer({jetstream: true})
   const {connection, trace} = await traced(server)

@@ -24,6 +24,7 @@ import {
   rejectsCredentialsOrAccount,
 } from './errors.ts'
 import type {FailedAttempt} from './failure.ts'
+import {openTextSecrets} from './login/secrets.ts'
 import type {Prepared} from './prepare.ts'
 
 export type ConnectionEvents = {
@@ -109,7 +110,9 @@ export class Session implements Dialer, Watcher {
     if (events.trace) {
       const {traceTraffic} = await import('./trace.ts')
       events.trace(`>>> Connected to ${this.url}`)
-      client.handler.traffic = traceTraffic(prepared.settings, events.trace)
+      // The trace masks the secrets themselves, and not references such as env://NAME.
+      const readSettings = await openTextSecrets(prepared.settings, {prefersLastLogin: true})
+      client.handler.traffic = traceTraffic(readSettings(), events.trace)
     }
     return connection
   }
