@@ -167,6 +167,7 @@ describe('the login of advice', async () => {
 test.each([
   [{token: 'secret'}, '--token ***'],
   [{user: 'secret'}, '--user ***'],
+  [{tlsfirst: false}, '--no-tlsfirst'],
   [{jwt: 'user.jwt', seed: 'secret'}, '--jwt user.jwt --seed ***'],
   [{'socks-proxy': 'socks5://u:secret@proxy:1080'}, '--socks-proxy socks5://u:***@proxy:1080'],
 ])('%j is repeated as %s', (flags, shown) => {

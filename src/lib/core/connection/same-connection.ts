@@ -36,6 +36,7 @@ export function sameConnection(flags: Given): string[] {
   return CONNECTION_FLAGS.flatMap((name) => {
     const value = given[name]
     if (value === true) return [`--${name}`]
+    if (value === false && name === 'tlsfirst') return ['--no-tlsfirst']
     if (typeof value !== 'string') return []
     return [`--${name}`, maskValue(name, value, given)]
   })
