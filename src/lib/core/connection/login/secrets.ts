@@ -37,12 +37,12 @@ const passwordManagerOutputs = new WeakMap<Setting, Promise<string>>()
 export async function openSecret(setting: Setting, name: SettingName): Promise<() => string> {
   const {value} = setting
   const where = describeSource(setting, name)
-  const [, scheme] = value.match(/^(data|env|op|nsc):/) ?? []
+  const [, scheme] = value.match(/^(data|env(?=:\/\/)|op|nsc):/) ?? []
 
   // The setting `nsc` always names a user of nsc, even without the scheme.
   switch (name === 'nsc' ? name : scheme) {
     case 'data':
-      return () => decodeDataUrl(value)
+      return () => decodeDataUrl(value, where)
     case 'env': {
       const variable = value.slice('env://'.length)
       const text = process.env[variable]
@@ -143,11 +143,14 @@ export function isPipe(location?: string): boolean {
 }
 
 /** The content of a data: URL, which is how contexts embed files. */
-function decodeDataUrl(url: string): string {
+function decodeDataUrl(url: string, where: string): string {
   const [, head = '', body = ''] = url.match(/^data:([^,]*),(.*)$/s) ?? []
-  return decodeSecret(
-    head.endsWith(';base64') ? Buffer.from(body, 'base64') : Buffer.from(decodeURIComponent(body)),
-  )
+  if (head.endsWith(';base64')) return decodeSecret(Buffer.from(body, 'base64'))
+  try {
+    return decodeSecret(Buffer.from(decodeURIComponent(body)))
+  } catch {
+    throw new UsageError(`${where}: the data: URL has an invalid %`, 'write % as %25')
+  }
 }
 
 /**
