@@ -1,3 +1,8 @@
+// Types cannot show every mistake in an expression, because headers and JSON bodies can have any
+// field. So the type check notes what the expression assumes. An `Observer` then sees each message,
+// stream or other item, and drops the assumptions that the item confirms. Those that are left at
+// the end become doubts, which are reported together with the caveats.
+
 import {isEqual} from './compare.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'
 import {isNumeric} from './numbers.ts'
@@ -10,21 +15,27 @@ import {findNumber, isNil, listEntries, listKeys, readField, toText, unwrap} fro
  * the data can confirm. If no message confirms it, it is probably a typing error.
  */
 export type Assumption = {
-  /** The value; undefined for the scope itself. */
+  /** Computes the value that the claim is about. Undefined if the claim is about the scope. */
   tree: Tree | undefined
   /** The lists whose entries `#` stands for, from the outermost. */
   lists: Tree[]
-  /** The field that it is about, as it is written. */
+  /** The field as the user would write it, for warnings. */
   path: string
+  /** The position in the text of the expression. */
   at: number
 } & Claim
 
 export type Claim =
-  /**
-   * The value has this field. `isKey`: of a map, whose keys are data. `mayBeItem`: any list will do
-   * instead, as for `list[3]` and `"a" in list`.
-   */
-  | {kind: 'field'; name: string; known: string[]; isKey: boolean; mayBeItem: boolean}
+  /** The value has the field `name`. `known` has the fields of its type, for suggestions. */
+  | {
+      kind: 'field'
+      name: string
+      known: string[]
+      /** Whether the value is a map, such as the headers, whose keys are chosen by users. */
+      isKey: boolean
+      /** Whether any list also confirms the claim, as for `list[3]` and `"a" in list`. */
+      mayBeItem: boolean
+    }
   /** The value is this name or number of an enum, or a list with it. */
   | {kind: 'enum'; value: unknown; known: string[]}
   /** The value is of a type that can be equal to one of these. */
@@ -34,7 +45,10 @@ export type Claim =
 export type Caveat = {
   text: string
   at: number
-  /** It applies only if this field has one of the values that stand for something else. */
+  /**
+   * If set, the caveat applies only once the field `tree` has had a special value, such as -1 for
+   * "no limit".
+   */
   special?: {tree: Tree; isSpecial(value: unknown): boolean}
 }
 
@@ -43,14 +57,11 @@ export type Doubt = {
   text: string
   hint?: string
   at: number
-  /** For the key of a map: whether the data has a similar one. */
-  key?: {hasSimilar: boolean}
+  /** Set if the missing field is a key of a map. `hasSimilar`: the data has a similar key. */
+  mapKey?: {hasSimilar: boolean}
 }
 
-/**
- * Maximum number of names that are collected for a suggestion, and of the values that they are
- * from.
- */
+/** Suggestions come from about this many names, taken from at most `MAX_SAMPLES` values. */
 const MAX_NAMES = 200
 const MAX_SAMPLES = 100
 
@@ -58,26 +69,28 @@ const MAX_SAMPLES = 100
  * Looks for a value that confirms an assumption, even in parts of the expression that did not
  * decide the result.
  */
-class Observation {
+class UnconfirmedAssumption {
   readonly assumption: Assumption
+  /** Whether the assumption reads `decoded`, which is the decoded body of a message. */
   readonly needsBody: boolean
-  private readonly value: Evaluate
-  private readonly lists: Evaluate[]
+  private readonly evaluateValue: Evaluate
+  private readonly evaluateLists: Evaluate[]
   /** The fields, names or types that the data has instead. */
-  private readonly seen = new Set<string>()
-  private samples = 0
-  private hasLooked = false
+  private readonly seenInstead = new Set<string>()
+  private sampleCount = 0
+  private hasObserved = false
 
   constructor(assumption: Assumption) {
     const {tree, lists} = assumption
     this.assumption = assumption
     this.needsBody = [...lists, tree].some((part) => part && usesName(part, 'decoded'))
-    this.value = tree ? compileTree(tree) : (scope) => scope
-    this.lists = lists.map(compileTree)
+    this.evaluateValue = tree ? compileTree(tree) : (scope) => scope
+    this.evaluateLists = lists.map(compileTree)
   }
 
-  isConfirmedBy(scope: Scope): boolean {
-    this.hasLooked = true
+  /** Returns whether the scope confirms the assumption. If not, notes what it has instead. */
+  tryToConfirm(scope: Scope): boolean {
+    this.hasObserved = true
     try {
       return this.search(scope, undefined, 0)
     } catch {
@@ -86,31 +99,34 @@ class Observation {
     }
   }
 
+  /** Tries each entry of the enclosing lists as `#`. `depth` counts the lists that are entered. */
   private search(scope: Scope, entry: unknown, depth: number): boolean {
-    const list = this.lists[depth]
+    const list = this.evaluateLists[depth]
     if (list) {
       return listEntries(list(scope, entry)).some((inner) => this.search(scope, inner, depth + 1))
     }
 
-    const value = this.value(scope, entry)
+    const value = this.evaluateValue(scope, entry)
     if (isNil(value)) return false
     if (confirms(value, this.assumption)) return true
-    if (this.samples++ < MAX_SAMPLES && this.seen.size < MAX_NAMES) {
-      for (const name of listNames(value, this.assumption).slice(0, MAX_NAMES)) this.seen.add(name)
+    if (this.sampleCount++ < MAX_SAMPLES && this.seenInstead.size < MAX_NAMES) {
+      for (const name of listAlternatives(value, this.assumption).slice(0, MAX_NAMES)) {
+        this.seenInstead.add(name)
+      }
     }
     return false
   }
 
-  /** Undefined if there was no data to judge by. */
-  describe(noun: string, needsData: boolean): Doubt | undefined {
+  /** Undefined if there was no data to judge by. The parameters are those of `listDoubts`. */
+  toDoubt(noun: string, onlyIfObserved: boolean): Doubt | undefined {
     const {assumption} = this
     const {path, at} = assumption
-    const seen = [...this.seen]
-    if (needsData && !this.hasLooked) return undefined
+    const seen = [...this.seenInstead]
+    if (onlyIfObserved && !this.hasObserved) return undefined
 
     if (assumption.kind === 'comparable') {
       if (seen.length === 0) return undefined
-      const type = describeValue(assumption.values[0])
+      const type = describeTypeOf(assumption.values[0])
       return {
         text: `${path} is compared with ${type}, but it is ${seen.join(' or ')} in every ${noun}`,
         at,
@@ -131,8 +147,8 @@ class Observation {
     // The name is right, but these messages never have a value for it.
     if (known.includes(name)) return {text: `no ${noun} has the field ${path}`, at}
 
-    const key = isKey ? {hasSimilar: findSimilar(name, known) !== undefined} : undefined
-    return {text: `no ${noun} has the field ${path}`, hint: suggestSimilar(name, known), at, key}
+    const mapKey = isKey ? {hasSimilar: findSimilar(name, known) !== undefined} : undefined
+    return {text: `no ${noun} has the field ${path}`, hint: suggestSimilar(name, known), at, mapKey}
   }
 }
 
@@ -151,16 +167,17 @@ function confirms(value: unknown, assumption: Assumption): boolean {
 
 function isComparable(value: unknown, other: unknown): boolean {
   if (findNumber(value) !== undefined && findNumber(other) !== undefined) return true
-  return describeValue(value) === describeValue(other)
+  return describeTypeOf(value) === describeTypeOf(other)
 }
 
-function listNames(value: unknown, {kind}: Assumption): string[] {
-  if (kind === 'comparable') return [describeValue(value)]
+/** What a value has in place of the assumed one: its type, its enum name, or its fields. */
+function listAlternatives(value: unknown, {kind}: Assumption): string[] {
+  if (kind === 'comparable') return [describeTypeOf(value)]
   if (kind === 'enum') return typeof value === 'string' ? [value] : []
   return Array.isArray(unwrap(value)) ? [] : listKeys(value)
 }
 
-function describeValue(value: unknown): string {
+function describeTypeOf(value: unknown): string {
   if (isNumeric(value)) return 'a number'
   if (typeof value === 'string') return 'a string'
   if (typeof value === 'boolean') return 'true or false'
@@ -171,54 +188,65 @@ function describeValue(value: unknown): string {
 export class Observer {
   /** The caveats that apply to the data so far. */
   readonly caveats: Caveat[]
-  private open: Observation[]
-  private possible: {caveat: Caveat; value: Evaluate}[]
+  private unconfirmed: UnconfirmedAssumption[]
+  /** The caveats whose special value has not occurred yet. */
+  private conditionalCaveats: {caveat: Caveat; value: Evaluate}[]
 
   constructor(assumptions: Assumption[], caveats: Caveat[]) {
     this.caveats = caveats.filter(({special}) => !special)
-    this.possible = caveats.flatMap((caveat) =>
+    this.conditionalCaveats = caveats.flatMap((caveat) =>
       caveat.special ? [{caveat, value: compileTree(caveat.special.tree)}] : [],
     )
-    this.open = assumptions.map((assumption) => new Observation(assumption))
+    this.unconfirmed = assumptions.map((assumption) => new UnconfirmedAssumption(assumption))
   }
 
-  /** Whether an assumption about `decoded` is not confirmed yet. */
+  /** Whether an assumption about the decoded body of a message is not confirmed yet. */
   get needsBody(): boolean {
-    return this.open.some(({needsBody}) => needsBody)
-  }
-
-  /** @param hasBody false if `decoded` must not be read */
-  observe(scope: Scope, hasBody = true): void {
-    if (hasBody && this.possible.length > 0) this.findCaveats(scope)
-    if (this.open.length === 0) return
-    this.open = this.open.filter((one) => (one.needsBody && !hasBody) || !one.isConfirmedBy(scope))
-  }
-
-  private findCaveats(scope: Scope): void {
-    const found = this.possible.filter(({caveat, value}) => caveat.special?.isSpecial(value(scope)))
-    this.caveats.push(...found.map(({caveat}) => caveat))
-    this.possible = this.possible.filter((one) => !found.includes(one))
+    return this.unconfirmed.some(({needsBody}) => needsBody)
   }
 
   /**
-   * @param noun what was observed: `stream`
-   * @param needsData whether there are no doubts without any data
+   * Drops the assumptions that one message or other item confirms.
+   *
+   * @param hasBody false if the body was not decoded. Decoding only for this check is too slow.
    */
-  listDoubts(noun: string, needsData: boolean): Doubt[] {
+  observe(scope: Scope, hasBody = true): void {
+    if (hasBody && this.conditionalCaveats.length > 0) this.activateCaveats(scope)
+    if (this.unconfirmed.length === 0) return
+    this.unconfirmed = this.unconfirmed.filter(
+      (one) => (one.needsBody && !hasBody) || !one.tryToConfirm(scope),
+    )
+  }
+
+  private activateCaveats(scope: Scope): void {
+    const found = this.conditionalCaveats.filter(({caveat, value}) =>
+      caveat.special?.isSpecial(value(scope)),
+    )
+    this.caveats.push(...found.map(({caveat}) => caveat))
+    this.conditionalCaveats = this.conditionalCaveats.filter((one) => !found.includes(one))
+  }
+
+  /**
+   * Describes the assumptions that are still unconfirmed.
+   *
+   * @param noun what was observed: `stream`
+   * @param onlyIfObserved leaves out the assumptions that were never tried on any data
+   */
+  listDoubts(noun: string, onlyIfObserved: boolean): Doubt[] {
     const doubts: Doubt[] = []
-    const paths: string[] = []
-    for (const observation of this.open) {
+    const reportedPaths: string[] = []
+    for (const observation of this.unconfirmed) {
       const {path} = observation.assumption
-      const doubt = observation.describe(noun, needsData)
+      const doubt = observation.toDoubt(noun, onlyIfObserved)
 
       // Everything below a missing field is missing, too.
-      const isReported = paths.some(
+      const isReported = reportedPaths.some(
         (other) => path.startsWith(other) && /^($|[.[])/.test(path.slice(other.length)),
       )
       if (!doubt || isReported) continue
 
       doubts.push(doubt)
-      paths.push(path)
+      reportedPaths.push(path)
     }
 
     return doubts

@@ -17,19 +17,22 @@ export function noteBareNumber(context: CheckContext, operand: Checked, duration
   context.caveats.push({text, at: operand.tree.at})
 }
 
-/** Notes a field of `<` or `>` that can stand for "no limit" or "never". */
+/** Notes an operand of `<` or `>` that can have a special value for "no limit" or "never". */
 export function noteSpecialValue(context: CheckContext, field: Checked, other: Checked): void {
   const {tree, type} = field
   const path = formatTree(tree)
-  const isZero = isNumeric(readConstant(other)) && Number(readConstant(other)) <= 0
-  if (tree.type !== 'member' || context.lists.length > 0 || isZero) return
+  // A comparison with 0 or -1 is about the special value itself.
+  const comparesWithSpecial = isNumeric(readConstant(other)) && Number(readConstant(other)) <= 0
+  // Caveats are tested on the scope alone, where the `#` of a list function has no value.
+  if (tree.type !== 'member' || context.lists.length > 0 || comparesWithSpecial) return
 
   const note = (text: string, isSpecial: (value: unknown) => boolean) => {
-    // The author knows, if the expression also tests for that value.
+    // If the text has the path a second time, it probably tests for the special value there.
     if (context.source.split(path).length > 2) return
     context.caveats.push({text, at: tree.at, special: {tree, isSpecial}})
   }
 
+  // `decoded` is the body of a message, whose fields do not follow the conventions of servers.
   if (LIMIT.test(path) && !path.startsWith('decoded')) {
     const text = `${path} is 0 or -1 where there is no limit, which counts as the lowest value; test for that with ${path} <= 0`
     note(text, (value) => Number(value) <= 0)

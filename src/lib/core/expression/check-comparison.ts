@@ -1,14 +1,17 @@
+// A value can have one of several types. `hasKind` tests whether one of these has a kind, and
+// `isOnly` whether all have it. `mayBe` is like `hasKind`, but is also true if the type is unknown.
+
 import {parseNanoseconds} from '#core/base/units.ts'
 import {noteBareNumber, noteSpecialValue} from './caveats.ts'
 import {
-  assume,
+  addAssumption,
   type CheckContext,
   type Checked,
   describe,
   fault,
   formatPath,
-  needKind,
   readConstant,
+  requireKind,
 } from './check-context.ts'
 import {isNumeric, parseNumber} from './numbers.ts'
 import {formatTree} from './parse.ts'
@@ -46,7 +49,7 @@ export function checkEquality(context: CheckContext, left: Checked, right: Check
   const hint =
     list &&
     `to check whether the list contains an item, write: ${formatTree(other.tree)} in ${formatTree(list.tree)}`
-  throw incomparable(context, a, b, hint)
+  throw incomparableError(context, a, b, hint)
 }
 
 /**
@@ -64,7 +67,7 @@ export function checkOrder(
     if (readConstant(operand) === null) {
       throw fault(context, operand.tree, 'nil can only be compared with == or !=')
     }
-    needKind(context, operand, operator, ['number', 'text'])
+    requireKind(context, operand, operator, ['number', 'text'])
   }
   noteSpecialValue(context, left, right)
   noteSpecialValue(context, right, left)
@@ -72,8 +75,7 @@ export function checkOrder(
 }
 
 /**
- * Where the type of a field is not known, the data shows whether it can be equal to these
- * constants.
+ * For a field of unknown type, notes the assumption that its values can be equal to the constants.
  */
 export function assumeComparable(
   context: CheckContext,
@@ -83,24 +85,24 @@ export function assumeComparable(
   const values = constants.map(readConstant).filter((value) => !isNil(value))
   if (values.length === 0 || !hasKind(field.type, 'any')) return
 
-  // A field can be compared with several types, as in `paid == true or paid == "true"`. It is
-  // enough if the data has one of them.
+  // In `paid == true or paid == "true"`, the user allows for both types. So constants with the same
+  // text share an assumption, which either type confirms. Other constants each get their own.
   const path = formatPath(context, field.tree)
   const earlier = context.assumptions.find(
     (one) =>
       one.kind === 'comparable' && one.path === path && toText(one.values) === toText(values),
   )
   if (earlier?.kind === 'comparable') earlier.values = earlier.values.concat(values)
-  else assume(context, field.tree, {kind: 'comparable', values}, field.tree)
+  else addAssumption(context, field.tree, {kind: 'comparable', values}, field.tree)
 }
 
-const incomparable = (context: CheckContext, a: Checked, b: Checked, hint?: string) =>
+const incomparableError = (context: CheckContext, a: Checked, b: Checked, hint?: string) =>
   fault(context, b.tree, `${describe(a)} and ${describe(b)}, so they cannot be compared`, hint)
 
 function convertPair(context: CheckContext, left: Checked, right: Checked): Pair {
   // Times and durations in text are compared with "" to see whether they are set.
   if (readConstant(right) === '' && mayBe(left.type, 'text')) return [left, right]
-  return [convert(context, left, right), convert(context, right, left)]
+  return [convertOperand(context, left, right), convertOperand(context, right, left)]
 }
 
 /**
@@ -108,29 +110,34 @@ function convertPair(context: CheckContext, left: Checked, right: Checked): Pair
  *
  * @throws UsageError for a constant that does not fit
  */
-function convert(context: CheckContext, operand: Checked, other: Checked): Checked {
+function convertOperand(context: CheckContext, operand: Checked, other: Checked): Checked {
   const constant = readConstant(operand)
   if (hasFormat(other.type, 'time')) {
+    // Times stay text, and are parsed when they are compared.
     checkTime(context, operand, other)
     return operand
   }
 
+  // `uptime > 60` is refused, because the field is a text such as "1m30s".
   const lacksUnit = isNumeric(constant) && constant !== 0 && !hasFormat(operand.type, 'duration')
   if (lacksUnit && hasFormat(other.type, 'duration') && isOnly(other.type, 'text')) {
-    throw incomparable(context, other, operand, `write a unit, such as "${constant}s"`)
+    throw incomparableError(context, other, operand, `write a unit, such as "${constant}s"`)
   }
   noteBareNumber(context, operand, other)
 
+  // In `state.messages > "5"`, the text becomes a number.
   const number = typeof constant === 'string' ? parseNumber(constant) : undefined
   if (number !== undefined && isNumberType(other.type)) {
     return {tree: {type: 'value', value: number, at: operand.tree.at}, type: NUMBER}
   }
 
+  // In `config.max_age > "1h"`, both sides become nanoseconds.
   if (hasFormat(operand.type, 'duration') || hasFormat(other.type, 'duration')) {
     return toDuration(context, operand)
   }
+  // `state.messages > "many"` is refused.
   if (typeof constant === 'string' && isNumberType(other.type)) {
-    throw incomparable(context, other, operand)
+    throw incomparableError(context, other, operand)
   }
   return operand
 }
@@ -141,7 +148,7 @@ function checkTime(context: CheckContext, operand: Checked, time: Checked): void
     typeof constant !== 'string' || isPartOfTime(constant) || parseInstant(constant) !== undefined
   if (isTime && mayBe(operand.type, 'text')) return
 
-  throw incomparable(
+  throw incomparableError(
     context,
     time,
     operand,
@@ -183,12 +190,16 @@ function checkConstant(context: CheckContext, field: Checked, constant: Checked)
     throw fault(context, constant.tree, `${describe(field)}, but ${written} is incomplete`, hint)
   }
 
-  const kind = isNumeric(value) ? 'number' : 'boolean'
-  if (typeof value !== 'string' && hasKind(field.type, 'text') && !mayBe(field.type, kind)) {
-    throw incomparable(context, field, constant, `write "${written}" in quotes`)
+  const nonTextKind = isNumeric(value) ? 'number' : 'boolean'
+  if (typeof value !== 'string' && hasKind(field.type, 'text') && !mayBe(field.type, nonTextKind)) {
+    throw incomparableError(context, field, constant, `write "${written}" in quotes`)
   }
 }
 
+/**
+ * Checks a name or number that is compared with an enum. If the type does not list it, but the data
+ * may still have it, that becomes an assumption.
+ */
 function checkEnumValue(context: CheckContext, field: Checked, constant: Checked): void {
   const {type, tree} = field
   const value = readConstant(constant)
@@ -202,7 +213,7 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
   // Enums usually count from 0, so only a higher number can be one without a name.
   const mayBeUnnamed = !isName && Number(value) >= known.length
   if (mayBeUnnamed || isOpen(type) || hasKind(type, 'any')) {
-    assume(context, tree, {kind: 'enum', value, known}, tree)
+    addAssumption(context, tree, {kind: 'enum', value, known}, tree)
     return
   }
   const message = `${formatTree(tree)} has no value ${formatTree(constant.tree)}`

@@ -1,3 +1,10 @@
+// The type check walks the tree of an expression, and returns a rewritten tree with the type of
+// each part. This file has what all of its steps share.
+//
+// Servers and Protobuf omit fields that have their default value. An expression normally reads such
+// a field as that value (the `fallback` in its tree), so `config.no_ack == false` holds. Where the
+// user means what is printed, `nilIfOmitted` and `asPrinted` turn the default values off.
+
 import type {UsageError} from '#core/base/errors.ts'
 import type {Assumption, Caveat, Claim, Doubt} from './assumptions.ts'
 import {faultAt, formatTree, type Tree} from './parse.ts'
@@ -18,10 +25,11 @@ export type CheckContext = {
   /** Collects what only the data can show. */
   assumptions: Assumption[]
   caveats: Caveat[]
-  /** Called while the expression is evaluated. */
+  /** Called later, during evaluation, if a text search in a list gives a misleading result. */
   noteListSearch(doubt: Doubt): void
 }
 
+/** Creates a usage error that marks the position of a part of the expression. */
 export const fault = (
   {source}: CheckContext,
   {at}: Tree,
@@ -39,19 +47,25 @@ export const formatPath = ({lists}: CheckContext, tree: Tree): string =>
     formatTree(tree),
   )
 
-/** @param about the part that messages name */
-export function assume(
+/**
+ * Notes a claim that only the data can confirm.
+ *
+ * @param valueTree the value that the claim is about; undefined for the scope. For the claim that
+ *   `a.b` exists, this is `a`.
+ * @param field the part that a warning names and marks: `a.b`
+ */
+export function addAssumption(
   context: CheckContext,
-  tree: Tree | undefined,
+  valueTree: Tree | undefined,
   claim: Claim,
-  about: Tree,
+  field: Tree,
 ): void {
   const lists = context.lists.map((list) => list.tree)
-  const {at} = about.type === 'member' ? about.key : about
-  context.assumptions.push({...claim, tree, lists, path: formatPath(context, about), at})
+  const {at} = field.type === 'member' ? field.key : field
+  context.assumptions.push({...claim, tree: valueTree, lists, path: formatPath(context, field), at})
 }
 
-/** An operation with its checked operands. */
+/** A binary operation with its checked operands, and the type of its result. */
 export const combine = (
   tree: Binary,
   [left, right]: [Checked, Checked],
@@ -69,23 +83,27 @@ export const readConstant = ({tree}: Checked): unknown =>
 export const describe = ({tree, type}: Checked): string =>
   `${formatTree(tree)} is ${describeType(type)}`
 
-/** @throws UsageError if the value is never of one of these kinds */
-export function needKind(
+/**
+ * @param operation the operator or function that needs the value, for the error
+ * @throws UsageError if the value is never of one of these kinds
+ */
+export function requireKind(
   context: CheckContext,
   value: Checked,
-  user: string,
+  operation: string,
   kinds: ValueType['kind'][],
 ): void {
   if (!mayBe(value.type, ...kinds)) {
-    throw fault(context, value.tree, `${describe(value)}, which cannot be used with ${user}`)
+    throw fault(context, value.tree, `${describe(value)}, which cannot be used with ${operation}`)
   }
 }
 
 /** Makes a field nil if it is not printed, for expressions that ask whether it is set. */
-export function withoutDefault({tree, type}: Checked): Checked {
+export function nilIfOmitted({tree, type}: Checked): Checked {
   if (tree.type === 'name') return {tree: {...tree, fallback: undefined}, type}
   if (tree.type === 'binary' && tree.operator === '??') {
-    return {tree: {...tree, right: withoutDefault({tree: tree.right, type}).tree}, type}
+    // The left side of `??` was converted when the operator was checked.
+    return {tree: {...tree, right: nilIfOmitted({tree: tree.right, type}).tree}, type}
   }
   if (tree.type !== 'member') return {tree, type}
   return {tree: {...tree, fallback: undefined, presence: {isEnum: hasKind(type, 'enum')}}, type}

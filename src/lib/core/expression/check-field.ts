@@ -1,11 +1,11 @@
 import {
-  assume,
+  addAssumption,
   type CheckContext,
   type Checked,
   describe,
   fault,
-  needKind,
   readConstant,
+  requireKind,
 } from './check-context.ts'
 import type {Tree} from './parse.ts'
 import {suggestSimilar} from './suggest.ts'
@@ -21,7 +21,12 @@ import {
 } from './types.ts'
 import {isNil} from './values.ts'
 
-/** @throws UsageError for a name that does not exist */
+/**
+ * Checks a name without a parent, such as `subject` or `#`. Its tree gets the `fallback` of its
+ * type, which is the value to use if the data omits the field.
+ *
+ * @throws UsageError for a name that does not exist
+ */
 export function checkFieldName(context: CheckContext, tree: Tree & {type: 'name'}): Checked {
   const {root, lists} = context
   const {name} = tree
@@ -46,6 +51,8 @@ export function checkFieldName(context: CheckContext, tree: Tree & {type: 'name'
     )
   }
 
+  // A field of the kind `nil` never has a value, like `sequence` outside a stream. The assumption
+  // then leads to a warning. It is about the scope, whatever list function the name is in.
   if (!type || type.kind === 'nil') {
     const claim = {
       kind: 'field',
@@ -54,24 +61,25 @@ export function checkFieldName(context: CheckContext, tree: Tree & {type: 'name'
       isKey: false,
       mayBeItem: false,
     } as const
-    assume({...context, lists: []}, undefined, claim, tree)
+    addAssumption({...context, lists: []}, undefined, claim, tree)
   }
 
   return {tree: {...tree, fallback: type?.fallback}, type: type ?? ANY}
 }
 
-/** `.status`, as in jq. */
+/** For `.status` outside a list function, as in jq, suggests the path that was probably meant. */
 function suggestParent(context: CheckContext, {at}: Tree): string | undefined {
   const [, name] = /^\.(\w+)/.exec(context.source.slice(at)) ?? []
   if (!name) return undefined
 
   const fields = listFields(context.root)
   if (fields.includes(name)) return `did you mean ${name}?`
+  // Messages have the field `data`. For them, an unknown name is probably a field of the body.
   const parent = findParent(context.root, name) ?? (fields.includes('data') ? 'decoded' : undefined)
   return parent && `did you mean ${parent}.${name}?`
 }
 
-/** In `headers.Nats-Msg-Id`, the hyphens are subtractions. */
+/** Suggests brackets for `headers.Nats-Msg-Id`, whose hyphens were read as subtractions. */
 function suggestBrackets({source}: CheckContext, {at}: Tree): string | undefined {
   for (const {index, 0: whole, 1: object, 2: key} of source.matchAll(/(\w+)\.(\w+(?:-\w+)+)/g)) {
     if (index < at && at < index + whole.length) return `write ${object}["${key}"]`
@@ -109,7 +117,8 @@ export function checkMember(
   const tree: Tree = {type: 'member', object: object.tree, key: key.tree, at: object.tree.at}
   const constant = readConstant(key)
   if (isNil(constant)) {
-    needKind(context, object, '[…]', ['list', 'map', 'object'])
+    // The key is computed, or is nil, so there is no name to check.
+    requireKind(context, object, '[…]', ['list', 'map', 'object'])
     return {tree, type: findEntryType(object.type)}
   }
 
@@ -123,7 +132,7 @@ export function checkMember(
   const known = listFields(object.type)
   if (!known.includes(name)) {
     const isKey = hasKind(object.type, 'map')
-    assume(
+    addAssumption(
       context,
       object.tree,
       {kind: 'field', name, known, isKey, mayBeItem: mayBeItem || isIndex},

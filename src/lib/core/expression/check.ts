@@ -1,5 +1,9 @@
+// `check` returns each part of an expression with its type, and rewrites its tree for evaluation.
+// A field that the data omits normally has its default value, such as 0 or []. `nilIfOmitted` and
+// `asPrinted` turn that off where the expression asks about what the user sees in the output.
+
 import type {Assumption, Caveat} from './assumptions.ts'
-import {checkArithmetic, checkNumber} from './check-arithmetic.ts'
+import {checkArithmetic, checkNumericOperand} from './check-arithmetic.ts'
 import {assumeComparable, checkEquality, checkOrder} from './check-comparison.ts'
 import {
   asPrinted,
@@ -9,9 +13,9 @@ import {
   combine,
   describe,
   fault,
-  needKind,
+  nilIfOmitted,
   readConstant,
-  withoutDefault,
+  requireKind,
 } from './check-context.ts'
 import {checkFieldName, checkMember} from './check-field.ts'
 import {refuseWildcards} from './check-wildcards.ts'
@@ -114,9 +118,9 @@ function checkCondition(context: CheckContext, tree: Tree): Tree {
     throw fault(context, tree, message, 'to compare with several values, write FIELD in ["a", "b"]')
   }
 
-  // The other default values are false anyway.
+  // An omitted field must count as false. The defaults 0 and "" do, but [] and enum names do not.
   return hasKind(condition.type, 'list', 'map', 'enum')
-    ? withoutDefault(condition).tree
+    ? nilIfOmitted(condition).tree
     : condition.tree
 }
 
@@ -126,7 +130,7 @@ function checkUnary(context: CheckContext, tree: Tree & {type: 'unary'}): Checke
     return {tree: {...tree, operand: checkCondition(context, tree.operand)}, type: BOOLEAN}
   }
 
-  const operand = checkNumber(context, operator, check(context, tree.operand))
+  const operand = checkNumericOperand(context, operator, check(context, tree.operand))
   const value = readConstant(operand)
   const type = hasFormat(operand.type, 'duration') ? DURATION : NUMBER
   if (operator === '-' && isNumeric(value)) {
@@ -164,7 +168,11 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
       assumeComparable(context, right, [left])
       return combine(
         tree,
-        checkEquality(context, prepareForNil(left, [right]), prepareForNil(right, [left])),
+        checkEquality(
+          context,
+          nilIfComparedWithNil(left, [right]),
+          nilIfComparedWithNil(right, [left]),
+        ),
         BOOLEAN,
       )
     case '<':
@@ -175,7 +183,7 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
     case 'in':
       return checkIn(context, tree, left, right)
     case '??':
-      return combine(tree, [withoutDefault(left), right], union(left.type, right.type))
+      return combine(tree, [nilIfOmitted(left), right], union(left.type, right.type))
     case 'contains':
     case 'startsWith':
     case 'endsWith':
@@ -188,8 +196,8 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
 }
 
 /** A comparison with nil asks whether a field is set. */
-function prepareForNil(operand: Checked, others: Checked[]): Checked {
-  return others.some((other) => readConstant(other) === null) ? withoutDefault(operand) : operand
+function nilIfComparedWithNil(operand: Checked, others: Checked[]): Checked {
+  return others.some((other) => readConstant(other) === null) ? nilIfOmitted(operand) : operand
 }
 
 /** Checks `value in [a, b]` like a comparison with each item. */
@@ -198,8 +206,9 @@ function checkInList(context: CheckContext, tree: Binary, value: Checked, trees:
   for (const item of items) refuseWildcards(context, 'in', value, item)
   assumeComparable(context, value, items)
 
-  const left = prepareForNil(value, items)
+  const left = nilIfComparedWithNil(value, items)
   const pairs = items.map((item) => checkEquality(context, left, item))
+  // An item can make the value need a conversion, such as to nanoseconds. The first one is used.
   const converted = pairs.find(([one]) => one !== left)?.[0] ?? left
   const list = toList(
     tree.right,
@@ -221,11 +230,12 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
   }
 
   if (container.tree.type === 'binary' && container.tree.operator === '..') {
-    needKind(context, item, 'a range', ['number', 'text'])
+    requireKind(context, item, 'a range', ['number', 'text'])
     return combine(tree, [item, container], BOOLEAN)
   }
 
   if (hasKind(type, 'list')) {
+    // The item is checked like a comparison with an entry of the list. The list is not converted.
     const [, converted] = checkEquality(
       context,
       {tree: container.tree, type: findEntryType(type)},
@@ -234,12 +244,14 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
     return combine(tree, [converted, container], BOOLEAN)
   }
 
+  // For a map or an object, the item is the name of a field. This also checks that name.
   const field = checkMember(context, container, item, true)
   if (!isOnly(type, 'object')) return combine(tree, [item, container], BOOLEAN)
 
+  // A typed object can have fields with default values, so `"a" in b` becomes `b.a != nil`.
   const nil: Tree = {type: 'value', value: null, at: tree.at}
   return {
-    tree: {...tree, operator: '!=', left: withoutDefault(field).tree, right: nil},
+    tree: {...tree, operator: '!=', left: nilIfOmitted(field).tree, right: nil},
     type: BOOLEAN,
   }
 }
@@ -272,7 +284,7 @@ function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked 
     .slice(0, isPlain ? undefined : 1)
     .map((arg) => asPrinted(check(context, arg)))
   const [first] = args
-  if (first && called.takes) needKind(context, first, name, called.takes)
+  if (first && called.takes) requireKind(context, first, name, called.takes)
 
   if (isPlain) called.checkConstants?.(...args.map(readConstant))
   if (first && !isPlain) {

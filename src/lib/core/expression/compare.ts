@@ -21,6 +21,7 @@ export function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a === 'string' && typeof b === 'string') return isEqualText(a, b)
   if (isNil(a) || isNil(b)) return isNil(a) && isNil(b)
+  // The values of a header count as a list here, so a header can be equal to a whole list.
   if (isContainer(a) && isContainer(b)) {
     return hasEqualEntries(unwrap(a) as ObjectFields, unwrap(b) as ObjectFields)
   }
@@ -30,7 +31,10 @@ export function isEqual(a: unknown, b: unknown): boolean {
   const left = findNumber(a)
   const right = findNumber(b)
   if (left === undefined || right === undefined) return false
-  return Object.is(left, right) || compareNumbers(round(left, a, b), round(right, b, a)) === 0
+  return (
+    Object.is(left, right) ||
+    compareNumbers(matchPrecision(left, a, b), matchPrecision(right, b, a)) === 0
+  )
 }
 
 /**
@@ -51,10 +55,16 @@ function hasEqualEntries(a: ObjectFields, b: ObjectFields): boolean {
   return keys.every((key) => Object.hasOwn(b, key) && isEqual(a[key], b[key]))
 }
 
-/** A constant with many digits is rounded for a double, whose digits were rounded, too. */
-function round(number: Numeric, value: unknown, other: unknown): Numeric {
-  return value instanceof ExactNumber && typeof other === 'number' && !Number.isInteger(other)
-    ? Number(value)
+/**
+ * Returns `number`, the numeric value of `operand`, for a comparison. If the operand has more
+ * digits than a double, and the other one is a double with a fraction, it is rounded to a double
+ * too.
+ */
+function matchPrecision(number: Numeric, operand: unknown, otherOperand: unknown): Numeric {
+  return operand instanceof ExactNumber &&
+    typeof otherOperand === 'number' &&
+    !Number.isInteger(otherOperand)
+    ? Number(operand)
     : number
 }
 
@@ -66,9 +76,10 @@ function round(number: Numeric, value: unknown, other: unknown): Numeric {
 export function compare(a: unknown, b: unknown): number {
   if (isNil(a) || isNil(b)) return Number.NaN
   if (isNumeric(a) || isNumeric(b)) {
-    return compareNumbers(round(toNumber(a), a, b), round(toNumber(b), b, a))
+    return compareNumbers(matchPrecision(toNumber(a), a, b), matchPrecision(toNumber(b), b, a))
   }
 
+  // A list with one item, such as most headers, is compared as that item.
   const left = toSingle(a)
   const right = toSingle(b)
   if (typeof left === 'string' && typeof right === 'string') return compareTexts(left, right)
@@ -87,6 +98,7 @@ function compareTexts(a: string, b: string): number {
   if (isLeftTime || isRightTime) {
     const other = isLeftTime ? b : a
     if (other !== '' && !isPartOfTime(other)) throw wrongValue(other, 'a time')
+    // The beginning of a time, such as "2026-01", has the right order as plain text.
     return compareValues(a, b)
   }
 
@@ -98,6 +110,7 @@ function compareTexts(a: string, b: string): number {
 function compareDotted(a: string, b: string): number {
   const left = a.replace('v', '').split('.')
   const right = b.replace('v', '').split('.')
+  // Only the parts that both have are compared. If these are equal, the shorter text comes first.
   const differences = left.map((part, i) => Number(part) - Number(right[i] ?? part))
   return differences.find((difference) => difference !== 0) ?? left.length - right.length
 }

@@ -1,3 +1,7 @@
+// Mistakes that the types show are thrown by the constructor. Others appear only with the data: a
+// doubt is a field or value that no item has, and a caveat is a valid comparison that is often
+// misunderstood. Callers pass each item to `observer`, and report both after the last one.
+
 import {UsageError} from '#core/base/errors.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type Doubt, Observer} from './assumptions.ts'
@@ -8,23 +12,23 @@ import type {ValueType} from './types.ts'
 import {formatValue} from './values.ts'
 
 /**
- * A condition such as `state.messages > 5 and "orders.>" in config.subjects`. docs/reference/expressions.md
- * has the language.
+ * A condition such as `state.messages > 5 and "orders.>" in config.subjects`.
+ * docs/reference/expressions.md has the language.
  */
 export class Condition {
   /** Has to see the data, to find the mistakes that types cannot show. */
   readonly observer: Observer
-  /** The first search in a list whose result may not be what was meant. */
+  /** Set during `holds`, by the first text search in a list whose result may be misleading. */
   listSearch: Doubt | undefined
   private readonly source: string
   private readonly flag: string
   private readonly evaluate: Evaluate
 
   /**
-   * @param names an object whose fields are the names that the expression may use
+   * @param rootType an object whose fields are the names that the expression may use
    * @throws UsageError for an invalid expression
    */
-  constructor(source: string, names: ValueType, flag = '--expression') {
+  constructor(source: string, rootType: ValueType, flag = '--expression') {
     this.source = source
     this.flag = flag
     const note = (doubt: Doubt) => {
@@ -32,7 +36,12 @@ export class Condition {
     }
 
     try {
-      const {tree, assumptions, caveats} = checkFilter(source, parseExpression(source), names, note)
+      const {tree, assumptions, caveats} = checkFilter(
+        source,
+        parseExpression(source),
+        rootType,
+        note,
+      )
       this.evaluate = compileTree(tree)
       this.observer = new Observer(assumptions, caveats)
     } catch (error) {
@@ -63,17 +72,19 @@ export class Condition {
   }
 
   /**
-   * For streams, consumers and connections, whose fields are known: to be called after the observer
-   * has seen all of them, and before any is printed.
+   * Throws for a doubt that is probably a typing error, and prints the other doubts and the
+   * caveats. This is for streams, consumers and connections, whose fields are known. Call it after
+   * the observer has seen all of them, and before any is printed.
    *
-   * @param hasMatches whether something is selected
+   * @param noun what was observed, for messages: `stream`
+   * @param hasMatches whether the condition has selected anything
    * @throws UsageError for a name that neither the types nor the data have
    */
   confirm(noun: string, hasMatches: boolean, reporter: Reporter): void {
     const doubts = this.observer.listDoubts(noun, false)
-    // It is normal that nothing has a key of the metadata. If a similar key exists, the selection
-    // is probably wrong.
-    const mistake = doubts.find(({key}) => !key || (key.hasSimilar && hasMatches))
+    // It is normal that nothing has some key of a map, such as the metadata. But if a similar key
+    // exists and something is selected, the command would go on with a wrong selection.
+    const mistake = doubts.find(({mapKey}) => !mapKey || (mapKey.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
     for (const doubt of [...doubts, ...this.observer.caveats]) {
       reporter.inform(this.describeDoubt(doubt))

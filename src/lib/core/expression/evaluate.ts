@@ -1,7 +1,13 @@
+// A checked tree is compiled once, to nested functions that run for each message or other item.
+//
+// A body with a schema has two forms. Filters read the one that also has the fields with default
+// values, which the printed form omits. A tree asks for the printed form with `presence` (is this
+// field set?) or with a `printed` node, and the scope provides it under the key `PRINTED`.
+
 import {FUNCTIONS} from './functions.ts'
 import {NOW} from './now.ts'
 import {negate} from './numbers.ts'
-import {isBetween, OPERATORS, search, toRegExp} from './operators.ts'
+import {createSearch, isBetween, OPERATORS, toRegExp} from './operators.ts'
 import type {Presence, Tree} from './parse.ts'
 import {
   isContainer,
@@ -91,7 +97,10 @@ function compileMember(tree: Tree & {type: 'member'}): Evaluate {
   }
 }
 
-/** Avoids the question whether a field is printed, because the answer decodes the body again. */
+/**
+ * Whether a value may be the default of its field. Only then is it worth looking at the printed
+ * form, for which the body is decoded again.
+ */
 function mayBeDefault(value: unknown, {isEnum}: Presence): boolean {
   if (isContainer(value)) return Object.keys(value).length === 0
   return !isNil(value) && (isEnum || !value)
@@ -119,13 +128,14 @@ function compileBinary(tree: Tree & {type: 'binary'}): Evaluate {
   const left = compileTree(tree.left)
 
   if (operator === 'in' && tree.right.type === 'binary' && tree.right.operator === '..') {
-    const range = compileList([tree.right.left, tree.right.right])
-    return (scope, entry) => isBetween(left(scope, entry), range(scope, entry))
+    const bounds = compileList([tree.right.left, tree.right.right])
+    return (scope, entry) => isBetween(left(scope, entry), bounds(scope, entry))
   }
   if (operator === 'matches' && tree.right.type === 'value') {
+    // A constant pattern is compiled once, so the search ignores its right operand.
     const pattern = toRegExp(tree.right.pattern ?? toText(tree.right.value))
-    const matches = search((text) => pattern.test(text))
-    return (scope, entry) => matches(left(scope, entry), '')
+    const searchPattern = createSearch((text) => pattern.test(text))
+    return (scope, entry) => searchPattern(left(scope, entry), '')
   }
 
   const right = compileTree(tree.right)
@@ -142,6 +152,7 @@ function compileBinary(tree: Tree & {type: 'binary'}): Evaluate {
     throw new TypeError(`the parser knows the operator ${operator}, and OPERATORS does not`)
   }
 
+  // The type check sets `onList` for text searches, to warn of misleading results in lists.
   const {onList} = tree
   if (!onList) return (scope, entry) => apply(left(scope, entry), right(scope, entry))
   return (scope, entry) => {
@@ -165,6 +176,7 @@ function compileCall(tree: Tree & {type: 'call'}): Evaluate {
   if (!called) throw new TypeError(`the call of ${tree.name} was not checked`)
   const args = tree.args.map(compileTree)
   if ('apply' in called) {
+    // `now()` has no arguments. It gets the time of the scope, if that has one.
     if (tree.name === 'now') return (scope) => called.apply(scope[NOW])
     return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))
   }

@@ -5,7 +5,8 @@ import {toText} from './values.ts'
 
 /**
  * `contains`, `startsWith` and `endsWith` search a list as one text, so they find "retry" in
- * ["no-retry"]. This notes when the result is not what a search for an item would give.
+ * ["no-retry"]. Returns the tree with `onList`, which is called after each such search of a list,
+ * and notes when the result is not what a search for an item would give.
  */
 export function watchListSearch(context: CheckContext, tree: Binary): Binary {
   const {operator, at} = tree
@@ -13,12 +14,12 @@ export function watchListSearch(context: CheckContext, tree: Binary): Binary {
 
   const list = formatTree(tree.left)
   const wanted = formatTree(tree.right)
-  const search = `${operator} ${wanted}`
+  const searchText = `${operator} ${wanted}`
   const path = formatPath(context, tree.left)
-  const hint = `use ${wanted} in ${list} to match a whole item, or any(${list}, # ${search}) to match part of an item`
-  const partial = {text: `${search} matched only a part of an item of ${path}`, hint, at}
+  const hint = `use ${wanted} in ${list} to match a whole item, or any(${list}, # ${searchText}) to match part of an item`
+  const partial = {text: `${searchText} matched only a part of an item of ${path}`, hint, at}
   const missed = {
-    text: `${search} missed an item of ${path}, because it reads the list as one string`,
+    text: `${searchText} missed an item of ${path}, because it reads the list as one string`,
     hint,
     at,
   }

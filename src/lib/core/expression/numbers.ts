@@ -1,6 +1,12 @@
+// A number is a double, a bigint if it is whole and too large for that, or an `ExactNumber`. The
+// type `Integer` is only `number | bigint`: in this file it also holds fractions and NaN.
+
 import {type Integer, isInteger, parseInteger, toInteger} from '#core/base/integers.ts'
 
-/** A number with a fraction and more digits than a double has. */
+/**
+ * A number with a fraction and more digits than a double has. Comparisons use all of its digits,
+ * but calculations use the nearest double.
+ */
 export class ExactNumber {
   private readonly text: string
 
@@ -51,7 +57,7 @@ export const isNumeric = (value: unknown): value is Numeric =>
 /**
  * A finite number as `digits * 10 ** exponent`. A double counts as it is printed, not by its bits.
  */
-function split(value: Numeric): {digits: bigint; exponent: number} {
+function toDigitsAndExponent(value: Numeric): {digits: bigint; exponent: number} {
   const [mantissa = '', exponent = '0'] = String(value).toLowerCase().split('e')
   const [whole = '', fraction = ''] = mantissa.split('.')
   return {digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length}
@@ -60,7 +66,7 @@ function split(value: Numeric): {digits: bigint; exponent: number} {
 /** Omits the fraction of a finite number. */
 export function toBigInt(value: Numeric): bigint {
   if (typeof value === 'bigint') return value
-  const {digits, exponent} = split(value)
+  const {digits, exponent} = toDigitsAndExponent(value)
   const scale = 10n ** BigInt(Math.abs(exponent))
   return exponent < 0 ? digits / scale : digits * scale
 }
@@ -73,8 +79,8 @@ export function compareNumbers(a: Numeric, b: Numeric): number {
   if (a === b || !Number.isFinite(left)) return 0
 
   // Different numbers can have the same nearest double.
-  const one = split(a)
-  const other = split(b)
+  const one = toDigitsAndExponent(a)
+  const other = toDigitsAndExponent(b)
   const exponent = Math.min(one.exponent, other.exponent)
   const scale = (part: typeof one) => part.digits * 10n ** BigInt(part.exponent - exponent)
   return Number(scale(one) - scale(other))
@@ -100,14 +106,18 @@ type Operation = {
   withDoubles(a: number, b: number): number
   /** Undefined if the result is no whole number. */
   withBigInts(a: bigint, b: bigint): bigint | undefined
-  /** By how much the result grows if both operands are multiplied by a factor. */
-  growth?(factor: number): number
+  /**
+   * By what factor the result grows if both operands are multiplied by `factor`. Absent if that
+   * depends on the operands, as for a power.
+   */
+  resultScale?(factor: number): number
 }
 
 /**
  * Creates an operator that is exact for whole numbers and for short decimals: `0.1 + 0.2` is `0.3`.
+ * Decimals are scaled to whole numbers (1 + 2), and the result is scaled back (3 / 10).
  */
-function arithmetic({withDoubles, withBigInts, growth}: Operation): Calculate {
+function arithmetic({withDoubles, withBigInts, resultScale}: Operation): Calculate {
   return (a, b) => {
     const left = Number(a)
     const right = Number(b)
@@ -121,9 +131,9 @@ function arithmetic({withDoubles, withBigInts, growth}: Operation): Calculate {
     }
 
     const scale = findScale(left, right)
-    if (!growth || scale === undefined) return result
+    if (!resultScale || scale === undefined) return result
     const scaled = withDoubles(Math.round(left * scale), Math.round(right * scale))
-    return isSafe(scaled) ? scaled / growth(scale) : result
+    return isSafe(scaled) ? scaled / resultScale(scale) : result
   }
 }
 
@@ -132,27 +142,27 @@ const isSafe = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_IN
 export const add = arithmetic({
   withDoubles: (a, b) => a + b,
   withBigInts: (a, b) => a + b,
-  growth: (factor) => factor,
+  resultScale: (factor) => factor,
 })
 export const subtract = arithmetic({
   withDoubles: (a, b) => a - b,
   withBigInts: (a, b) => a - b,
-  growth: (factor) => factor,
+  resultScale: (factor) => factor,
 })
 export const multiply = arithmetic({
   withDoubles: (a, b) => a * b,
   withBigInts: (a, b) => a * b,
-  growth: (factor) => factor * factor,
+  resultScale: (factor) => factor * factor,
 })
 export const divide = arithmetic({
   withDoubles: (a, b) => a / b,
   withBigInts: (a, b) => (a % b === 0n ? a / b : undefined),
-  growth: () => 1,
+  resultScale: () => 1,
 })
 export const remainder = arithmetic({
   withDoubles: (a, b) => a % b,
   withBigInts: (a, b) => a % b,
-  growth: (factor) => factor,
+  resultScale: (factor) => factor,
 })
 export const power = arithmetic({
   withDoubles: (a, b) => a ** b,

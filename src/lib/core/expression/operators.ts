@@ -44,7 +44,7 @@ function forAnyValue(test: Test): Test {
  * Creates a search in a text. A header is also searched as `{{Header}}` prints it, with commas
  * between its values.
  */
-export function search(test: (text: string, wanted: string) => boolean): Test {
+export function createSearch(test: (text: string, wanted: string) => boolean): Test {
   const holds = forAnyValue((a, b) => !isNil(b) && test(toText(a), toText(b)))
   return (a, b) =>
     holds(a, b) || (a instanceof HeaderValues && a.values.length > 1 && holds(toText(a), b))
@@ -147,10 +147,10 @@ export const OPERATORS: {[operator: string]: Operator} = {
   '^': calculation(power),
   '..': listRange,
   in: isIn,
-  contains: search((text, wanted) => text.includes(wanted)),
-  startsWith: search((text, wanted) => text.startsWith(wanted)),
-  endsWith: search((text, wanted) => text.endsWith(wanted)),
-  matches: search((text, pattern) => toRegExp(pattern).test(text)),
+  contains: createSearch((text, wanted) => text.includes(wanted)),
+  startsWith: createSearch((text, wanted) => text.startsWith(wanted)),
+  endsWith: createSearch((text, wanted) => text.endsWith(wanted)),
+  matches: createSearch((text, pattern) => toRegExp(pattern).test(text)),
   // check-arithmetic.ts uses these for `+` and `-` if it knows the types.
   addNumbers,
   addDuration,
