@@ -1,7 +1,9 @@
-// The constructor fixes the source: the argument, all of stdin, its lines, or its records. `bodies`
-// does all waiting, and loads the decoders before it yields a record that needs them. So `messages`
-// is synchronous. Only it advances `bodiesRead`, which numbers lines and records, skipped ones too.
-// `usesCount` and `ignoredHeaders` only decide about warnings, and never change a message.
+// A `Composer` creates the messages of `publish` and `request` from the command line, from stdin or
+// from records, and checks them before anything is sent. A record is a JSON object that describes a
+// message, as `subscribe --json` prints it. With --decode, it also has the body as `decoded`.
+//
+// Callers use two steps. `bodies` reads the input, and does all waiting and loading of code.
+// `messages` is then synchronous: it renders the templates, and checks and encodes each message.
 
 import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '#core/base/compat.ts'
@@ -10,7 +12,7 @@ import {parseJson, toJson} from '#core/base/json.ts'
 import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {warnOfFileBody} from './body-notes.ts'
-import type {decodeRecord, Recorded} from './decode-record.ts'
+import type {decodeRecord, RecordedMessage} from './decode-record.ts'
 import {addMissingHeaders, type BodyEncoder, withoutBodyHeaders} from './encoding.ts'
 import {type HeaderList, type Message, parseHeaders} from './headers.ts'
 import type {Outgoing} from './outgoing.ts'
@@ -47,39 +49,52 @@ export type OutgoingOptions = {
   timed?: boolean
   encoder?: BodyEncoder
   reporter: Reporter
-  /** Loads a check that throws if `decoded` of a record is not the value of its body. */
+  /**
+   * Loads the check of `decoded`. Without an encoder, the body of a record is sent as it is, so an
+   * edit of `decoded` would be lost. With an encoder, `decoded` becomes the body.
+   */
   openDecodedCheck?: () => Promise<DecodedCheck>
 }
 
 const CR = 0x0d
-const COUNT = /\{\{[^{}]*\b(Count|Cnt)\b/
-const SAME_COUNT =
+const COUNT_ACTION = /\{\{[^{}]*\b(Count|Cnt)\b/
+const SAME_COUNT_WARNING =
   '{{Count}} is 1 for every line, because it numbers the copies of --count; {{ID}} is unique'
 
 /** Checks that `decoded` of a record is still the value of its body. */
 export type DecodedCheck = (message: Message, decoded: unknown) => void
 
-/** A body from stdin, the JSON of a record, or undefined for the argument. */
-type Body = Buffer | string | undefined
+/**
+ * What one message is made from. The type decides how it is read:
+ * - Buffer: a body from stdin, which is all of it or one line
+ * - string: the JSON of a record
+ * - undefined: the body on the command line
+ */
+type BodySource = Buffer | string | undefined
 
 /** Creates the messages of a command line, which is checked before anything is sent. */
 export class Composer {
   readonly fromStdin: boolean
+  /** False if stdin is divided into lines or records. */
   readonly hasOneBody: boolean
   /** Whether all copies of --count are the same message. */
   readonly isConstant: boolean
+  /** Undefined only if the input is records, which have their own subjects. */
   private readonly subject?: Template
   private readonly body: Template
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
-  private readonly ignoredHeaders = new Set<string>()
+  private readonly warnedHeaderNames = new Set<string>()
+  /** Whether a template has {{Count}}. This only decides about a warning. */
   private usesCount: boolean
+  /** The number of the current line or record, from 1. Skipped ones count too. */
   private bodiesRead = 0
-  /** Loaded before the first record is read, because most commands have none. */
+  /** `records` loads this before it yields the first record, because most commands have none. */
   private decodeRecord?: typeof decodeRecord
   private checkDecoded?: DecodedCheck
 
   constructor(options: OutgoingOptions) {
+    // This default is for the arguments. `renderBody` has the one for stdin.
     const {subject, body, header, forceStdin, templates = true, framing, encoder} = options
     const compileSubject = (text: string) =>
       templates ? compileTemplate(text, 'subject') : literal(text)
@@ -92,7 +107,7 @@ export class Composer {
     this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
       templates,
     })
-    this.usesCount = templates && COUNT.test([subject, header].join())
+    this.usesCount = templates && COUNT_ACTION.test([subject, header].join())
     this.isConstant =
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
@@ -104,11 +119,14 @@ export class Composer {
   }
 
   /**
-   * Bodies, in groups that were read together.
+   * Reads the bodies or records, in groups that arrived together.
    *
    * @param limit maximum message size of the server, in bytes
    */
-  async *bodies(openInput: () => AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Body[]> {
+  async *bodies(
+    openInput: () => AsyncIterable<Uint8Array>,
+    limit: number,
+  ): AsyncGenerator<BodySource[]> {
     if (!this.fromStdin) {
       yield [undefined]
     } else if (this.options.framing === 'newline') {
@@ -121,7 +139,9 @@ export class Composer {
     }
   }
 
-  /** The Go client removes the CR of CRLF. Here a body keeps its bytes, unless that is asked for. */
+  /**
+   * The Go client removes the CR of CRLF. Here a body keeps its bytes, unless that is asked for.
+   */
   private async *lines(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Buffer[]> {
     const hasCr = (line: Buffer) => line[line.length - 1] === CR
     let hasWarned = false
@@ -150,7 +170,7 @@ export class Composer {
     const {readObjects} = await import('./read-objects.ts')
     this.decodeRecord = (await import('./decode-record.ts')).decodeRecord
     for await (const texts of readObjects(input, limit)) {
-      // Few inputs need the code of all formats.
+      // The check loads the code of all formats, which few inputs need.
       if (!encoder && texts.some((text) => text.includes('"decoded"'))) {
         this.checkDecoded ??= await openDecodedCheck?.()
       }
@@ -165,22 +185,23 @@ export class Composer {
   }
 
   /**
-   * Creates `count` messages for each body.
+   * Creates `copies` messages for each body.
    *
    * @param skip called for invalid lines or records, which are then skipped; without it, their
    *   errors are thrown
    */
   *messages(
-    bodies: Body[],
-    count: number,
+    bodies: BodySource[],
+    copies: number,
     skip?: (error: CliError, number: number) => void,
   ): Generator<NumberedOutgoing> {
     for (const body of bodies) {
       this.bodiesRead++
-      if (this.bodiesRead === 2 && count === 1 && this.usesCount) {
-        this.options.reporter.warn(SAME_COUNT)
+      // Warn at the second body, because rendering the first shows whether stdin has {{Count}}.
+      if (this.bodiesRead === 2 && copies === 1 && this.usesCount) {
+        this.options.reporter.warn(SAME_COUNT_WARNING)
       }
-      for (let copy = 1; copy <= count; copy++) {
+      for (let copy = 1; copy <= copies; copy++) {
         const number = this.hasOneBody ? copy : this.bodiesRead
         try {
           yield Object.assign(this.message(body, copy), {number})
@@ -194,47 +215,54 @@ export class Composer {
   }
 
   /** Adds the line or record to an error. */
-  withPosition(error: unknown, place: number): unknown {
+  withPosition(error: unknown, number: number): unknown {
     if (!this.unit || !(error instanceof CliError)) return error
-    return new CliError(`${this.unit} ${formatNumber(place)}: ${error.message}`, {
+    return new CliError(`${this.unit} ${formatNumber(number)}: ${error.message}`, {
       hint: error.hint,
       cause: error,
     })
   }
 
-  /** @param count number of the copy, from 1 */
-  message(body: Body, count: number): Outgoing {
-    if (typeof body === 'string') return this.fromRecord(body, count)
+  /** @param copy the number of the copy, from 1, which is the value of {{Count}} */
+  message(body: BodySource, copy: number): Outgoing {
+    if (typeof body === 'string') return this.fromRecord(body, copy)
 
-    const values = {count}
+    const values = {count: copy}
     const template = this.subject!
     const subject = template.render(values)
     if (template.dynamic) checkSubject(subject, 'subject')
-    const data = this.renderBody(body, count)
+    const data = this.renderBody(body, copy)
     const {encoder} = this.options
     const headers = this.headers.render(values)
     return {subject, headers, data: encoder?.encode(data, subject, headers) ?? data}
   }
 
-  private renderBody(body: Buffer | undefined, count: number): Uint8Array {
-    if (!body) return Buffer.from(this.body.render({count}))
+  private renderBody(body: Buffer | undefined, copy: number): Uint8Array {
+    if (!body) return Buffer.from(this.body.render({count: copy}))
     if (!body.includes('{{')) return body
+    // Unless a flag decides, stdin is a template only with NATS_COMPAT=go, and only if it is text.
     const rendersStdin = this.options.templates ?? (followsGoClient() && isUtf8(body))
     if (!rendersStdin) return body
 
-    this.usesCount ||= COUNT.test(body.toString())
-    return Buffer.from(compileBodyTemplate(this.options.reporter, body.toString()).render({count}))
+    this.usesCount ||= COUNT_ACTION.test(body.toString())
+    return Buffer.from(
+      compileBodyTemplate(this.options.reporter, body.toString()).render({count: copy}),
+    )
   }
 
   /**
    * Creates a message from a record. The subject of the command line replaces that of the record,
    * and its headers are added.
    */
-  private fromRecord(json: string, count: number): Outgoing & {time?: number} {
+  private fromRecord(json: string, copy: number): Outgoing & {time?: number} {
     const {encoder, timed} = this.options
-    const record = this.decodeRecord!(json, this.subject?.render({count}), encoder !== undefined)
-    const subject = checkSubject(this.subject?.render({count}) ?? record.subject, 'subject')
-    const added = this.headers.render({count})
+    const record = this.decodeRecord!(
+      json,
+      this.subject?.render({count: copy}),
+      encoder !== undefined,
+    )
+    const subject = checkSubject(this.subject?.render({count: copy}) ?? record.subject, 'subject')
+    const added = this.headers.render({count: copy})
     const recorded = encoder ? withoutBodyHeaders(record.headers) : record.headers
     const headers = added ? [...(recorded ?? []), ...added] : recorded
     if (added && recorded) this.warnOfIgnoredHeaders(added, recorded)
@@ -255,11 +283,11 @@ export class Composer {
   /** Servers read only the first value of their own headers, such as Nats-Msg-Id. */
   private warnOfIgnoredHeaders(added: HeaderList, recorded: HeaderList): void {
     for (const [name, value] of added) {
-      if (!name.startsWith('Nats-') || this.ignoredHeaders.has(name)) continue
+      if (!name.startsWith('Nats-') || this.warnedHeaderNames.has(name)) continue
       const first = recorded.find(([other]) => other === name)
       if (!first || first[1] === value) continue
 
-      this.ignoredHeaders.add(name)
+      this.warnedHeaderNames.add(name)
       this.options.reporter.warn(
         `the server uses the ${name} of a record, and ignores that of --header; to remove the recorded one, pipe the records through: jq -c 'del(.headers["${name}"])'`,
       )
@@ -273,7 +301,7 @@ const readDecoded = (json: string): unknown => (parseJson(json) as {decoded?: un
 /** Encodes `decoded` if a record has it, and otherwise its body. */
 function encodeRecordBody(
   encoder: BodyEncoder,
-  {subject, headers, data, hasDecoded}: Recorded,
+  {subject, headers, data, hasDecoded}: RecordedMessage,
   json: string,
 ) {
   if (!hasDecoded) return encoder.encode(data, subject, headers)

@@ -1,10 +1,17 @@
+// A record is a JSON object that describes a message. Its fields show which of four formats it has:
+//
+//     subscribe --json, other programs  {subject, headers, data, encoding}
+//     stream get --json ("stored")      {subject, seq, time, hdrs, data}, the last two in base64
+//     a response to STREAM.MSG.GET      {type, message}, with a stored message
+//     kv get --json ("entry")           {key, value, encoding, operation}
+
 import {CliError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {jsonProblem} from '#core/documents/json-file.ts'
 import {decodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 import {valuesByName} from './record.ts'
 
-export type Recorded = Message & {
+export type RecordedMessage = Message & {
   /** That of the record, if it has one. */
   time?: unknown
   /** Whether the record has the field that --decode adds. */
@@ -16,30 +23,34 @@ type Fields = Record<string, unknown>
 /** The type of a response to `$JS.API.STREAM.MSG.GET`. */
 const GET_RESPONSE = 'io.nats.jetstream.api.v1.stream_msg_get_response'
 
-export const NO_RECORD =
+export const NOT_A_RECORD_HINT =
   'to send each line as a body, give a subject, and --send-on newline instead of --ndjson'
 
 /**
- * Decodes a record of a message: in the format of `encodeRecord`, which other programs can write
- * too, of `stream get --json`, of a response to STREAM.MSG.GET, or of `kv get --json`.
+ * Decodes a record in any of the four formats.
  *
  * @param defaultSubject for a record without a subject
  * @param usesDecoded whether `decoded` can take the place of the body
  * @throws CliError, also if the record has no body
  */
-export function decodeRecord(json: string, defaultSubject?: string, usesDecoded = false): Recorded {
-  const record = parseObject(json, NO_RECORD) as Fields
+export function decodeRecord(
+  json: string,
+  defaultSubject?: string,
+  usesDecoded = false,
+): RecordedMessage {
+  const record = parseObject(json, NOT_A_RECORD_HINT) as Fields
   if (record.decoded === undefined) return readRecord(record, defaultSubject)
-  const empty = record.key === undefined ? {data: ''} : {value: ''}
+  // If the caller encodes `decoded`, the record needs no body. An entry has its body in `value`.
+  const emptyBody = record.key === undefined ? {data: ''} : {value: ''}
   return {
-    ...readRecord(usesDecoded ? {...empty, ...record} : record, defaultSubject),
+    ...readRecord(usesDecoded ? {...emptyBody, ...record} : record, defaultSubject),
     hasDecoded: true,
   }
 }
 
-function readRecord(record: Fields, defaultSubject?: string): Recorded {
+function readRecord(record: Fields, defaultSubject?: string): RecordedMessage {
   if (record.type === GET_RESPONSE) return readResponse(record, defaultSubject)
-  if (isStored(record)) return readStored(record, defaultSubject)
+  if (detectStoredFormat(record)) return readStored(record, defaultSubject)
   if (isEntry(record)) return readEntry(record, defaultSubject)
 
   const {subject = defaultSubject, reply, headers, hdrs, data, encoding, sequence, time} = record
@@ -49,15 +60,16 @@ function readRecord(record: Fields, defaultSubject?: string): Recorded {
 
   const list = readHeaders(headers, hdrs)
   return {
-    subject: checkSubject(subject),
+    subject: requireSubject(subject),
     reply: reply || undefined,
+    // Only the record of a message from a stream has `sequence`.
     headers: sequence === undefined ? list : withoutFirstWrite(list),
     data: decodeRecordBody('data', data, encoding),
     time,
   }
 }
 
-function readResponse({error, message}: Fields, defaultSubject?: string): Recorded {
+function readResponse({error, message}: Fields, defaultSubject?: string): RecordedMessage {
   const {description} = (error ?? {}) as Fields
   if (description !== undefined) {
     throw new CliError(`it is an error response from the server: ${description}`)
@@ -69,24 +81,33 @@ function readResponse({error, message}: Fields, defaultSubject?: string): Record
 /** What the server, the Go client and this program write for a message. */
 const STORED_FIELDS = ['subject', 'seq', 'hdrs', 'data', 'time', 'decoded']
 
-/** Whether a record has the server's own format, in which the body is always base64. */
-function isStored(record: Fields): boolean {
+/**
+ * Whether a record has the server's own format, in which the body is always base64.
+ *
+ * @throws CliError if it could be that format or an event of an application, with a body in text
+ */
+function detectStoredFormat(record: Fields): boolean {
   const {subject, seq, time, data, headers, encoding} = record
   if (seq === undefined || time === undefined) return false
   // The events of an application often have `seq` and `time` too.
   const hasOnlyStoredFields = Object.keys(record).every((key) => STORED_FIELDS.includes(key))
+  // A stored message with an empty body has no `data`.
   if (data === undefined) return hasOnlyStoredFields
+  // The stored format never has `headers` or `encoding`.
   if (typeof data !== 'string' || headers !== undefined || encoding !== undefined) return false
   if (hasOnlyStoredFields || subject !== undefined) return true
   throw new CliError('cannot tell whether "data" is text or base64', {
-    hint: `${NO_RECORD}; to use "data" as the body, add an "encoding" field with "utf8" or "base64"`,
+    hint: `${NOT_A_RECORD_HINT}; to use "data" as the body, add an "encoding" field with "utf8" or "base64"`,
   })
 }
 
 /** The server omits `data` if the body is empty. */
-function readStored({subject, hdrs, data = '', time}: Fields, defaultSubject?: string): Recorded {
+function readStored(
+  {subject, hdrs, data = '', time}: Fields,
+  defaultSubject?: string,
+): RecordedMessage {
   return {
-    subject: checkSubject(subject ?? defaultSubject),
+    subject: requireSubject(subject ?? defaultSubject),
     headers:
       hdrs === undefined ? undefined : withoutFirstWrite(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
     data: decodeBase64(data, 'data'),
@@ -104,13 +125,13 @@ const MARKERS = new Map<unknown, string>([
 ])
 
 /**
- * A deleted key is a message with a header. It does not delete older messages, as the original may
- * have done.
+ * A deleted or purged key becomes a message with the header KV-Operation. It gets no Nats-Rollup
+ * header, so it does not remove older messages, as the original purge did.
  */
 function readEntry(
   {operation, headers, hdrs, value, encoding, created}: Fields,
   subject?: string,
-): Recorded {
+): RecordedMessage {
   if (subject === undefined) {
     throw new CliError('a key-value entry has no subject', {
       hint: 'give a subject, or see how to store entries in a bucket: nats kv import --help',
@@ -128,20 +149,22 @@ function readEntry(
   }
 }
 
-function checkSubject(subject: unknown): string {
-  if (subject === undefined) throw new CliError('"subject" is missing', {hint: NO_RECORD})
+function requireSubject(subject: unknown): string {
+  if (subject === undefined) throw new CliError('"subject" is missing', {hint: NOT_A_RECORD_HINT})
   if (typeof subject !== 'string') throw new CliError('"subject" is not a string')
   return subject
 }
 
 /**
- * Reads the member `name`, which is text or base64.
+ * Reads a body, which is text or base64.
+ *
+ * @param name the field of the record that has the body, for errors
  *
  * @throws CliError
  */
 export function decodeRecordBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
   // Only messages have "data". The entries of a bucket have "value".
-  const hint = name === 'data' ? NO_RECORD : undefined
+  const hint = name === 'data' ? NOT_A_RECORD_HINT : undefined
   if (body === undefined) {
     const empty = `for an empty body, write "${name}": ""`
     throw new CliError(`it has no body: "${name}" is missing`, {
@@ -163,7 +186,8 @@ function decodeBase64(text: unknown, name: string): Buffer {
 
 /**
  * Headers that servers and consumers add, or that only apply to the first write. With them, a
- * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists them.
+ * server would reject or drop the message, or delete a schedule. docs/reference/output.md lists
+ * them.
  */
 const FIRST_WRITE_HEADER =
   /^Nmqtt-(Pub|Subject|Mapped)$|^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
@@ -172,6 +196,7 @@ const FIRST_WRITE_HEADER =
 export const withoutFirstWrite = (list: HeaderList | undefined) =>
   list?.filter(([name]) => !FIRST_WRITE_HEADER.test(name))
 
+/** @throws CliError with `hint` unless the text is a JSON object */
 export function parseObject(json: string, hint: string): object {
   let value: unknown
   try {
@@ -188,7 +213,7 @@ export function parseObject(json: string, hint: string): object {
 }
 
 /**
- * Reads the headers of a record.
+ * Reads the headers of a record. Without `headers` there are none, so a user can remove them.
  *
  * @param headers values by name: each a string or a list
  * @param block the header block in base64. It is used only if it agrees with `headers`, which may

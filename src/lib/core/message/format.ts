@@ -1,30 +1,35 @@
+// `--format` is a template with its own functions, such as {{Subject}} and {{Header "Type"}}. Which
+// of them exist depends on the kind of output, and each kind has a table of them: its vocabulary.
+
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {decodeLosslessly, type Message, toBytes} from './headers.ts'
 import {
-  type Builtin,
+  type Expression,
   kitchenTime,
+  type MessageToPrint,
   numberFunction,
-  type Printed,
   textFunction,
   timestamp,
   type Vocabulary,
 } from './templates/functions.ts'
 import {compileTemplate, type Template} from './templates/templates.ts'
 
-const textField = (get: (printed: Printed) => string | undefined) =>
+// These create a template function from a getter. `Format.render` always sets `printed`.
+const messageText = (get: (printed: MessageToPrint) => string | undefined) =>
   textFunction(({printed}) => get(printed!) ?? '')
-const numberField = (get: (printed: Printed) => Integer | undefined) =>
+const messageNumber = (get: (printed: MessageToPrint) => Integer | undefined) =>
   numberFunction(({printed}) => get(printed!) ?? 0)
-const dateField = (write: (date: Date) => string) => textField(({time}) => write(new Date(time)))
+const messageTime = (write: (date: Date) => string) =>
+  messageText(({time}) => write(new Date(time)))
 
-const body = textField(({message: {data}}) =>
+const body = messageText(({message: {data}}) =>
   decodeLosslessly(Buffer.from(data.buffer, data.byteOffset, data.byteLength)),
 )
 
 /** All values of a header, because one can occur more than once. */
-const header = (wanted: string): Builtin =>
-  textField(({message: {headers = []}}) =>
+const header = (wanted: string): Expression =>
+  messageText(({message: {headers = []}}) =>
     headers
       .filter(([name]) => name.toLowerCase() === wanted.toLowerCase())
       .map(([, value]) => value)
@@ -34,46 +39,50 @@ const header = (wanted: string): Builtin =>
 /** Compiles a path such as `order.items[0].sku` to a function that returns the values there. */
 type CompileField = (path: string) => (message: Message) => unknown[]
 
-/** Several values, as of `items[*].sku`, are joined. */
-const field = (findValues: (message: Message) => unknown[]): Builtin =>
-  textField(({message}) =>
+/** {{Field "PATH"}}: a value in the body. Several values, as of `items[*].sku`, are joined. */
+const bodyField = (findValues: (message: Message) => unknown[]): Expression =>
+  messageText(({message}) =>
     findValues(message)
       .map((value) => (typeof value === 'string' ? value : toJson(value)))
       .join(','),
   )
 
-const common = {
+const COMMON_FUNCTIONS = {
   Count: numberFunction(({count}) => count),
   Header: header,
-  Time: dateField(kitchenTime),
-  TimeStamp: dateField(timestamp),
-  Unix: numberField(({time}) => Math.floor(time / 1000)),
-  UnixNano: numberField(({time}) => BigInt(Math.round(time * 1000)) * 1000n),
+  Time: messageTime(kitchenTime),
+  TimeStamp: messageTime(timestamp),
+  Unix: messageNumber(({time}) => Math.floor(time / 1000)),
+  UnixNano: messageNumber(({time}) => BigInt(Math.round(time * 1000)) * 1000n),
 }
-const message = {Subject: textField(({message}) => message.subject), Body: body, ...common}
-const stored = {
-  ...message,
-  Stream: textField(({stream}) => stream),
-  Sequence: numberField(({sequence}) => sequence),
+const MESSAGE_FUNCTIONS = {
+  Subject: messageText(({message}) => message.subject),
+  Body: body,
+  ...COMMON_FUNCTIONS,
+}
+const STORED_FUNCTIONS = {
+  ...MESSAGE_FUNCTIONS,
+  Stream: messageText(({stream}) => stream),
+  Sequence: messageNumber(({sequence}) => sequence),
 }
 
 /** The functions of `--format` for each kind of output. */
 const VOCABULARIES = {
-  message: {...message, Reply: textField(({message}) => message.reply)},
-  stored,
+  message: {...MESSAGE_FUNCTIONS, Reply: messageText(({message}) => message.reply)},
+  stored: STORED_FUNCTIONS,
   delivered: {
-    ...stored,
-    Consumer: textField(({consumer}) => consumer),
-    Deliveries: numberField(({deliveries}) => deliveries),
-    Pending: numberField(({pending}) => pending),
+    ...STORED_FUNCTIONS,
+    Consumer: messageText(({consumer}) => consumer),
+    Deliveries: messageNumber(({deliveries}) => deliveries),
+    Pending: messageNumber(({pending}) => pending),
   },
   entry: {
-    Bucket: textField(({bucket}) => bucket),
-    Key: textField(({key}) => key),
+    Bucket: messageText(({bucket}) => bucket),
+    Key: messageText(({key}) => key),
     Value: body,
-    Revision: numberField(({sequence}) => sequence),
-    Operation: textField(({operation}) => operation),
-    ...common,
+    Revision: messageNumber(({sequence}) => sequence),
+    Operation: messageText(({operation}) => operation),
+    ...COMMON_FUNCTIONS,
   },
 } satisfies {[kind: string]: Vocabulary}
 
@@ -88,15 +97,18 @@ export class Format {
   private readonly template: Template
   private count = 0
 
-  /** @throws UsageError for an unknown word or field */
+  /** @throws UsageError for an unknown function or field */
   constructor(source: string, kind: PrintedKind, compileField: CompileField) {
     const unescaped = source.replace(ESCAPE, (found, letter) => (letter ? ESCAPED[letter]! : found))
-    const words = {...VOCABULARIES[kind], Field: (path: string) => field(compileField(path))}
-    this.template = compileTemplate(unescaped, '--format', {words})
+    const vocabulary = {
+      ...VOCABULARIES[kind],
+      Field: (path: string) => bodyField(compileField(path)),
+    }
+    this.template = compileTemplate(unescaped, '--format', {vocabulary})
   }
 
   /** Ends with a newline, unless the text ends with one or, for `xargs -0`, with NUL. */
-  render(printed: Printed): Buffer {
+  render(printed: MessageToPrint): Buffer {
     const line = this.template.render({count: ++this.count, printed})
     return toBytes(/[\n\0]$/.test(line) ? line : `${line}\n`)
   }

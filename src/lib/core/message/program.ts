@@ -24,7 +24,7 @@ export function splitCommand(
 ): [string, ...string[]] {
   const words: string[] = []
   let word: string | undefined
-  for (const [piece, single, double, escaped, action, space] of line.matchAll(PIECE)) {
+  for (const [piece, singleQuoted, doubleQuoted, escaped, action, space] of line.matchAll(PIECE)) {
     if (space !== undefined) {
       if (word !== undefined) words.push(word)
       word = undefined
@@ -33,8 +33,8 @@ export function splitCommand(
     } else {
       word =
         (word ?? '') +
-        (single ??
-          double?.replace(/\\(["\\$`])/g, '$1') ??
+        (singleQuoted ??
+          doubleQuoted?.replace(/\\(["\\$`])/g, '$1') ??
           (windows ? undefined : escaped) ??
           action ??
           piece)
@@ -53,18 +53,21 @@ export function splitCommand(
 
 type ProgramResult = {
   stdout: Buffer
-  /** Empty unless it is kept. */
+  /** Empty without the option `keepsStderr`. */
   stderr: Buffer
   /** `exit status 3`, `killed by SIGTERM`, `no such program`; absent after exit status 0. */
   failure?: string
 }
 
-/** The failure of a program that had exited when it was aborted. */
+/**
+ * The failure of a run that was aborted after the program had exited, while it waited for another
+ * process to close the output.
+ */
 export const OUTPUT_LEFT_OPEN = 'a background process keeps its output open'
 
 /**
- * Runs a program without a shell, with `input` as its stdin. It ends when the output is closed, or
- * with the signal. Never throws.
+ * Runs a program without a shell, with `input` as its stdin. Resolves when the program has exited
+ * and its output is closed, or when `options.signal` is aborted. Never throws.
  */
 export async function runProgram(
   [file, ...args]: string[],
@@ -73,10 +76,11 @@ export async function runProgram(
 ): Promise<ProgramResult> {
   const {default: spawn} = await import('cross-spawn')
   return new Promise((resolve) => {
-    const chunks: Buffer[] = []
-    const errors: Buffer[] = []
+    const stdoutChunks: Buffer[] = []
+    const stderrChunks: Buffer[] = []
+    // The events 'error' and 'close' and an abort can all call this. The first call counts.
     const end = (failure?: string) =>
-      resolve({stdout: Buffer.concat(chunks), stderr: Buffer.concat(errors), failure})
+      resolve({stdout: Buffer.concat(stdoutChunks), stderr: Buffer.concat(stderrChunks), failure})
     try {
       options.signal?.throwIfAborted()
       const child = spawn(file!, args, {
@@ -84,8 +88,9 @@ export async function runProgram(
         stdio: ['pipe', 'pipe', options.keepsStderr ? 'pipe' : 'inherit'],
         signal: options.signal,
       })
-      child.stdout!.on('data', (chunk) => chunks.push(chunk))
-      child.stderr?.on('data', (chunk) => errors.push(chunk))
+      child.stdout!.on('data', (chunk) => stdoutChunks.push(chunk))
+      child.stderr?.on('data', (chunk) => stderrChunks.push(chunk))
+      // Node also reports an abort here, after it has sent SIGTERM to the running program.
       child.on('error', (error: NodeJS.ErrnoException) =>
         end(error.code === 'ENOENT' ? 'no such program' : error.message),
       )
@@ -96,10 +101,11 @@ export async function runProgram(
         if (child.exitCode !== null || child.signalCode !== null) end(OUTPUT_LEFT_OPEN)
       }
       options.signal?.addEventListener('abort', abandon, {once: true})
-      child.on('close', async (code, signal) => {
+      child.on('close', async (code, exitSignal) => {
         options.signal?.removeEventListener('abort', abandon)
-        await waitForOwnSignal(code, signal)
-        end(describeFailure(code, signal))
+        // If Ctrl+C has ended the program, our own SIGINT should be handled before this result.
+        await waitForOwnSignal(code, exitSignal)
+        end(describeFailure(code, exitSignal))
       })
 
       // The program may exit without reading its input.
@@ -111,6 +117,7 @@ export async function runProgram(
   })
 }
 
+/** Describes how a program has ended; undefined for exit status 0. */
 export function describeFailure(
   code: number | null,
   signal: NodeJS.Signals | null,

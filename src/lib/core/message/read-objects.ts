@@ -3,7 +3,7 @@ import {toUtf8} from '#core/base/decode-text.ts'
 import {CliError} from '#core/base/errors.ts'
 import {describeJsonError, MAX_DEPTH} from '#core/documents/json-file.ts'
 import {formatNumber} from '#core/output/human.ts'
-import {NO_RECORD} from './decode-record.ts'
+import {NOT_A_RECORD_HINT} from './decode-record.ts'
 import {type Input, inputTooLarge} from './stdin.ts'
 
 const QUOTE = 0x22
@@ -93,7 +93,7 @@ class ObjectScanner {
         this.isInList = true
       } else {
         const start = Buffer.from(chunk.subarray(at, at + 3)).toString('latin1')
-        throw this.invalid(`not a JSON object: ${describeJsonError(start)}`, NO_RECORD)
+        throw this.invalid(`not a JSON object: ${describeJsonError(start)}`, NOT_A_RECORD_HINT)
       }
     }
 

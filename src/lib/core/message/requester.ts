@@ -1,3 +1,8 @@
+// A request can have several replies. It ends with the last wanted one, or at one of two limits:
+// `timeout` since the request was sent, or a silence since the last reply. The silence is `gap`,
+// which the other options can only lengthen. A limit is the normal end if any number of replies
+// will do and at least one has arrived. Otherwise it is an error.
+
 import {createInbox, type Msg, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
@@ -11,21 +16,24 @@ import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
 /**
- * If the number of replies is unknown, stop after a silence of this many times the round trip of
- * the last one.
+ * For all requests with an unknown number of replies, such as those to services or servers: stop
+ * after a silence of this many times the round trip of the last reply, or `MIN_SILENCE_MS` if that
+ * is longer.
  */
 export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
 
-const MAX_PATIENCE_MS = 2000
+const LONGEST_MIN_WAIT_MS = 2000
+/** The pause before a request without responders is repeated after an outage. */
 const REPEAT_MS = 100
 
 /**
- * How long (ms) to wait in any case for an unknown number of replies, so that distant ones count.
- * NATS_TIMEOUT does not lengthen it, because every child process inherits that.
+ * The `minWait` (ms) for an unknown number of replies. It is 0 unless the user gives --timeout, to
+ * wait for distant responders. NATS_TIMEOUT does not count, because every child process inherits
+ * it.
  */
 export const findMinWait = ({value, source}: Setting<number>): number =>
-  source.from === 'flag' ? Math.min(value, MAX_PATIENCE_MS) : 0
+  source.from === 'flag' ? Math.min(value, LONGEST_MIN_WAIT_MS) : 0
 
 export type RequestOptions = {
   /** Number of replies to wait for; 0 for all within the timeout, or until the empty one. */
@@ -40,7 +48,9 @@ export type RequestOptions = {
   silenceFactor?: number
   /** No `gap` ends the request before this many milliseconds have passed. */
   minWait?: number
-  /** As in the Go client: `timeout` ends at the first reply, and the mean round trip extends `gap`. */
+  /**
+   * As in the Go client: `timeout` ends at the first reply, and the mean round trip extends `gap`.
+   */
   followsReplies?: boolean
 }
 
@@ -52,8 +62,8 @@ export type Reply = {
   rtt: number
 }
 
-/** The limit that has ended the wait for replies. */
-type Expired = {flag: string; time: string}
+/** The limit that has ended the wait. `limitText` follows "within" in the error: `5s`. */
+type Expired = {flag: string; limitText: string}
 
 /** There are no responders (7), no reply in time (6), or too few replies (9). */
 export class IncompleteAnswer extends CliError {}
@@ -62,11 +72,13 @@ export class IncompleteAnswer extends CliError {}
 export class Requester {
   private readonly nc: NatsConnection
   private readonly inbox: string
-  private count = 0
+  private inboxCount = 0
+  /** The subject of the previous request, for which the permission was already checked. */
   private lastSubject = ''
+  /** The last reply as nats.js has it, because only this form has the code of the status line. */
   private lastReply: Msg | undefined
-  /** The subscription of the last request, if it was answered. */
-  private subscription: Subscription | undefined
+  /** The subscription of a request that has ended, until it is unsubscribed. */
+  private finishedSubscription: Subscription | undefined
 
   constructor(nc: NatsConnection) {
     this.nc = nc
@@ -121,7 +133,7 @@ export class Requester {
   private async *requestOnce(request: Outgoing, options: RequestOptions): AsyncGenerator<Reply> {
     const inbox = this.newInbox()
     const pending = new PendingRequest(this.nc, request, options)
-    this.unsubscribe()
+    this.unsubscribeFinished()
     const subscription = this.nc.subscribe(inbox, {
       callback: (error, msg) => {
         this.lastReply = msg
@@ -140,12 +152,12 @@ export class Requester {
 
       yield* pending.readReplies()
     } finally {
-      this.subscription = subscription
+      this.finishedSubscription = subscription
       if (pending.isAnswered) {
         // Unsubscribe together with the next request, to save a packet.
-        setImmediate(() => this.subscription === subscription && this.unsubscribe())
+        setImmediate(() => this.finishedSubscription === subscription && this.unsubscribeFinished())
       } else {
-        this.unsubscribe()
+        this.unsubscribeFinished()
       }
     }
   }
@@ -159,13 +171,13 @@ export class Requester {
     )
   }
 
-  private unsubscribe(): void {
-    if (!this.nc.isClosed()) this.subscription?.unsubscribe()
-    this.subscription = undefined
+  private unsubscribeFinished(): void {
+    if (!this.nc.isClosed()) this.finishedSubscription?.unsubscribe()
+    this.finishedSubscription = undefined
   }
 
   private newInbox(): string {
-    return `${this.inbox}.${++this.count}`
+    return `${this.inbox}.${++this.inboxCount}`
   }
 
   private publish(request: Outgoing, reply: string): void {
@@ -209,6 +221,7 @@ class PendingRequest {
   /** To be called after the request was sent. Queued replies come before a failure or a timeout. */
   async *readReplies(): AsyncGenerator<Reply> {
     const {timeout, followsReplies} = this.options
+    // Unlike a timer, a `ResponseWait` does not count the time that our own data delays a reply.
     const cancelTimeout = new ResponseWait(this.nc).after(timeout, () =>
       this.expire('--timeout', formatWaitedTime(timeout, this.started)),
     )
@@ -253,6 +266,7 @@ class PendingRequest {
     const {options, received} = this
     const takesAnyNumber = options.replies === 0 && !options.untilEmpty
     if (received > 0 && takesAnyNumber) return
+    // This sends a PING, so that a server that hangs is noticed. It neither waits nor throws.
     if (received === 0) checkLiveness(this.nc)
     throw incomplete(this.request, options, received, expired)
   }
@@ -272,6 +286,7 @@ class PendingRequest {
     const {received, lastRtt, totalRtt} = this
     if (gap === undefined || received === 0) return undefined
 
+    // The last reply came `lastRtt` after the request, so `minWait - lastRtt` is left of `minWait`.
     const silence = followsReplies
       ? gap + totalRtt / received
       : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
@@ -280,8 +295,8 @@ class PendingRequest {
     )
   }
 
-  private expire(flag: string, time: string): void {
-    this.expired ??= {flag, time}
+  private expire(flag: string, limitText: string): void {
+    this.expired ??= {flag, limitText}
     this.wake()
   }
 }
@@ -302,10 +317,10 @@ function incomplete(
   {subject}: Outgoing,
   {replies, untilEmpty}: RequestOptions,
   received: number,
-  {flag, time}: Expired,
+  {flag, limitText}: Expired,
 ): CliError {
   if (received === 0) {
-    return new IncompleteAnswer(`no reply on "${subject}" within ${time}`, {
+    return new IncompleteAnswer(`no reply on "${subject}" within ${limitText}`, {
       exitCode: ExitCode.Timeout,
       kind: 'no reply',
       hint: 'raise --timeout to wait longer',
@@ -315,7 +330,7 @@ function incomplete(
   const missing = untilEmpty
     ? `${received === 1 ? '1 reply' : `${formatNumber(received)} replies`} but no empty one`
     : `only ${formatNumber(received)} of ${formatNumber(replies)} replies`
-  return new IncompleteAnswer(`${missing} arrived on "${subject}" within ${time}`, {
+  return new IncompleteAnswer(`${missing} arrived on "${subject}" within ${limitText}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',
     hint: `raise ${flag} to wait longer`,

@@ -1,3 +1,7 @@
+// A mapping has a source such as `orders.*.*`, and a destination such as `new.$2.{{left(1,3)}}`.
+// Each token of the destination is compiled to a `Part`: a literal, or a function whose arguments
+// refer to the `*` wildcards of the source by their number, from 1.
+
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {checkSubject, matcher} from './subject.ts'
@@ -17,7 +21,7 @@ export function subjectMapping(
   const from = source.split('.')
   const to = destination.split('.')
   const hasFullWildcard = from.at(-1) === '>'
-  const wrong = problem(to, hasFullWildcard)
+  const wrong = findDestinationProblem(to, hasFullWildcard)
   if (wrong) throw new UsageError(`invalid mapping destination: ${quote(destination)} ${wrong}`)
 
   const parts: Part[] = (hasFullWildcard ? to.slice(0, -1) : to).map(
@@ -33,15 +37,19 @@ export function subjectMapping(
   }
 }
 
-function problem(destination: string[], hasFullWildcard: boolean): string | undefined {
+function findDestinationProblem(
+  destination: string[],
+  hasFullWildcard: boolean,
+): string | undefined {
   if (destination.includes('*')) {
     return 'has a wildcard: refer to the wildcards of SOURCE as $1 or {{wildcard(1)}}'
   }
   if (destination.includes('')) return 'has an empty token: add the token, or remove the dot'
   if (destination.some((token) => /\s/.test(token) && !isCall(token))) return 'contains whitespace'
 
-  const end = hasFullWildcard ? destination.length - 1 : -1
-  return destination.indexOf('>') === end
+  // `>` must be the last token if the source ends with it, and otherwise absent (index -1).
+  const expectedIndex = hasFullWildcard ? destination.length - 1 : -1
+  return destination.indexOf('>') === expectedIndex
     ? undefined
     : 'and SOURCE must both end with >, or neither'
 }
@@ -57,28 +65,29 @@ type Part = (tokens: string[], subject: string) => string
 type Arguments = {
   text(i: number): string
   number(i: number): number
-  /** The index of the token that the wildcard with this number matches. */
-  token(i: number): number
+  /** Reads the number of a wildcard, and returns the index of the token that it matches. */
+  tokenIndex(i: number): number
   /**
-   * The indexes of the tokens for this argument and all later ones; empty if the source has no
-   * wildcards.
+   * As `tokenIndex`, for this argument and all later ones; empty if the source has no wildcards.
    */
-  tokensFrom(i: number): number[]
+  tokenIndexesFrom(i: number): number[]
 }
 
 type MappingFunction = {fewest: number; most: number; make(args: Arguments): Part}
 
-const NAMES =
+/** The server accepts each word of a name with or without a capital, and no other spelling. */
+const ACCEPTED_SPELLINGS =
   /^([wW]ildcard|[pP]artition|[rR]andom|[sS]plit|([sS]plit|[sS]lice)[fF]rom([lL]eft|[rR]ight)|[lL]eft|[rR]ight)$/
 
+/** By their names in lower case. */
 const FUNCTIONS: Record<string, MappingFunction> = {
   wildcard: withArguments(1, 1, (args) => {
-    const at = args.token(0)
+    const at = args.tokenIndex(0)
     return (tokens) => tokens[at]!
   }),
   partition: withArguments(1, Infinity, (args) => {
     const count = args.number(0)
-    const chosen = args.tokensFrom(1)
+    const chosen = args.tokenIndexesFrom(1)
     return (tokens, subject) =>
       partition(chosen.length ? chosen.map((at) => tokens[at]).join('') : subject, count)
   }),
@@ -87,13 +96,14 @@ const FUNCTIONS: Record<string, MappingFunction> = {
     return () => String(Math.floor(Math.random() * count))
   }),
   split: withArguments(2, 2, (args) => {
-    const at = args.token(0)
+    const at = args.tokenIndex(0)
     const delimiter = args.text(1)
     return (tokens) => split(tokens[at]!, delimiter)
   }),
   splitfromleft: cutting((token, size) => [token.subarray(0, size), token.subarray(size)]),
   splitfromright: cutting((token, size) => [token.subarray(0, -size), token.subarray(-size)]),
   slicefromleft: cutting((token, size) => slices(token, size, size)),
+  // Counted from the right, the first slice gets the bytes that are left over.
   slicefromright: cutting((token, size) => slices(token, token.length % size || size, size)),
   left: cutting((token, size) => [token.subarray(0, size)]),
   right: cutting((token, size) => [token.subarray(-size)]),
@@ -102,7 +112,7 @@ const FUNCTIONS: Record<string, MappingFunction> = {
 /** Creates a function that cuts a token after a number of bytes. Shorter tokens stay whole. */
 function cutting(cut: (token: Buffer, size: number) => Buffer[]): MappingFunction {
   return withArguments(2, 2, (args) => {
-    const at = args.token(0)
+    const at = args.tokenIndex(0)
     const size = args.number(1)
     return (tokens) => {
       const token = tokens[at]!
@@ -130,30 +140,36 @@ const isCall = (token: string): boolean =>
  *
  * @throws UsageError
  */
-function parseFunction(token: string, source: string[]): Part | undefined {
-  const [, short] = /^\$([+-]?\d+)$/.exec(token) ?? []
-  if (short === undefined && !isCall(token)) return undefined
+function parseFunction(destinationToken: string, source: string[]): Part | undefined {
+  const [, shortNumber] = /^\$([+-]?\d+)$/.exec(destinationToken) ?? []
+  if (shortNumber === undefined && !isCall(destinationToken)) return undefined
 
-  const call = /\{\{\s*(\w+)\s*\((.*)\)\s*\}\}/.exec(token)
-  const [name, list] = short === undefined ? [call?.[1] ?? '', call?.[2]] : ['wildcard', short]
-  const known = NAMES.test(name) ? FUNCTIONS[name.toLowerCase()] : undefined
-  if (!known) throw refusal('unknown function', token)
+  const call = /\{\{\s*(\w+)\s*\((.*)\)\s*\}\}/.exec(destinationToken)
+  const [name, argumentText] =
+    shortNumber === undefined ? [call?.[1] ?? '', call?.[2]] : ['wildcard', shortNumber]
+  const known = ACCEPTED_SPELLINGS.test(name) ? FUNCTIONS[name.toLowerCase()] : undefined
+  if (!known) throw refusal('unknown function', destinationToken)
 
-  const args = list ? list.split(/,\s*/) : []
+  const args = argumentText ? argumentText.split(/,\s*/) : []
   const {fewest, most, make} = known
-  if (args.length < fewest) throw refusal('not enough arguments passed to the function', token)
-  if (args.length > most) throw refusal('too many arguments passed to the function', token)
-  return make(readArguments(args, token, source))
+  if (args.length < fewest) {
+    throw refusal('not enough arguments passed to the function', destinationToken)
+  }
+  if (args.length > most) {
+    throw refusal('too many arguments passed to the function', destinationToken)
+  }
+  return make(readArguments(args, destinationToken, source))
 }
 
 function refusal(why: string, token: string, detail = ''): UsageError {
   return new UsageError(`invalid mapping destination: ${why} in ${token}${detail}`)
 }
 
-function readArguments(args: string[], token: string, source: string[]): Arguments {
+function readArguments(args: string[], destinationToken: string, source: string[]): Arguments {
   const wildcards = source.flatMap((part, i) => (part === '*' ? [i] : []))
   const isLiteral = wildcards.length === 0 && source.at(-1) !== '>'
-  const invalid = () => refusal('function argument is invalid or in the wrong format', token)
+  const invalid = () =>
+    refusal('function argument is invalid or in the wrong format', destinationToken)
   const read = {
     text(i: number) {
       const text = args[i]
@@ -168,16 +184,16 @@ function readArguments(args: string[], token: string, source: string[]): Argumen
       if (Math.abs(value) >= 2 ** 31) throw invalid()
       return value
     },
-    token(i: number) {
+    tokenIndex(i: number) {
       const number = read.number(i)
       if (number > wildcards.length) {
-        throw refusal('wildcard index out of range', token, `: [${number}]`)
+        throw refusal('wildcard index out of range', destinationToken, `: [${number}]`)
       }
       // The server takes the first token for a number below 1.
       return wildcards[number - 1] ?? 0
     },
-    tokensFrom: (i: number) =>
-      isLiteral ? [] : args.slice(i).map((_, more) => read.token(i + more)),
+    tokenIndexesFrom: (i: number) =>
+      isLiteral ? [] : args.slice(i).map((_, more) => read.tokenIndex(i + more)),
   }
   return read
 }
@@ -186,6 +202,7 @@ function readArguments(args: string[], token: string, source: string[]): Argumen
 function partition(key: string, count: number): string {
   let hash = 0x811c9dc5
   for (const byte of Buffer.from(key)) hash = Math.imul(hash ^ byte, 0x01000193)
+  // `>>> 0` converts to an unsigned 32-bit integer, also for a negative count.
   return String(count === 0 ? 0 : (hash >>> 0) % (count >>> 0))
 }
 
@@ -199,9 +216,10 @@ function split(token: string, delimiter: string): string {
   return joined && token.startsWith(delimiter + delimiter) && delimiter ? `.${joined}` : joined
 }
 
-function slices(token: Buffer, first: number, size: number): Buffer[] {
-  const found = [token.subarray(0, first)]
-  for (let from = first; from < token.length; from += size) {
+/** Cuts a token into a slice of `firstSize` bytes, followed by slices of `size` bytes. */
+function slices(token: Buffer, firstSize: number, size: number): Buffer[] {
+  const found = [token.subarray(0, firstSize)]
+  for (let from = firstSize; from < token.length; from += size) {
     found.push(token.subarray(from, from + size))
   }
   return found

@@ -20,7 +20,7 @@ const MISTAKES: Mistake[] = [
     correct: (subject) => [withoutQuotes(subject)],
   },
   {
-    // A list may have been split at its commas already.
+    // A quote at either end, or a JSON array: `[a,b]`, or `[a` and `b]` if it was split at commas.
     pattern: /^["']|["']$|^\[.*\]$|^\[[^\]]*$|^[^[]*\]$/,
     reason: 'the brackets or quotes are part of it',
     correct: (subject) => subject.replaceAll(/[[\]"'\\]/g, '').split(','),
@@ -55,7 +55,7 @@ export function describeUnlikelySubject(subject: string): string | undefined {
 /** Warns of the subjects of a subscription that will not match what they seem to. */
 export function warnOfUnlikelySubjects(subjects: string[], reporter: Reporter): void {
   for (const subject of subjects) {
-    // The parser has warned of these.
+    // The parser of the command line has already warned of typographic quotes.
     if (OPENING_QUOTE.test(subject)) continue
     const problem = describeUnlikelySubject(subject)
     if (problem) reporter.warn(problem)
@@ -71,15 +71,18 @@ export function guessSubjects(subject: string): string[] {
   return subjects.filter((one) => !/^$|^\.|\.\.|\.$|(^|\.)>\./.test(one))
 }
 
+/** Rewrites the separators and wildcards of MQTT, AMQP and shell patterns as those of NATS. */
 function correctWildcards(subject: string): string {
   const tokens = subject.split(/[./]/).filter(Boolean)
   const last = tokens.length - 1
   return tokens
     .map((token, i) => {
       if (token === '+') return '*'
+      // `#`, `>`, `\>` and `**` stand for any number of tokens, which NATS allows only at the end.
       if (/^(#|\\?>|[*>]{2,})$/.test(token)) return i === last ? '>' : '*'
 
-      // `orders*` and `orders:*` mean everything below `orders`.
+      // `orders*`, `orders:*` and `eu.orders>` mean everything below `orders`. But the last token
+      // of `eu.orders*` is more likely a pattern for one token, and becomes `*`.
       const prefix = /^([^*<>]*[^*<>:\\]):?([*>])$/.exec(token)
       if (prefix && i === last && (i === 0 || prefix[2] === '>')) return `${prefix[1]}.>`
       return /[*>]/.test(token) ? '*' : token

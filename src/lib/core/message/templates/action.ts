@@ -1,9 +1,9 @@
 import {UsageError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import type {Keyword} from './blocks.ts'
-import {compileCall, constant, type Expression, type ToError} from './calls.ts'
+import {compileCall, constant, type ToError} from './calls.ts'
 import {createTemplateError, type TemplateOptions, UnsupportedTemplateError} from './errors.ts'
-import {subjectToken} from './functions.ts'
+import {type Expression, subjectToken} from './functions.ts'
 
 /** A string, a whole number, a name with or without a dot, or a sign, after white space. */
 const TOKEN =

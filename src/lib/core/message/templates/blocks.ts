@@ -1,53 +1,56 @@
 import {isTrue} from './conditions.ts'
-import type {Builtin, TemplateValues} from './functions.ts'
+import type {Expression, TemplateValues} from './functions.ts'
 
 export type Keyword = 'if' | 'else if' | 'else' | 'end'
 
-type Part = string | Builtin
+/** Literal text, or an expression whose value is inserted. */
+type Part = string | Expression
 
 /** The branch of `else` has no condition. */
-type Branch = {condition?: Builtin; parts: Part[]}
+type Branch = {condition?: Expression; parts: Part[]}
 
 /** Rendering is recursive. */
 const MAX_DEPTH = 100
 
 export function renderParts(parts: Part[], values: TemplateValues): string {
   let result = ''
-  for (const part of parts) result += typeof part === 'string' ? part : part.of(values)
+  for (const part of parts) result += typeof part === 'string' ? part : part.evaluate(values)
   return result
 }
 
 /** Collects the parts of a template. Everything from an `if` to its `end` becomes one part. */
 export class Blocks {
   private readonly parts: Part[] = []
-  /** The branches of each `if` whose `end` has not come yet. */
-  private readonly open: Branch[][] = []
+  /** A stack with the branches of each `if` whose `end` has not come yet. The innermost is last. */
+  private readonly openBlocks: Branch[][] = []
   private readonly createError: (problem: string) => Error
 
   constructor(createError: (problem: string) => Error) {
     this.createError = createError
   }
 
+  /** Adds a part to the current branch of the innermost `if`, or to the top level without one. */
   add(part: Part): void {
-    const parts = this.open.at(-1)?.at(-1)?.parts ?? this.parts
+    const parts = this.openBlocks.at(-1)?.at(-1)?.parts ?? this.parts
     parts.push(part)
   }
 
-  follow(keyword: Keyword, condition?: Builtin): void {
+  /** `if` opens a block, `else if` and `else` begin its next branch, and `end` closes it. */
+  addKeyword(keyword: Keyword, condition?: Expression): void {
     if (keyword === 'if') {
-      if (this.open.length === MAX_DEPTH) {
+      if (this.openBlocks.length === MAX_DEPTH) {
         throw this.createError(`{{if}} is nested more than ${MAX_DEPTH} levels deep`)
       }
-      this.open.push([{condition, parts: []}])
+      this.openBlocks.push([{condition, parts: []}])
       return
     }
 
-    const branches = this.open.at(-1)
+    const branches = this.openBlocks.at(-1)
     if (!branches) throw this.createError(`{{${keyword}}} without {{if}}`)
 
     if (keyword === 'end') {
-      this.open.pop()
-      this.add({kind: 'text', of: (values) => renderBranch(branches, values)})
+      this.openBlocks.pop()
+      this.add({kind: 'text', evaluate: (values) => renderBranch(branches, values)})
       return
     }
 
@@ -56,12 +59,12 @@ export class Blocks {
   }
 
   finish(): Part[] {
-    if (this.open.length > 0) throw this.createError('{{if}} without {{end}}')
+    if (this.openBlocks.length > 0) throw this.createError('{{if}} without {{end}}')
     return this.parts
   }
 }
 
 function renderBranch(branches: Branch[], values: TemplateValues): string {
-  const chosen = branches.find(({condition}) => !condition || isTrue(condition.of(values)))
+  const chosen = branches.find(({condition}) => !condition || isTrue(condition.evaluate(values)))
   return chosen ? renderParts(chosen.parts, values) : ''
 }

@@ -1,9 +1,9 @@
 import {CONDITIONS} from './conditions.ts'
 import type {TemplateOptions} from './errors.ts'
 import {
-  type Builtin,
   builtins,
   compileFormat,
+  type Expression,
   randomText,
   replyBuiltins,
   type TemplateValue,
@@ -11,16 +11,16 @@ import {
   type Vocabulary,
 } from './functions.ts'
 
-/** `fixed` is the value of a constant. */
-export type Expression = Builtin & {fixed?: TemplateValue}
-
 export const constant = (kind: ValueKind, value: TemplateValue): Expression => ({
   kind,
-  fixed: value,
-  of: () => value,
+  constantValue: value,
+  evaluate: () => value,
 })
 
-/** @param isValidInGo whether the Go client would render the template */
+/**
+ * @param isValidInGo whether the Go client would render the template. Such a body is never sent as
+ *   plain text, not even with NATS_COMPAT=go.
+ */
 export type ToError = (problem: string, isValidInGo?: boolean) => Error
 
 /** The other keywords and functions of Go. */
@@ -33,11 +33,12 @@ const MAX_RANDOM_LENGTH = 64 * 1024 * 1024
 export function compileCall(
   name: string,
   args: Expression[],
-  {inReply, words}: TemplateOptions,
+  {inReply, vocabulary}: TemplateOptions,
   toError: ToError,
 ): Expression {
   if (name === 'printf') return compilePrintf(args, toError)
-  if (name === 'Random' && !words) return compileRandom(args, toError)
+  // `Random` is a function of the Go client, and a vocabulary replaces all of those.
+  if (name === 'Random' && !vocabulary) return compileRandom(args, toError)
 
   const compileCondition = CONDITIONS.get(name)
   try {
@@ -46,26 +47,26 @@ export function compileCall(
     throw toError((error as Error).message)
   }
 
-  const known: Vocabulary = words ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
-  const word = Object.hasOwn(known, name) ? known[name] : undefined
-  if (!word) {
+  const functions: Vocabulary = vocabulary ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
+  const found = Object.hasOwn(functions, name) ? functions[name] : undefined
+  if (!found) {
     throw toError(`there is no function "${name}"`, UNSUPPORTED.test(name) && args.length > 0)
   }
 
-  if (typeof word === 'function') {
+  if (typeof found === 'function') {
     const [argument] = args
-    if (args.length !== 1 || typeof argument?.fixed !== 'string') {
+    if (args.length !== 1 || typeof argument?.constantValue !== 'string') {
       throw toError(`${name} takes a name in quotes: {{${name} "NAME"}}`)
     }
-    return word(argument.fixed)
+    return found(argument.constantValue)
   }
 
   if (args.length > 0) throw toError(`${name} takes no arguments: {{${name}}}`)
-  return word
+  return found
 }
 
 function compilePrintf([format, ...args]: Expression[], toError: ToError): Expression {
-  if (typeof format?.fixed !== 'string') {
+  if (typeof format?.constantValue !== 'string') {
     throw toError(
       'printf takes a format in quotes: {{printf "%03d" Count}}',
       format?.kind === 'text',
@@ -73,17 +74,17 @@ function compilePrintf([format, ...args]: Expression[], toError: ToError): Expre
   }
   try {
     const kinds = args.map(({kind}) => kind)
-    const write = compileFormat(format.fixed, kinds)
-    const constants = args.map((arg) => arg.fixed)
+    const write = compileFormat(format.constantValue, kinds)
+    const constants = args.map((arg) => arg.constantValue)
     if (constants.every((value) => value !== undefined)) return constant('text', write(constants))
-    return {kind: 'text', of: (values) => write(args.map((arg) => arg.of(values)))}
+    return {kind: 'text', evaluate: (values) => write(args.map((arg) => arg.evaluate(values)))}
   } catch (error) {
     throw toError((error as Error).message, true)
   }
 }
 
 function compileRandom(args: Expression[], toError: ToError): Expression {
-  const lengths = args.map(({fixed}) => fixed)
+  const lengths = args.map(({constantValue}) => constantValue)
   const isLength = (value: unknown): value is number =>
     typeof value === 'number' && value >= 0 && value <= MAX_RANDOM_LENGTH
   const [one, other] = lengths
@@ -91,5 +92,5 @@ function compileRandom(args: Expression[], toError: ToError): Expression {
     throw toError(`Random takes two lengths from 0 to ${MAX_RANDOM_LENGTH}: {{Random 5 10}}`)
   }
 
-  return {kind: 'text', of: () => randomText(one, other)}
+  return {kind: 'text', evaluate: () => randomText(one, other)}
 }

@@ -1,4 +1,4 @@
-import type {Builtin, TemplateValue} from './functions.ts'
+import type {Expression, TemplateValue} from './functions.ts'
 
 /** As in Go, everything is true except false, 0 and the empty text. */
 export const isTrue = (value: TemplateValue): boolean => Boolean(value)
@@ -13,7 +13,7 @@ function compare(one: TemplateValue, other: TemplateValue): number {
 }
 
 /** @throws Error if the arguments do not suit the function */
-type Compile = (name: string, args: Builtin[]) => Builtin
+type Compile = (name: string, args: Expression[]) => Expression
 
 const comparison =
   (holds: (order: number) => boolean): Compile =>
@@ -31,14 +31,14 @@ const comparison =
 
     return {
       kind: 'boolean',
-      of(values) {
-        const value = first.of(values)
-        return others.some((other) => holds(compare(value, other.of(values))))
+      evaluate(values) {
+        const value = first.evaluate(values)
+        return others.some((other) => holds(compare(value, other.evaluate(values))))
       },
     }
   }
 
-const describe = ({kind}: Builtin) => (kind === 'mixed' ? 'value of varying type' : kind)
+const describe = ({kind}: Expression) => (kind === 'mixed' ? 'value of varying type' : kind)
 
 /** `and` and `or` return the first argument that decides the result, or else the last one. */
 const connective =
@@ -48,11 +48,11 @@ const connective =
 
     return {
       kind: others.every(({kind}) => kind === first.kind) ? first.kind : 'mixed',
-      of(values) {
-        let value = first.of(values)
+      evaluate(values) {
+        let value = first.evaluate(values)
         for (const other of others) {
           if (isTrue(value) === decisive) break
-          value = other.of(values)
+          value = other.evaluate(values)
         }
         return value
       },
@@ -61,14 +61,14 @@ const connective =
 
 const negation: Compile = (_, [value, ...others]) => {
   if (!value || others.length > 0) throw new Error('not takes one value: {{if not (eq Count 1)}}')
-  return {kind: 'boolean', of: (values) => !isTrue(value.of(values))}
+  return {kind: 'boolean', evaluate: (values) => !isTrue(value.evaluate(values))}
 }
 
 const constant =
   (value: boolean): Compile =>
   (name, args) => {
     if (args.length > 0) throw new Error(`${name} takes no arguments`)
-    return {kind: 'boolean', of: () => value}
+    return {kind: 'boolean', evaluate: () => value}
   }
 
 /** The functions of Go's templates for conditions. */

@@ -3,8 +3,8 @@ import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {Message} from '../headers.ts'
 
-/** A received message, or an entry of a bucket. */
-export type Printed = {
+/** What `--format` prints: a received message or an entry of a bucket, with its metadata. */
+export type MessageToPrint = {
   message: Message
   /** When it was received or stored, in milliseconds since the epoch, with a fraction. */
   time: number
@@ -18,27 +18,46 @@ export type Printed = {
   operation?: string
 }
 
+/** What a template is rendered with. */
 export type TemplateValues = {
+  /** The value of {{Count}}. */
   count: number
   /** The received message, in templates of `--format`. */
-  printed?: Printed
+  printed?: MessageToPrint
   /** The request, in templates of `reply`. */
   request?: {subject: string; data: Uint8Array}
 }
 
-export type Builtin = {kind: ValueKind; of: (values: TemplateValues) => TemplateValue}
+/**
+ * Anything in a template that has a value: a function such as `Count`, a constant, a call, or a
+ * whole `if` block. Its kind is known when it is compiled, so wrong arguments are found early.
+ */
+export type Expression = {
+  kind: ValueKind
+  evaluate: (values: TemplateValues) => TemplateValue
+  /** Set only for a constant. */
+  constantValue?: TemplateValue
+}
 
 /**
- * The functions of a kind of templates. Those that take a text in quotes are functions here too.
+ * The functions that a template can use, by name. For one that takes a name in quotes, such as
+ * {{Header "Type"}}, the entry creates the expression from that name.
  */
-export type Vocabulary = Record<string, Builtin | ((argument: string) => Builtin)>
+export type Vocabulary = Record<string, Expression | ((argument: string) => Expression)>
 
-export const textFunction = (of: Builtin['of']): Builtin => ({kind: 'text', of})
-export const numberFunction = (of: Builtin['of']): Builtin => ({kind: 'number', of})
+export const textFunction = (evaluate: Expression['evaluate']): Expression => ({
+  kind: 'text',
+  evaluate,
+})
+export const numberFunction = (evaluate: Expression['evaluate']): Expression => ({
+  kind: 'number',
+  evaluate,
+})
 
 const count = numberFunction((values) => values.count)
 
-export const builtins: Record<string, Builtin> = {
+/** The functions without arguments in the templates of messages that are sent. */
+export const builtins: Record<string, Expression> = {
   Count: count,
   Cnt: count,
   Time: textFunction(() => kitchenTime(new Date())),
@@ -48,12 +67,12 @@ export const builtins: Record<string, Builtin> = {
   ID: textFunction(() => nuid.next()),
 }
 
-export const replyBuiltins: Record<string, Builtin> = {
+export const replyBuiltins: Record<string, Expression> = {
   Request: textFunction(({request}) => (request ? Buffer.from(request.data).toString() : '')),
 }
 
 /** A token of the request's subject; empty after the last one. */
-export const subjectToken = (index: number): Builtin =>
+export const subjectToken = (index: number): Expression =>
   textFunction(({request}) => request?.subject.split('.')[index] ?? '')
 
 /** A time that is this much earlier than the last one shows that the clock was set back. */
@@ -63,6 +82,7 @@ let lastUnixNano = 0n
 /** People use this as a message ID, so it has all its digits, and each value is a new one. */
 function unixNano(): bigint {
   const microseconds = BigInt(Math.round(readWallClock() * 1000))
+  // The wall clock has only microseconds. The last three digits come from the monotonic clock.
   const now = microseconds * 1000n + (process.hrtime.bigint() % 1000n)
   const isNew = now > lastUnixNano || now < lastUnixNano - SET_BACK_NS
   lastUnixNano = isNew ? now : lastUnixNano + 1n
@@ -91,7 +111,7 @@ export function randomText(one: number, other: number): string {
 /** `3:04PM`, local time. */
 export function kitchenTime(now: Date): string {
   const hours = now.getHours()
-  return `${hours % 12 || 12}:${two(now.getMinutes())}${hours < 12 ? 'AM' : 'PM'}`
+  return `${hours % 12 || 12}:${twoDigits(now.getMinutes())}${hours < 12 ? 'AM' : 'PM'}`
 }
 
 /** RFC 3339 to the second, in local time with its offset. */
@@ -100,10 +120,10 @@ export function timestamp(now: Date): string {
   const local = new Date(now.getTime() + offset * 60_000).toISOString().slice(0, 19)
   if (offset === 0) return `${local}Z`
   const minutes = Math.abs(offset)
-  return `${local}${offset < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`
+  return `${local}${offset < 0 ? '-' : '+'}${twoDigits(Math.floor(minutes / 60))}:${twoDigits(minutes % 60)}`
 }
 
-const two = (n: number) => String(n).padStart(2, '0')
+const twoDigits = (n: number) => String(n).padStart(2, '0')
 
 export type TemplateValue = string | number | bigint | boolean
 
@@ -112,6 +132,7 @@ export type ValueKind = 'text' | 'number' | 'boolean' | 'mixed'
 
 /** The limit of Go. */
 const MAX_WIDTH = 1_000_000
+/** `%-05.2d`: the groups are the flags, the width, the precision and the letter of the verb. */
 const DIRECTIVE = /%([-+ 0]*)(\d*)(?:\.(\d*))?(.|$)/gsu
 
 type Flags = {
@@ -167,13 +188,13 @@ export function compileFormat(
   kinds: ValueKind[],
 ): (args: TemplateValue[]) => string {
   const parts: (string | ((args: TemplateValue[]) => string))[] = []
-  let used = 0
-  let rest = 0
+  let usedArguments = 0
+  let literalStart = 0
 
   for (const match of format.matchAll(DIRECTIVE)) {
     const [directive, marks = '', width = '', precision, letter = ''] = match
-    parts.push(format.slice(rest, match.index))
-    rest = match.index + directive.length
+    parts.push(format.slice(literalStart, match.index))
+    literalStart = match.index + directive.length
 
     if (letter === '%') {
       parts.push('%')
@@ -186,7 +207,7 @@ export function compileFormat(
       throw new Error(`printf: ${directive} is too wide`)
     }
 
-    const at = used++
+    const at = usedArguments++
     const kind = kinds[at]
     if (!kind) throw new Error(`printf has no argument for ${directive}`)
     if (!verb.kinds.includes(kind)) throw new Error(`printf: ${directive} does not suit a ${kind}`)
@@ -201,9 +222,9 @@ export function compileFormat(
     parts.push((args) => pad(verb.write(args[at]!, flags), Number(width), kind, flags))
   }
 
-  parts.push(format.slice(rest))
-  if (used < kinds.length) {
-    throw new Error(`printf has ${kinds.length} arguments, and its format takes ${used}`)
+  parts.push(format.slice(literalStart))
+  if (usedArguments < kinds.length) {
+    throw new Error(`printf has ${kinds.length} arguments, and its format takes ${usedArguments}`)
   }
 
   return (args) => parts.map((part) => (typeof part === 'string' ? part : part(args))).join('')

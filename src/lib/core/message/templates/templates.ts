@@ -20,8 +20,8 @@ export const literal = (text: string): Template => ({dynamic: false, render: () 
  * Compiles a template. It supports this part of Go's templates (https://pkg.go.dev/text/template):
  * the functions of the Go client (`{{Count}}`, `{{.Count}}`), `printf`, strings, whole numbers,
  * pipelines, parentheses, `if`, `else`, comparisons, comments, and dashes that trim white space.
- * With `inReply`, there are also Request and the tokens of its subject: `{{0}}`, `{{1}}`. `words`
- * replaces the functions of the Go client.
+ * With `inReply`, there are also Request and the tokens of its subject: `{{0}}`, `{{1}}`.
+ * `vocabulary` replaces the functions of the Go client.
  *
  * @param what names the text in an error: `body`, `subject`, `header X`
  * @throws UsageError for anything else
@@ -44,9 +44,11 @@ export function compileTemplate(
     const {keyword, expression} = action
     addText(text.slice(previous.end, start), previous.trimsAfter, action.trimsBefore)
     if (keyword) {
-      blocks.follow(keyword, expression)
+      blocks.addKeyword(keyword, expression)
     } else if (expression) {
-      blocks.add(expression.fixed === undefined ? expression : String(expression.fixed))
+      blocks.add(
+        expression.constantValue === undefined ? expression : String(expression.constantValue),
+      )
     }
     previous = action
   }
