@@ -14,8 +14,11 @@ export type ArchiveFault = AnswerFault & {
 }
 
 /**
- * The origin of an archive, and the data that is missing in it. The Go client writes only the first
- * six fields.
+ * The metadata has the origin of an archive, and the data that is missing in it. The Go client
+ * writes only the first six fields.
+ *
+ * This is a model for `fitToModel`: each value is the default of its field, except that a list
+ * shows the form of its entries, and is empty by default.
  */
 export const METADATA = {
   capture_timestamp: '',
@@ -36,6 +39,7 @@ export type Metadata = typeof METADATA
 export function parseMetadata(text: string | undefined): Metadata {
   if (text !== undefined) return fitToModel(parseJson(text), METADATA)
   return {
+    // The default of every field.
     ...fitToModel({}, METADATA),
     complete: false,
     problems: [{problem: 'the collection was interrupted'}],
@@ -49,7 +53,10 @@ export const describeProblem = ({server, problem, artifact}: ArchiveFault): stri
 /** The folder for servers outside a cluster. */
 export const UNCLUSTERED = 'unclustered'
 
-/** Encodes a name as one folder of a path, as in URLs: an account may be called `team/a`. */
+/**
+ * Encodes a name as one folder of a path, as in URLs: an account may be called `team/a`. The names
+ * `.` and `..` get their first dot encoded, because they have a meaning in paths.
+ */
 export const toFolderName = (name: string): string =>
   name.replace(/[%/\\\p{Cc}]|^\.(?=\.?$)/gu, (character) => {
     return `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`

@@ -1,3 +1,7 @@
+// An archive is a ZIP file with the responses that `audit gather` has collected, one in each file.
+// The path of a file shows its server, its kind, and the account if the request named one. Opening
+// an archive only indexes these paths, and a question reads the files of its kind.
+
 import {promisify} from 'node:util'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
@@ -5,7 +9,7 @@ import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {type AnswerFault, isFault, readAnswer, type ServerResponse} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
-import {answersOfAccount, archivedConnections, askStatistics} from './archived-answers.ts'
+import {askStatistics, locateAccountAnswers, mergeArchivedConnections} from './archived-answers.ts'
 import {
   describeFaults,
   type EndpointKind,
@@ -26,7 +30,8 @@ const ACCOUNT_FILE = /^(capture\/accounts\/[^/]+\/servers\/)[^/]+\/([a-z_]+)\/\d
 /** `capture/profiles/C1/N1__goroutine_1.prof`. */
 const PROFILE = /^capture\/profiles\/([^/]+)\/([^/]+)__([a-z]+)(?:_(\d))?\.prof$/
 
-type Owner = {account?: string; acc?: string}
+/** The option that names an account is `acc` for CONNZ, and `account` for other kinds. */
+type AccountOptions = {account?: string; acc?: string}
 
 /** A server in an archive. Without a response of the server, only its name is known. */
 type Member = {name: string; cluster?: string; response?: Entry}
@@ -37,9 +42,10 @@ export class Archive implements Servers {
   private readonly path: string
   private readonly zip: ZipFile
   private readonly entries: Entry[] = []
-  /** Entries with responses, by folder and kind: `capture/clusters/variables`. */
-  private readonly answers = new Map<string, Entry[]>()
-  private readonly accounts = new Map<string, string>()
+  /** The files with responses, by their path without the server: `capture/clusters/variables`. */
+  private readonly entriesByLocation = new Map<string, Entry[]>()
+  /** The cache of `withAccountId`: the ids of accounts, by name. */
+  private readonly accountIds = new Map<string, string>()
   /** All servers that the archive should have responses of, by name. */
   private readonly members = new Map<string, Member>()
 
@@ -82,15 +88,16 @@ export class Archive implements Servers {
 
   private add(entry: Entry): void {
     this.entries.push(entry)
-    const [, clusters, cluster = '', server = '', file] = SERVER_FILE.exec(entry.fileName) ?? []
-    const [, folder = clusters, kind = file] = ACCOUNT_FILE.exec(entry.fileName) ?? []
-    if (folder === undefined) return
+    const [, serverPrefix, cluster = '', server = '', serverKind] =
+      SERVER_FILE.exec(entry.fileName) ?? []
+    const [, prefix = serverPrefix, kind = serverKind] = ACCOUNT_FILE.exec(entry.fileName) ?? []
+    if (prefix === undefined) return
 
-    const same = this.answers.get(`${folder}${kind}`)
-    if (same) same.push(entry)
-    else this.answers.set(`${folder}${kind}`, [entry])
+    const siblings = this.entriesByLocation.get(`${prefix}${kind}`)
+    if (siblings) siblings.push(entry)
+    else this.entriesByLocation.set(`${prefix}${kind}`, [entry])
 
-    if (!clusters) return
+    if (!serverPrefix) return
     const name = fromFolder(server)
     const {response = entry} = this.members.get(name) ?? {}
     this.members.set(name, {name, cluster: toClusterName(cluster), response})
@@ -104,13 +111,13 @@ export class Archive implements Servers {
     given: ServerQuestion,
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
-    const question = await withAccountId(this, given, this.accounts)
+    const question = await withAccountId(this, given, this.accountIds)
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
 
     const faults: AnswerFault[] = []
-    const servers = new Set<string>()
-    const answered = new Set<string>()
+    const serversWithResponse = new Set<string>()
+    const deliveredServers = new Set<string>()
 
     for await (const text of kind === 'PROFILEZ'
       ? this.profiles(options)
@@ -122,47 +129,60 @@ export class Archive implements Servers {
       }
 
       const {name} = answer.server
-      servers.add(name)
-      if (!isSelected(answer.server, select) || (answered.size >= expect && !answered.has(name))) {
+      serversWithResponse.add(name)
+      if (
+        !isSelected(answer.server, select) ||
+        (deliveredServers.size >= expect && !deliveredServers.has(name))
+      ) {
         continue
       }
 
-      answered.add(name)
+      deliveredServers.add(name)
       read(answer)
     }
 
-    const {account, acc: owner = account} = options as Owner
-    if (answered.size > 0) {
-      const known = new Set([...servers, ...faults.map(({server = ''}) => server)])
+    const {account, acc: owner = account} = options as AccountOptions
+    if (deliveredServers.size > 0) {
+      const accountedFor = new Set([
+        ...serversWithResponse,
+        ...faults.map(({server = ''}) => server),
+      ])
       // Not every server knows every account.
-      const others = owner === undefined ? await this.otherServers(known, select) : []
+      const absentNames =
+        owner === undefined ? await this.listSelectedExcept(accountedFor, select) : []
       const missing =
         expect === Infinity
-          ? others
-          : Array<undefined>(Math.max(0, expect - answered.size)).fill(undefined)
-      const absences = missing.map((name) => this.absence(kind, name))
-      return {faults: [...faults, ...absences], active: servers.size + absences.length}
+          ? absentNames
+          : Array<undefined>(Math.max(0, expect - deliveredServers.size)).fill(undefined)
+      const absences = missing.map((name) => this.explainAbsence(kind, name))
+      return {faults: [...faults, ...absences], active: serversWithResponse.size + absences.length}
     }
 
-    const selected = servers.size > 0 ? await this.otherServers(servers, select) : []
-    if (servers.size > 0 && selected.length === 0) {
+    const absentSelected =
+      serversWithResponse.size > 0 ? await this.listSelectedExcept(serversWithResponse, select) : []
+    if (serversWithResponse.size > 0 && absentSelected.length === 0) {
       throw noSuchServer(select, [...this.members.keys()])
     }
 
-    const problems = selected.map(
-      (name) => faults.find(({server}) => server === name) ?? this.absence(kind, name),
+    const problems = absentSelected.map(
+      (name) => faults.find(({server}) => server === name) ?? this.explainAbsence(kind, name),
     )
-    const of = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
+    const whose = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
     throw new NotFoundError(
-      `the archive ${quote(this.path)} does not contain ${REQUEST_KINDS[kind].file} for ${of}`,
+      `the archive ${quote(this.path)} does not contain ${REQUEST_KINDS[kind].file} for ${whose}`,
     )
   }
 
-  /** Names of the selected servers, except those in `known`. */
-  private async otherServers(known: Set<string>, select: ServerSelection): Promise<string[]> {
+  /** Names of the selected servers, except those in `excluded`. */
+  private async listSelectedExcept(
+    excluded: Set<string>,
+    select: ServerSelection,
+  ): Promise<string[]> {
     const names: string[] = []
     for (const member of this.members.values()) {
-      if (!known.has(member.name) && (await this.maySelect(member, select))) names.push(member.name)
+      if (!excluded.has(member.name) && (await this.maySelect(member, select))) {
+        names.push(member.name)
+      }
     }
     return names
   }
@@ -180,8 +200,8 @@ export class Archive implements Servers {
     return answer !== undefined && !isFault(answer) && isSelected(answer.server, select)
   }
 
-  /** Why a response is missing. */
-  private absence(kind: EndpointKind, server: string | undefined): AnswerFault {
+  /** The fault for a missing response, with the reason from the metadata if that has one. */
+  private explainAbsence(kind: EndpointKind, server: string | undefined): AnswerFault {
     const {file} = REQUEST_KINDS[kind]
     const own = this.metadata.problems.filter((problem) => server && problem.server === server)
     const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {
@@ -190,16 +210,16 @@ export class Archive implements Servers {
     return {server, problem}
   }
 
-  private textsOf(kind: EndpointKind, options: Owner): AsyncIterable<string> {
+  private textsOf(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
     const answers = this.answersTo(kind, options)
     const isOfAll = options.account === undefined && options.acc === undefined
     return kind === 'CONNZ' && isOfAll
-      ? archivedConnections(answers, () => this.accountConnections())
+      ? mergeArchivedConnections(answers, () => this.accountConnections())
       : answers
   }
 
   private async *accountConnections(): AsyncIterable<{account: string; text: string}> {
-    for (const [place, entries] of this.answers) {
+    for (const [place, entries] of this.entriesByLocation) {
       const [, folder] =
         /^capture\/accounts\/([^/]+)\/servers\/account_connections$/.exec(place) ?? []
       if (folder === undefined) continue
@@ -211,18 +231,21 @@ export class Archive implements Servers {
 
   private async *answersTo(
     kind: EndpointKind,
-    {account, acc: owner = account}: Owner,
+    {account, acc: owner = account}: AccountOptions,
   ): AsyncIterable<string> {
-    const place = owner === undefined ? undefined : answersOfAccount(kind, owner)
+    const place = owner === undefined ? undefined : locateAccountAnswers(kind, owner)
     const {folder, file} = place ?? {folder: 'capture/clusters/', file: REQUEST_KINDS[kind].file}
-    for (const entry of this.answers.get(`${folder}${file}`) ?? []) {
+    for (const entry of this.entriesByLocation.get(`${folder}${file}`) ?? []) {
       const text = await this.textOf(entry)
-      const answer = place?.read ? place.read(text) : text
+      const answer = place?.toResponse ? place.toResponse(text) : text
       if (answer !== undefined) yield answer
     }
   }
 
-  /** Profiles are stored as they are, without the server's name and cluster. */
+  /**
+   * A profile is stored as a plain file. This builds a response around it, with the name and the
+   * cluster of the server from the path.
+   */
   private async *profiles({
     name: wanted,
     debug = 0,

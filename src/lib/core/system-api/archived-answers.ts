@@ -1,3 +1,7 @@
+// An archive does not have a stored response for every question. These functions build the missing
+// ones from other files. `fitToModel(value, model)` gives unchecked JSON the form of an example, so
+// the model `[{}]` reads a list of objects.
+
 import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
@@ -16,18 +20,18 @@ import {
  * The location of an account's data in an archive: `capture/accounts/APP/servers/`,
  * `account_connections`.
  */
-type Place = {
+type AccountLocation = {
   folder: string
   file: string
   /**
    * Converts such a file to the response of a server. Returns undefined if it has no data of the
    * account.
    */
-  read?: (text: string) => string | undefined
+  toResponse?: (text: string) => string | undefined
 }
 
-/** Finds the responses about an account. The Go client writes the same files. */
-export function answersOfAccount(kind: EndpointKind, account: string): Place {
+/** Where an archive has the responses about an account. The Go client writes the same files. */
+export function locateAccountAnswers(kind: EndpointKind, account: string): AccountLocation {
   const folder = `capture/accounts/${toFolderName(account)}/servers/`
   switch (kind) {
     case 'ACCOUNTZ':
@@ -35,7 +39,7 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
       return {
         folder,
         file: 'account_info',
-        read: changing((data) => ({
+        toResponse: createDataConverter((data) => ({
           system_account: data.is_system ? account : '',
           account_detail: data,
         })),
@@ -45,14 +49,14 @@ export function answersOfAccount(kind: EndpointKind, account: string): Place {
       return {
         folder: 'capture/clusters/',
         file: REQUEST_KINDS.JSZ.file,
-        read: changing((data) => selectAccount(data, account)),
+        toResponse: createDataConverter((data) => selectAccount(data, account)),
       }
     case 'CONNZ':
       // In archives of the Go client, connections do not name their account.
       return {
         folder,
         file: 'account_connections',
-        read: changing((data) => withAccount(data, account)),
+        toResponse: createDataConverter((data) => withAccount(data, account)),
       }
     default:
       return {folder, file: `account_${REQUEST_KINDS[kind].file}`}
@@ -72,8 +76,11 @@ const withAccount = (data: Json, account: string): Json => ({
   connections: readConnections(data).map((connection) => ({account, ...connection})),
 })
 
-/** Changes the data of a response; a response without data is kept. */
-const changing = (change: (data: Json) => Json | undefined) => (text: string) => {
+/**
+ * Returns a function that applies `change` to the data in the text of a response. A response
+ * without data is kept, and one for which `change` returns undefined is dropped.
+ */
+const createDataConverter = (change: (data: Json) => Json | undefined) => (text: string) => {
   const answer = tryJson(text)
   if (!isObject(answer) || !isObject(answer.data)) return text
   const data = change(answer.data)
@@ -90,7 +97,7 @@ type ServerConnections = {server: ServerInfo; data: Json; connections: Map<Integ
  *
  * @param ofAccounts is called only if necessary
  */
-export async function* archivedConnections(
+export async function* mergeArchivedConnections(
   ofServers: AsyncIterable<string>,
   ofAccounts: () => AsyncIterable<{account: string; text: string}>,
 ): AsyncIterable<string> {
@@ -110,15 +117,17 @@ export async function* archivedConnections(
     }
   }
 
-  let isComplete = true
+  // Faults are passed on at once. Responses are collected, so that each server gets only one.
+  let allNameTheirAccount = true
   for await (const text of ofServers) {
     const answer = readAnswer(text)
     if (isFault(answer)) yield text
     else add(answer)
-    isComplete &&= isFault(answer) || readConnections(answer.data).every(({account}) => account)
+    allNameTheirAccount &&=
+      isFault(answer) || readConnections(answer.data).every(({account}) => account)
   }
 
-  if (!isComplete || servers.size === 0) {
+  if (!allNameTheirAccount || servers.size === 0) {
     for await (const {account, text} of ofAccounts()) {
       const answer = readAnswer(text)
       if (!isFault(answer)) add(answer, account)
@@ -134,7 +143,7 @@ export async function* archivedConnections(
 }
 
 const TRAFFIC = integerFields('in_msgs', 'in_bytes', 'out_msgs', 'out_bytes')
-const VARIABLES = {
+const VARZ_MODEL = {
   start: '',
   ...TRAFFIC,
   ...integerFields(
@@ -147,8 +156,8 @@ const VARIABLES = {
     'slow_consumers',
   ),
 }
-const ROUTE = {remote_name: '', ...integerFields('rid', 'pending_size'), ...TRAFFIC}
-const GATEWAY = {connection: {...integerFields('cid'), ...TRAFFIC}}
+const ROUTE_MODEL = {remote_name: '', ...integerFields('rid', 'pending_size'), ...TRAFFIC}
+const GATEWAY_MODEL = {connection: {...integerFields('cid'), ...TRAFFIC}}
 
 const traffic = ({in_msgs, in_bytes, out_msgs, out_bytes}: typeof TRAFFIC) => ({
   sent: {msgs: out_msgs, bytes: out_bytes},
@@ -171,7 +180,7 @@ export async function askStatistics(
 
 /** Builds the data of STATSZ from that of VARZ, ROUTEZ and GATEWAYZ. */
 export function toStatistics(varz: Json, routez: unknown, gatewayz: unknown): Json {
-  const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pickModelFields(varz, VARIABLES)
+  const {in_msgs, in_bytes, out_msgs, out_bytes, ...variables} = pickModelFields(varz, VARZ_MODEL)
   return {
     ...variables,
     ...traffic({in_msgs, in_bytes, out_msgs, out_bytes}),
@@ -192,7 +201,7 @@ async function collectData(archive: Servers, kind: EndpointKind): Promise<Map<st
 }
 
 const readRoutes = (data: unknown) =>
-  fitToModel(data, {routes: [ROUTE]}).routes.map((route) => ({
+  fitToModel(data, {routes: [ROUTE_MODEL]}).routes.map((route) => ({
     rid: route.rid,
     name: route.remote_name,
     ...traffic(route),
@@ -206,13 +215,15 @@ function readGateways(data: unknown) {
   })
   const inbound = inbound_gateways as {[cluster: string]: unknown}
 
-  return Object.entries(fitEachToModel(outbound_gateways, GATEWAY)).map(([name, {connection}]) => {
-    const incoming = inbound[name]
-    return {
-      gwid: connection.cid,
-      name,
-      ...traffic(connection),
-      inbound_connections: Array.isArray(incoming) ? incoming.length : 0,
-    }
-  })
+  return Object.entries(fitEachToModel(outbound_gateways, GATEWAY_MODEL)).map(
+    ([name, {connection}]) => {
+      const incoming = inbound[name]
+      return {
+        gwid: connection.cid,
+        name,
+        ...traffic(connection),
+        inbound_connections: Array.isArray(incoming) ? incoming.length : 0,
+      }
+    },
+  )
 }

@@ -1,18 +1,21 @@
 import type {ServerResponse} from './answer.ts'
 import {fitToModel} from './conform.ts'
 
-const STATISTICS = {
+/** The fields that are read from STATSZ, with their defaults for `fitToModel`. */
+const STATSZ_MODEL = {
   start: '',
   active_servers: 0,
   routes: [{name: ''}],
   gateways: [{name: ''}],
+  // `active` is the time since the last contact with a member in nanoseconds, or 0 for never.
   jetstream: {meta: {leader: '', replicas: [{name: '', offline: false, active: 0}]}},
 }
 
-/** Members contact their leader every second. In nanoseconds. */
+/** A member without contact for this long is down, because members report every second. */
 const SILENT_NS = 10e9
 
-type Report = typeof STATISTICS & {name: string; cluster: string; uptime: number}
+/** The statistics of one server. `uptime` is in milliseconds. */
+type Report = typeof STATSZ_MODEL & {name: string; cluster: string; uptime: number}
 
 /**
  * Finds out from the statistics of the servers that answer (STATSZ) how many servers there are, and
@@ -25,25 +28,30 @@ type Report = typeof STATISTICS & {name: string; cluster: string; uptime: number
 export class Census {
   /** By server id. */
   private readonly reports = new Map<string, Report>()
-  private size: number | undefined
+  private cachedCount: number | undefined
   /** The highest count of a server, which may include ids from before a restart. */
-  reported = 0
+  highestReportedCount = 0
 
   add({server, data}: ServerResponse): void {
-    const statistics = fitToModel(data, STATISTICS)
+    const statistics = fitToModel(data, STATSZ_MODEL)
     const uptime = Date.parse(server.time) - Date.parse(statistics.start) || 0
     this.reports.set(server.id, {...statistics, name: server.name, cluster: server.cluster, uptime})
-    this.reported = Math.max(this.reported, Number(statistics.active_servers))
-    this.size = undefined
+    this.highestReportedCount = Math.max(
+      this.highestReportedCount,
+      Number(statistics.active_servers),
+    )
+    this.cachedCount = undefined
   }
 
   /** The number of servers that should answer; 0 if they do not count each other. */
   count(): number {
-    this.size ??= Math.min(
-      this.reported,
+    // At least the servers that are known by name exist, and there may be more without a name. But
+    // a server that nobody counts any more, such as a member that is long gone, will not answer.
+    this.cachedCount ??= Math.min(
+      this.highestReportedCount,
       Math.max(this.reports.size + this.listMissing().length, this.countWithoutRestarts()),
     )
-    return this.size
+    return this.cachedCount
   }
 
   /**
@@ -55,6 +63,7 @@ export class Census {
     const routed = reports.flatMap(({routes}) => routes.map(({name}) => name))
     const leaders = reports.map(({jetstream}) => jetstream.meta.leader)
     const members = this.listMembers()
+      // Members that were never seen come last.
       .toSorted((a, b) => (Number(a.active) || Infinity) - (Number(b.active) || Infinity))
       .map(({name}) => name)
     return this.withoutAnswered([...routed, ...leaders, ...members])
@@ -78,17 +87,24 @@ export class Census {
     )
   }
 
+  /** The highest count of any server, less the ids that it may have from before restarts. */
   private countWithoutRestarts(): number {
     const newestFirst = [...this.reports.values()].toSorted((a, b) => a.uptime - b.uptime)
     // Each server that started later may have left one old id in the count.
-    const counts = newestFirst.map(({active_servers}, later) => Number(active_servers) - later)
+    const counts = newestFirst.map(
+      ({active_servers}, newerServers) => Number(active_servers) - newerServers,
+    )
 
-    // Members that failed before the last start are known by name, however often others restarted.
-    return Math.max(0, ...(this.areAllMembers() ? counts.slice(0, 1) : counts))
+    // The newest server has no old ids in its count, but misses the servers that failed before it
+    // started. If the leaders know those by name, `count` includes them, and this count is enough.
+    return Math.max(0, ...(this.doLeadersKnowAllServers() ? counts.slice(0, 1) : counts))
   }
 
-  /** Whether the leaders of JetStream list all servers that are known to exist. */
-  private areAllMembers(): boolean {
+  /**
+   * Whether the members of JetStream include all servers: the meta leader of every server has
+   * answered, and so has a server of every cluster to which there is a gateway.
+   */
+  private doLeadersKnowAllServers(): boolean {
     const reports = [...this.reports.values()]
     const names = new Set(reports.map(({name}) => name))
     const clusters = new Set(reports.map(({cluster}) => cluster))

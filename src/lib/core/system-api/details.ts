@@ -15,19 +15,21 @@ import {type EndpointKind, REQUEST_KINDS, type ServerQuestion} from './servers.t
 /*
  * A page of accounts or connections has no limit on their consumers or subscriptions. So we first
  * ask for an outline, which only counts these details, and then for parts that fit `max_payload`.
+ * A larger response would close a leaf node connection on its way.
  */
 
 type DetailedList = {
-  list: string
-  /** The options that ask for details. */
-  options: string[]
-  /** What these options imply. */
-  implied?: object
+  /** The field of the response that has the list. */
+  listField: string
+  /** The options of a request that ask for details. */
+  detailOptions: string[]
+  /** The options that those imply, and that the outline must therefore set itself. */
+  impliedOptions?: object
   /** The field that identifies an entry, and the option that selects one by it. */
-  key: string
-  selector: string
+  idField: string
+  idOption: string
   /** A generous estimate of the compressed details of an entry, in bytes. */
-  estimate(entry: Json): number
+  estimateBytes(entry: Json): number
 }
 
 const CONSUMER_BYTES = 200
@@ -35,23 +37,23 @@ const SUBSCRIPTION_BYTES = 40
 
 const LISTS: {[kind in EndpointKind]?: DetailedList} = {
   JSZ: {
-    list: REQUEST_KINDS.JSZ.list,
-    options: ['consumer'],
-    implied: {accounts: true, streams: true},
-    key: 'id',
-    selector: 'account',
-    estimate: ({stream_detail}) =>
+    listField: REQUEST_KINDS.JSZ.list,
+    detailOptions: ['consumer'],
+    impliedOptions: {accounts: true, streams: true},
+    idField: 'id',
+    idOption: 'account',
+    estimateBytes: ({stream_detail}) =>
       fitToModel(stream_detail, [{state: {consumer_count: 0}}]).reduce(
         (sum, {state}) => sum + CONSUMER_BYTES * Number(state.consumer_count),
         0,
       ),
   },
   CONNZ: {
-    list: REQUEST_KINDS.CONNZ.list,
-    options: ['subscriptions', 'subscriptions_detail'],
-    key: 'cid',
-    selector: 'cid',
-    estimate: ({subscriptions}) => SUBSCRIPTION_BYTES * Number(fitToModel(subscriptions, 0)),
+    listField: REQUEST_KINDS.CONNZ.list,
+    detailOptions: ['subscriptions', 'subscriptions_detail'],
+    idField: 'cid',
+    idOption: 'cid',
+    estimateBytes: ({subscriptions}) => SUBSCRIPTION_BYTES * Number(fitToModel(subscriptions, 0)),
   },
 }
 
@@ -61,39 +63,50 @@ type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 /** Sends one request with these options to the server of the outline. */
 type Ask = (options: object) => Promise<ServerResponse | AnswerFault>
 
-/** Reads the responses to one question in two steps. */
+/** Splits a question into an outline and requests for its details. */
 export class Details {
   /** The question without details. */
   readonly outline: ServerQuestion
   private readonly question: ServerQuestion
-  private readonly facts: DetailedList
+  private readonly detailedList: DetailedList
   private readonly maxPayload: number
-  private readonly lost: Set<string>
+  private readonly lostEntries: Set<string>
 
   /**
-   * @param lost remembers the entries that were too large, for commands that ask repeatedly
+   * @param lostEntries the entries whose details were too large to arrive, as `SERVER KIND ID`.
+   *   Such entries are added to the set, and are not requested again, because each attempt can
+   *   disconnect a leaf node. A command that asks repeatedly passes the same set each time.
    * @returns undefined if the question has no details, or is about one entry
    */
-  static of(nc: NatsConnection, question: ServerQuestion, lost: Set<string>): Details | undefined {
-    const facts = LISTS[question.kind]
+  static of(
+    nc: NatsConnection,
+    question: ServerQuestion,
+    lostEntries: Set<string>,
+  ): Details | undefined {
+    const detailedList = LISTS[question.kind]
     const options: Json = {...question.options}
-    if (!facts?.options.some((name) => options[name]) || options[facts.selector]) return undefined
-    return new Details(question, facts, getServerInfo(nc).max_payload, lost)
+    if (
+      !detailedList?.detailOptions.some((name) => options[name]) ||
+      options[detailedList.idOption]
+    ) {
+      return undefined
+    }
+    return new Details(question, detailedList, getServerInfo(nc).max_payload, lostEntries)
   }
 
   private constructor(
     question: ServerQuestion,
-    facts: DetailedList,
+    detailedList: DetailedList,
     maxPayload: number,
-    lost: Set<string>,
+    lostEntries: Set<string>,
   ) {
-    const options: Json = {...question.options, ...facts.implied}
-    for (const name of facts.options) delete options[name]
+    const options: Json = {...question.options, ...detailedList.impliedOptions}
+    for (const name of detailedList.detailOptions) delete options[name]
     this.outline = {...question, options}
     this.question = question
-    this.facts = facts
+    this.detailedList = detailedList
     this.maxPayload = maxPayload
-    this.lost = lost
+    this.lostEntries = lostEntries
   }
 
   /** Turns a page of the outline into the response that the server would have sent at once. */
@@ -106,29 +119,35 @@ export class Details {
     const parts = this.split(this.listEntries(outline))
     if (parts.every(({size}) => size === 0)) return outline
 
+    // A part above the limit has only one entry. It is still tried, as its size is an estimate.
     const oversized = parts
       .filter(({size}) => size > this.maxPayload)
-      .map(({entries}) => `${server.id} ${this.question.kind} ${entries[0][this.facts.key]}`)
-    if (oversized.some((entry) => this.lost.has(entry))) {
+      .map(
+        ({entries}) =>
+          `${server.id} ${this.question.kind} ${entries[0][this.detailedList.idField]}`,
+      )
+    if (oversized.some((entry) => this.lostEntries.has(entry))) {
       return {server: server.name, problem: MAY_BE_TOO_LARGE}
     }
 
-    const options = {...this.question.options, ...page}
-    const read = await (parts.length === 1 ? ask(options) : this.readParts(parts, options, ask))
-    if (Array.isArray(read)) {
-      const whole = {...data, [this.facts.list]: read}
+    const pageRequest = {...this.question.options, ...page}
+    const result = await (parts.length === 1
+      ? ask(pageRequest)
+      : this.readParts(parts, pageRequest, ask))
+    if (Array.isArray(result)) {
+      const whole = {...data, [this.detailedList.listField]: result}
       const text = toJson({...(parseJson(outline.text) as Json), data: whole})
       return {...outline, data: whole, text}
     }
 
-    if (isFault(read) && mayBeTooLarge(read)) {
-      for (const entry of oversized) this.lost.add(entry)
+    if (isFault(result) && mayBeTooLarge(result)) {
+      for (const entry of oversized) this.lostEntries.add(entry)
     }
-    return read
+    return result
   }
 
   private listEntries({data}: ServerResponse): Json[] {
-    return fitToModel(data[this.facts.list], [{}])
+    return fitToModel(data[this.detailedList.listField], [{}])
   }
 
   private split(entries: Json[]): Part[] {
@@ -138,7 +157,7 @@ export class Details {
 
     const parts: Part[] = []
     for (const [start, entry] of sorted.entries()) {
-      const size = this.facts.estimate(entry)
+      const size = this.detailedList.estimateBytes(entry)
       const last = parts.at(-1)
       if (last && last.size + size <= this.maxPayload) {
         last.entries.push(entry)
@@ -150,34 +169,37 @@ export class Details {
     return parts
   }
 
+  /** Returns the entries of all parts with their details, in the order of the parts. */
   private async readParts(
     parts: Part[],
     options: PageOptions,
     ask: Ask,
   ): Promise<Json[] | AnswerFault> {
-    const {key, selector} = this.facts
+    const {idField, idOption} = this.detailedList
     const found = new Map<unknown, Json>()
     const wanted = parts.flatMap(({entries}) => entries)
 
+    // This generator is lazy: its second loop sees what the earlier requests have added to `found`.
     function* listRequests() {
       for (const {start, entries} of parts) {
-        // Without an offset, older servers would return any accounts.
+        // With the offset 0, older servers would return any accounts. So the first entry is left to
+        // the second loop, like every part with only one entry.
         const first = Math.max(1, start)
         const limit = start + entries.length - first
         if (entries.length > 1) yield {offset: (options.offset ?? 0) + first, limit}
       }
       // This also finds the entries that have moved in the list since the outline.
       for (const entry of wanted) {
-        if (!found.has(entry[key])) yield {offset: 0, limit: 1, [selector]: entry[key]}
+        if (!found.has(entry[idField])) yield {offset: 0, limit: 1, [idOption]: entry[idField]}
       }
     }
 
     for (const request of listRequests()) {
       const answer = await ask({...options, ...request})
       if (isFault(answer)) return answer
-      for (const entry of this.listEntries(answer)) found.set(entry[key], entry)
+      for (const entry of this.listEntries(answer)) found.set(entry[idField], entry)
     }
     // An entry that is gone has no details any more.
-    return wanted.map((entry) => found.get(entry[key]) ?? entry)
+    return wanted.map((entry) => found.get(entry[idField]) ?? entry)
   }
 }

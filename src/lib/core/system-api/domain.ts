@@ -43,6 +43,7 @@ export async function selectDomain(
 ): Promise<Servers> {
   if (named !== undefined) {
     const selected = inDomain(servers, named)
+    // Only the version is used, which every response has. This also fails for an unknown domain.
     const {server} = await askOne(selected, {kind: 'JSZ'})
     if (serverHas(server.ver, 'systemDomains')) return selected
     throw new UsageError(
@@ -52,8 +53,11 @@ export async function selectDomain(
   }
 
   const {domain} = getServerInfo(api.connection) as {domain?: string}
+  // Without a domain there is nothing to select by. Several meta leaders are then refused when the
+  // command reads the meta group.
   if (!domain) return servers
 
+  // This throws if there are several meta leaders. After the selection, only one would be seen.
   findMetaGroup((await collectAnswers(servers, {kind: 'JSZ'})).answers)
   return inDomain(servers, domain)
 }

@@ -1,3 +1,10 @@
+// NATS does not tell how many responses a request will get. So a `Broadcast` begins with a PING,
+// which every server answers with its statistics. That shows which servers to wait for. Then:
+// - With few servers, one request goes to all of them.
+// - With more than `CONCURRENCY.servers`, each gets a separate request, that many at a time.
+// - Outside the system account, nobody answers the PING. One request goes to all servers, and only
+//   a silence shows that the responses are complete.
+
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {createLimiter} from '#core/base/concurrent.ts'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
@@ -21,7 +28,7 @@ import {Census} from './census.ts'
 import {Details} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
 import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
-import {askServer, requestByName, requestFrom} from './requests.ts'
+import {askServer, requestById, requestByName} from './requests.ts'
 import {
   getRequestSubject,
   isSelected,
@@ -38,21 +45,23 @@ import {
 } from './servers.ts'
 
 const PING = '$SYS.REQ.SERVER.PING'
-/** Last token of the reply subject of a PING. */
-const PING_REPLY = 'ping'
+// The last token of a reply subject tells which request a response belongs to. It is one of the
+// constants below, the id of a server for its separate request, or a number for a later page.
+const PING_TOKEN = 'ping'
 
 /** Sends requests to running servers. */
 export class LiveServers implements Servers {
   private readonly nc: NatsConnection
   private readonly timeout: number
   private readonly minWait: number
-  private readonly accounts = new Map<string, string>()
-  /** See `Details.of`. */
-  private readonly lost = new Set<string>()
+  /** The cache of `withAccountId`: the ids of accounts, by name. */
+  private readonly accountIds = new Map<string, string>()
+  /** Accounts and connections whose details were too large to arrive, and are not asked again. */
+  private readonly lostEntries = new Set<string>()
 
   /**
    * @param timeout for the first response, in milliseconds
-   * @param minWait see `findMinWait`
+   * @param minWait the shortest wait for an unknown number of servers, in milliseconds
    */
   constructor(nc: NatsConnection, timeout: number, minWait = 0) {
     this.nc = nc
@@ -68,21 +77,26 @@ export class LiveServers implements Servers {
     question: ServerQuestion,
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
-    const withId = await withAccountId(this, question, this.accounts)
+    const withId = await withAccountId(this, question, this.accountIds)
     const translated = {...withId, minWait: this.minWait}
     if (question.server) return this.askOne(question.server, translated, read)
 
-    const details = Details.of(this.nc, translated, this.lost)
+    const details = Details.of(this.nc, translated, this.lostEntries)
     if (details) return this.askWithDetails(details, read)
     return new Broadcast(this.nc, this.timeout, translated, (answer) => read(answer)).run()
   }
 
+  /**
+   * For a question whose responses could be too large: broadcasts it without the details, and then
+   * fetches those for each page. Servers are read concurrently, and the pages of each in order.
+   */
   private async askWithDetails(details: Details, read: (answer: ServerResponse) => void) {
     const limit = createLimiter(CONCURRENCY.servers)
-    /** The work on the last page of each server, which begins after that on its earlier pages. */
-    const lastPages = new Map<string, Promise<AnswerFault | undefined>>()
+    /** By server id: the work on its latest page, which results in its first fault, if any. */
+    const workByServer = new Map<string, Promise<AnswerFault | undefined>>()
     let isAnswered = false
 
+    // `broadcast` and `readPage` call each other, but only once the broadcast runs.
     const readPage = async (outline: ServerResponse, page: PageOptions) => {
       const answer = await details.add(outline, page, (options) =>
         broadcast.askAgain(outline.server, options),
@@ -97,15 +111,15 @@ export class LiveServers implements Servers {
       this.timeout,
       details.outline,
       (outline, page) => {
-        const earlier = Promise.resolve(lastPages.get(outline.server.id))
+        const earlier = Promise.resolve(workByServer.get(outline.server.id))
         const work = earlier.then((fault) => fault ?? limit(() => readPage(outline, page)))
         work.catch((error) => broadcast.end(error))
-        lastPages.set(outline.server.id, work)
+        workByServer.set(outline.server.id, work)
       },
     )
 
     const outcome = await broadcast.run()
-    const failed = (await Promise.all(lastPages.values())).flatMap((fault) => fault ?? [])
+    const failed = (await Promise.all(workByServer.values())).flatMap((fault) => fault ?? [])
     const faults = [...outcome.faults, ...failed]
     if (!isAnswered && failed.length > 0) throw noUsableAnswer(faults)
     return {...outcome, faults}
@@ -117,7 +131,13 @@ export class LiveServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const faults: AnswerFault[] = []
-    for await (const answer of askServer(this.nc, server, question, this.timeout, this.lost)) {
+    for await (const answer of askServer(
+      this.nc,
+      server,
+      question,
+      this.timeout,
+      this.lostEntries,
+    )) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
     }
@@ -125,11 +145,7 @@ export class LiveServers implements Servers {
   }
 }
 
-/**
- * One request to all servers. It starts with a PING, which every server answers, selected or not:
- * this shows which responses are still missing. With many servers, the request is then sent to each
- * of them separately.
- */
+/** One question to all servers, with its PING and the requests for further pages. */
 class Broadcast {
   private readonly nc: NatsConnection
   private readonly timeout: number
@@ -137,28 +153,28 @@ class Broadcast {
   private readonly read: (answer: ServerResponse, page: PageOptions) => void
   private readonly inbox: string
   private readonly started = performance.now()
-  /** Servers that answered the PING, by id. */
-  private readonly known = new Map<string, ServerInfo>()
+  /** Servers that answered the PING, selected or not, by id. Empty outside the system account. */
+  private readonly pingedServers = new Map<string, ServerInfo>()
   private readonly census = new Census()
-  /** Ids of servers with a complete response. */
-  private readonly done = new Set<string>()
-  /** Ids of servers with a first page. */
-  private readonly begun = new Set<string>()
+  /** Ids of the servers whose last page has arrived. */
+  private readonly completeIds = new Set<string>()
+  /** Ids of the servers whose first page has arrived, including the complete ones. */
+  private readonly begunIds = new Set<string>()
   /** The page that each server was last asked for, by its id. */
   private readonly nextPages = new Map<string, PageOptions>()
-  /** Page and start time of each request, by the last token of its reply subject. */
+  /** Page and start time of each request except the PING, by its token. */
   private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
-  /** Servers that get a separate request, and how many of them were sent one. */
-  private readonly queue: ServerInfo[] = []
-  private asked = 0
+  /** The servers that get a separate request. The first `separateSent` of them were sent one. */
+  private readonly separateQueue: ServerInfo[] = []
+  private separateSent = 0
   private readonly faults: AnswerFault[] = []
-  /** Time of the last response, in milliseconds since the start. */
-  private last = 0
-  /** Requests without responders, by the last token of their reply subject. */
-  private readonly withoutResponders = new Set<string>()
+  /** Time of the last response, in milliseconds since the start; 0 before the first. */
+  private lastResponseMs = 0
+  private readonly tokensWithoutResponders = new Set<string>()
   private isOver = false
+  /** Makes `run` return, or throw `error`. */
   end: (error?: unknown) => void = () => {}
-  private cancel = () => {}
+  private cancelSilenceTimer = () => {}
 
   constructor(
     nc: NatsConnection,
@@ -173,8 +189,8 @@ class Broadcast {
     this.inbox = createInbox(inboxPrefix(nc))
   }
 
-  /** Number of servers, as they report it or as expected. */
-  private get active(): number {
+  /** Number of servers, as they report it or as expected; 0 if it is unknown. */
+  private get serverCount(): number {
     return Math.max(this.question.expect ?? 0, this.census.count())
   }
 
@@ -188,8 +204,8 @@ class Broadcast {
     })
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
-    const cancelAsking = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
-      if (this.known.size === 0 && !this.requests.has('0')) this.askAll()
+    const cancelPingWait = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
+      if (this.pingedServers.size === 0 && !this.requests.has('0')) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
       callback: (error, message) => {
@@ -204,29 +220,30 @@ class Broadcast {
 
     try {
       if ('subject' in REQUEST_KINDS[this.question.kind]) {
-        // Servers without data of the account do not respond.
-        this.withoutResponders.add(PING_REPLY)
+        // This kind is about an account, and servers without data of the account do not respond.
+        // A PING cannot show whom to wait for, so go on as if nobody had answered one.
+        this.tokensWithoutResponders.add(PING_TOKEN)
         this.askAll()
       } else {
-        this.nc.publish(PING, '', {reply: `${this.inbox}.${PING_REPLY}`})
+        this.nc.publish(PING, '', {reply: `${this.inbox}.${PING_TOKEN}`})
         this.checkPermission()
       }
 
-      this.wait()
+      this.restartSilenceTimer()
       await ended
     } finally {
-      cancelAsking()
-      this.cancel()
+      cancelPingWait()
+      this.cancelSilenceTimer()
       if (!this.nc.isClosed()) subscription.unsubscribe()
     }
 
     return this.outcome()
   }
 
-  /** Sends other options to a server that has answered, on a subject that is known to be permitted. */
+  /** Asks a server that has answered for other options, on a subject known to be permitted. */
   askAgain(server: ServerInfo, options: object): Promise<ServerResponse | AnswerFault> {
     const question = {kind: this.question.kind, options}
-    const ask = this.requests.has(server.id) ? requestFrom : requestByName
+    const ask = this.requests.has(server.id) ? requestById : requestByName
     return ask(this.nc, server, question, this.timeout)
   }
 
@@ -234,6 +251,7 @@ class Broadcast {
   private readonly checkPermission = () =>
     void this.nc.flush().catch((error) => isDenied(error) && this.end(error))
 
+  /** Sends a request. By default it gets the next number as its token. */
   private request(
     subject: string,
     options: object,
@@ -253,13 +271,14 @@ class Broadcast {
     this.checkPermission()
   }
 
-  private askNext(): void {
+  /** Sends separate requests, as long as few enough of them are unanswered. */
+  private askQueuedServers(): void {
     const {options = {}, kind} = this.question
-    while (this.asked - this.done.size - this.faults.length < CONCURRENCY.servers) {
-      const next = this.queue[this.asked]
+    while (this.separateSent - this.completeIds.size - this.faults.length < CONCURRENCY.servers) {
+      const next = this.separateQueue[this.separateSent]
       if (!next) return
 
-      this.asked++
+      this.separateSent++
       const {id} = next
       this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, {}, id)
     }
@@ -269,7 +288,7 @@ class Broadcast {
     const {kind, options = {}} = this.question
     this.nextPages.set(id, page)
     // Only the system account, in which servers answer the PING, has a subject for each server.
-    if (this.known.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
+    if (this.pingedServers.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
     else this.request(getRequestSubject(kind), withSelection(options, {name}), page)
   }
 
@@ -283,31 +302,35 @@ class Broadcast {
     if (message.data.length === 0 && message.headers?.code === 503) {
       this.takeNoResponders(token)
     } else {
-      this.last = now - this.started
+      this.lastResponseMs = now - this.started
       const answer = readResponse(message, now - sent)
-      if (token === PING_REPLY) this.takePing(answer)
+      if (token === PING_TOKEN) this.takePing(answer)
       else this.takeAnswer(answer, page)
     }
 
-    this.askNext()
+    this.askQueuedServers()
     if (this.isComplete()) this.end()
-    else this.wait()
+    else this.restartSilenceTimer()
   }
 
   private takePing(answer: ServerResponse | AnswerFault): void {
     if (isFault(answer)) return
-    this.known.set(answer.server.id, answer.server)
+    this.pingedServers.set(answer.server.id, answer.server)
     this.census.add(answer)
     if (this.requests.has('0')) return
-    if (this.active <= CONCURRENCY.servers) this.askAll()
-    else if (isSelected(answer.server, this.question.select ?? {})) this.queue.push(answer.server)
+    if (this.serverCount <= CONCURRENCY.servers) {
+      this.askAll()
+    } else if (isSelected(answer.server, this.question.select ?? {})) {
+      this.separateQueue.push(answer.server)
+    }
   }
 
   private takeNoResponders(token: string): void {
-    const {name} = this.known.get(token) ?? {}
+    // The token of a separate request is the id of a server, which has answered the PING.
+    const {name} = this.pingedServers.get(token) ?? {}
     if (name) this.faults.push({server: name, problem: `it is too old for ${this.question.kind}`})
-    else this.withoutResponders.add(token)
-    if (token === PING_REPLY) this.askAll()
+    else this.tokensWithoutResponders.add(token)
+    if (token === PING_TOKEN) this.askAll()
   }
 
   private takeAnswer(answer: ServerResponse | AnswerFault, page: PageOptions): void {
@@ -320,14 +343,17 @@ class Broadcast {
     const {select = {}} = this.question
     if (!isSelected(server, select)) return
     // Ignore duplicates.
-    if (this.done.has(server.id) || (isFirstPage(page) && this.begun.has(server.id))) return
-    // The request was for a server with a similar name.
+    if (this.completeIds.has(server.id) || (isFirstPage(page) && this.begunIds.has(server.id))) {
+      return
+    }
+    // A request by name can also reach a server with a similar name. Each request has its own page
+    // object, so the identity shows whether it was meant for this server.
     if (!isFirstPage(page) && this.nextPages.get(server.id) !== page) return
 
-    this.begun.add(server.id)
+    this.begunIds.add(server.id)
     const {isUsed, next, problem} = planNextPage(this.question, data, page)
     if (next) this.askForPage(server, next)
-    else this.done.add(server.id)
+    else this.completeIds.add(server.id)
 
     if (problem) this.faults.push({server: server.name, problem})
     if (isUsed) this.read(answer, page)
@@ -335,78 +361,94 @@ class Broadcast {
 
   private isComplete(): boolean {
     const {expect = Infinity, select = {}} = this.question
-    if (this.done.size >= expect) return true
-    if (this.withoutResponders.has('0')) {
-      return this.withoutResponders.has(PING_REPLY) || this.known.size > 0
+    if (this.completeIds.size >= expect) return true
+    if (this.tokensWithoutResponders.has('0')) {
+      // No server has this endpoint. Wait only for the result of the PING, which decides the error.
+      return this.tokensWithoutResponders.has(PING_TOKEN) || this.pingedServers.size > 0
     }
-    return this.active > 0 && this.known.size >= this.active && this.missing(select).length === 0
+    return (
+      this.serverCount > 0 &&
+      this.pingedServers.size >= this.serverCount &&
+      this.listAwaited(select).length === 0
+    )
   }
 
-  private missing(select: ServerSelection): ServerInfo[] {
+  /** The selected servers that answered the PING, and have neither completed nor failed. */
+  private listAwaited(select: ServerSelection): ServerInfo[] {
     const hasFailed = (name: string) => this.faults.some(({server}) => server === name)
-    return [...this.known.values()].filter(
+    return [...this.pingedServers.values()].filter(
       (server) =>
-        isSelected(server, select) && !this.done.has(server.id) && !hasFailed(server.name),
+        isSelected(server, select) && !this.completeIds.has(server.id) && !hasFailed(server.name),
     )
   }
 
   /** Ends the request if no further response arrives for some time. */
-  private wait(): void {
-    this.cancel()
-    const {timeout, last, question} = this
-    const unknown = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * last, (question.minWait ?? 0) - last)
-    const silence = question.maxSilence ?? (this.active > 0 ? timeout / 2 : unknown)
-    const limit = last === 0 ? timeout : Math.min(timeout, silence)
-    this.cancel = new ResponseWait(this.nc).after(limit, () => this.end())
+  private restartSilenceTimer(): void {
+    this.cancelSilenceTimer()
+    const {timeout, lastResponseMs, question} = this
+    const silenceWithoutCount = Math.max(
+      MIN_SILENCE_MS,
+      SILENCE_FACTOR * lastResponseMs,
+      (question.minWait ?? 0) - lastResponseMs,
+    )
+    // If the number of servers is known, a response is certain to be missing, so wait longer.
+    const silence =
+      question.maxSilence ?? (this.serverCount > 0 ? timeout / 2 : silenceWithoutCount)
+    const limit = lastResponseMs === 0 ? timeout : Math.min(timeout, silence)
+    this.cancelSilenceTimer = new ResponseWait(this.nc).after(limit, () => this.end())
   }
 
   private outcome(): RequestOutcome {
     const {expect = Infinity, select = {}} = this.question
-    const {active, known, faults} = this
-    if (this.begun.size === 0) throw this.failure(select)
-    if (this.done.size >= expect) return {faults, active}
+    const {serverCount: active, pingedServers: known, faults} = this
+    if (this.begunIds.size === 0) throw this.failure(select)
+    if (this.completeIds.size >= expect) return {faults, active}
 
     const silent = this.listSilent(select)
-    const unknown = faults.filter(
+    const faultsOfUnpinged = faults.filter(
       ({server}) => ![...known.values()].some(({name}) => name === server),
     ).length
 
     // Whether an unknown server would match a selection cannot be determined.
-    const isWhole = !Object.values(select).some(Boolean)
-    const wanted = Number.isFinite(expect)
-      ? expect - this.done.size - silent.length - faults.length
+    const selectsAll = !Object.values(select).some(Boolean)
+    const shortOfExpected = Number.isFinite(expect)
+      ? expect - this.completeIds.size - silent.length - faults.length
       : 0
-    const unseen = Math.max(0, isWhole ? active - known.size - unknown : wanted)
-    const names = (isWhole ? this.census.listMissing() : []).filter(
+    const absentCount = Math.max(
+      0,
+      selectsAll ? active - known.size - faultsOfUnpinged : shortOfExpected,
+    )
+    const names = (selectsAll ? this.census.listMissing() : []).filter(
       (name) => !faults.some(({server}) => server === name),
     )
-    const absent = Array.from({length: unseen}, (_, i) =>
+    const absent = Array.from({length: absentCount}, (_, i) =>
       names[i] ? {server: names[i], problem: NO_ANSWER} : {problem: NO_ANSWER},
     )
     return {faults: [...faults, ...silent, ...absent], active}
   }
 
+  /** A fault for each selected server that answered the PING, but not the whole question. */
   private listSilent(select: ServerSelection): AnswerFault[] {
-    return this.missing(select).map((server) => {
+    return this.listAwaited(select).map((server) => {
       const problem = explainSilence(this.nc, server, this.question)
-      const isIncomplete = problem === NO_ANSWER && this.begun.has(server.id)
+      const isIncomplete = problem === NO_ANSWER && this.begunIds.has(server.id)
       return {server: server.name, problem: isIncomplete ? 'its answer is incomplete' : problem}
     })
   }
 
   /** The error when no server responded. */
   private failure(select: ServerSelection): CliError {
-    const known = [...this.known.values()]
+    const known = [...this.pingedServers.values()]
     if (this.faults.length > 0) return noUsableAnswer(this.faults)
-    if (this.withoutResponders.has('0') && known.length > 0) {
+    if (this.tokensWithoutResponders.has('0') && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
     }
-    if (this.withoutResponders.has('0')) return noSystemAccount()
+    if (this.tokensWithoutResponders.has('0')) return noSystemAccount()
     if (known.length > 0 && !known.some((server) => isSelected(server, select))) {
       return noSuchServer(
         select,
         known.map(({name}) => name),
-        this.active - known.length,
+        this.serverCount - known.length,
       )
     }
 

@@ -6,10 +6,14 @@ import type {AskedAs, ServerSource, Servers} from './servers.ts'
 /**
  * All servers of the system, through a connection to the system account; or the servers in an
  * archive, or those at some monitoring ports.
+ *
+ * @param askedAs `system` for the view of the system account, `own` for that of the user's account,
+ *   and `either` if the user's view is enough where servers offer one
+ * @throws UsageError for --archive together with --monitor
  */
 export async function openServers(
   {archive, monitor}: ServerSource,
-  account: AskedAs,
+  askedAs: AskedAs,
   connections: Connections,
   reporter: Reporter,
 ): Promise<Servers> {
@@ -25,13 +29,16 @@ export async function openServers(
   }
 
   const {timeout} = await connections.settings()
-  if (account !== 'own' && (await connections.hasSecondLogin())) {
-    if (account === 'system') await connections.connectSystem()
+  // A second login is that of a context NAME-sys or of `server run`, for requests that the user's
+  // own login may not send. `OwnFirstServers` switches to it after a refusal.
+  if (askedAs !== 'own' && (await connections.hasSecondLogin())) {
+    // Once this connection exists, `OwnFirstServers` sends every question through it.
+    if (askedAs === 'system') await connections.connectSystem()
     const {OwnFirstServers} = await import('./own-first.ts')
     return new OwnFirstServers(connections, timeout)
   }
 
-  const nc = await (account === 'own' ? connections.connect() : connections.connectSystem())
+  const nc = await (askedAs === 'own' ? connections.connect() : connections.connectSystem())
   const {LiveServers} = await import('./live.ts')
   return LiveServers.forCommand(nc, timeout)
 }

@@ -1,3 +1,7 @@
+// A context NAME can have a partner NAME-sys with a login to the system account, and `server run`
+// has such a second login too. `connectSystem` chooses a connection for requests to all servers,
+// which can still be the user's own. `switchToSystemContext` always uses the second login.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import type {Connections} from '#core/connection/connections.ts'
@@ -10,11 +14,14 @@ import {namesAccount, type RequestOutcome, type ServerQuestion, type Servers} fr
 const isForAnyUser = (question: ServerQuestion): boolean =>
   ['CONNZ', 'STATZ'].includes(question.kind) && !namesAccount(question)
 
-/** Asks as the user of the context NAME, and as that of NAME-sys once the first is refused. */
+/**
+ * Asks as the user if servers answer the question to any user, and otherwise through
+ * `connectSystem`. After a refusal, it asks again with the second login.
+ */
 export class OwnFirstServers implements Servers {
   private readonly connections: Connections
   private readonly timeout: Setting<number>
-  private readonly live = new Map<NatsConnection, LiveServers>()
+  private readonly serversByConnection = new Map<NatsConnection, LiveServers>()
 
   constructor(connections: Connections, timeout: Setting<number>) {
     this.connections = connections
@@ -26,26 +33,29 @@ export class OwnFirstServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const {connections} = this
-    const isOwn = isForAnyUser(question) && !connections.hasSystemConnection
-    const connecting = isOwn ? connections.connect() : connections.connectSystem()
+    // After one question has needed the system account, all later ones use it too.
+    const asksAsOwnUser = isForAnyUser(question) && !connections.hasSystemConnection
+    const connecting = asksAsOwnUser ? connections.connect() : connections.connectSystem()
     let isAnswered = false
 
     try {
-      return await this.over(await connecting).ask(question, (answer) => {
+      return await this.serversFor(await connecting).ask(question, (answer) => {
         isAnswered = true
         read(answer)
       })
     } catch (error) {
       if (isAnswered || describeError(error).exitCode !== ExitCode.Auth) throw error
       const system = await connections.switchToSystemContext()
+      // If the refused connection already had the second login, there is nothing else to try.
       if (system === (await connecting.catch(() => undefined))) throw error
-      return this.over(system).ask(question, read)
+      return this.serversFor(system).ask(question, read)
     }
   }
 
-  private over(connection: NatsConnection): LiveServers {
-    const servers = this.live.get(connection) ?? LiveServers.forCommand(connection, this.timeout)
-    this.live.set(connection, servers)
+  private serversFor(connection: NatsConnection): LiveServers {
+    const servers =
+      this.serversByConnection.get(connection) ?? LiveServers.forCommand(connection, this.timeout)
+    this.serversByConnection.set(connection, servers)
     return servers
   }
 }

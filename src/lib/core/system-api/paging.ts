@@ -3,7 +3,10 @@ import type {Json} from '#core/base/json.ts'
 import {formatNumber} from '#core/output/human.ts'
 import {type KindFacts, REQUEST_KINDS, type ServerQuestion} from './servers.ts'
 
-/** The options that select a part of a list. The first request has none. */
+/**
+ * The options that select a part of a list. The first request has none, and later pages have
+ * `offset`. Only the repeated request for the whole list has `limit`.
+ */
 export type PageOptions = {offset?: number; limit?: number}
 
 /** What to do with a response. */
@@ -34,16 +37,19 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
   const entries = data[list]
   if (!isPaged(question) || !Array.isArray(entries)) return {isUsed: true}
 
-  // A page can be empty because the total also counts filtered entries.
+  // A page can be empty because the total also counts filtered entries. An empty later page adds
+  // nothing, but an empty list is a result.
   if (entries.length === 0) return {isUsed: page.offset === undefined}
 
+  // This is the response to the request for the whole list.
   if (page.limit !== undefined) {
     if (entries.length < page.limit) return {isUsed: true}
     return {isUsed: true, problem: `its list ends after ${formatNumber(page.limit)} entries`}
   }
 
   const end = (page.offset ?? 0) + entries.length
-  // For subscriptions, the total of 2.9 and 2.10 is the length of the page.
+  // For subscriptions, 2.9 and 2.10 report the length of the page as the total. So a page that
+  // reaches the limit is taken as a sign of more.
   const hasMore =
     kind === 'SUBSZ' ? end >= integerOrZero(data.limit) : end < integerOrZero(data[total])
   if (!hasMore) return {isUsed: true}
@@ -51,6 +57,7 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
   // Only the order by ID stays the same between two requests.
   const isReordered =
     kind === 'CONNZ' && ((question.options as Json | undefined)?.sort ?? 'cid') !== 'cid'
+  // Older servers sort accounts only if there is an offset, so their first page can be unsorted.
   const isUnsorted =
     kind === 'SUBSZ' || isReordered || (kind === 'JSZ' && isFirstPage(page) && !isSorted(entries))
   if (isUnsorted) return {isUsed: false, next: {limit: MAX_ENTRIES}}
@@ -61,6 +68,5 @@ export function planNextPage(question: ServerQuestion, data: Json, page: PageOpt
 const isPaged = ({kind, onePage, options = {}}: ServerQuestion): boolean =>
   !onePage && !(kind === 'JSZ' && 'account' in options) && !('cid' in options)
 
-/** Older servers sort the accounts of all pages except the first. */
 const isSorted = (accounts: ({id?: string} | null)[]): boolean =>
   accounts.every((account, i) => (accounts[i - 1]?.id ?? '') <= (account?.id ?? ''))

@@ -1,3 +1,7 @@
+// Requests to a single server. The system account has a subject for each server, with its id. Other
+// users have only the subject of all servers, and select one by its name in the body. A fault is
+// the problem of one server, which is returned instead of thrown, so that a command can go on.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import {
   CliError,
@@ -24,11 +28,12 @@ import {type PageOptions, planNextPage} from './paging.ts'
 import {getRequestSubject, type ServerQuestion, withSelection} from './servers.ts'
 
 /**
- * Requests monitoring data from one server, page by page to limit memory. A server that is too old
- * for the request yields nothing.
+ * Requests monitoring data from one server, page by page to limit memory. If the details of a page
+ * could be too large, it asks for an outline first, and then fetches the details in parts. A server
+ * that is too old for the request yields nothing.
  *
  * @param timeout for each response, in milliseconds
- * @param lost see `Details.of`
+ * @param lostEntries the details that were too large in earlier calls, and are not asked again
  * @returns the responses; no more follow after a fault
  */
 export async function* askServer(
@@ -36,10 +41,10 @@ export async function* askServer(
   server: ServerInfo,
   question: ServerQuestion,
   timeout: number,
-  lost = new Set<string>(),
+  lostEntries = new Set<string>(),
 ) {
-  const ask = (options: object) => requestFrom(nc, server, {...question, options}, timeout)
-  const details = Details.of(nc, question, lost)
+  const ask = (options: object) => requestById(nc, server, {...question, options}, timeout)
+  const details = Details.of(nc, question, lostEntries)
   const {options} = details?.outline ?? question
 
   for (let page: PageOptions | undefined = {}; page; ) {
@@ -48,7 +53,7 @@ export async function* askServer(
       // An old server has no responder for a new endpoint, but does answer VARZ.
       const isOld =
         answer.problem === STOPPED &&
-        !isFault(await requestFrom(nc, server, {kind: 'VARZ'}, timeout))
+        !isFault(await requestById(nc, server, {kind: 'VARZ'}, timeout))
       if (!isOld) yield answer
       return
     }
@@ -67,7 +72,9 @@ export async function* askServer(
 /**
  * Sends one request on the subject of a server.
  *
- * @throws as nats.js if there is no response, unless that may have been too large
+ * @returns a fault for an error response, or for a timeout that may be due to a response that is
+ *   too large for a leaf node connection
+ * @throws as nats.js for any other request without a response
  */
 export async function sendRequest(
   nc: NatsConnection,
@@ -82,6 +89,7 @@ export async function sendRequest(
       await nc.request(subject, toJson(question.options ?? {}), {timeout, headers}),
     )
   } catch (error) {
+    // Size can be the cause only for a long list from a server outside our own cluster.
     const fault = {server: server.name, problem: explainSilence(nc, server, question)}
     if ((error as Error).name === 'TimeoutError' && mayBeTooLarge(fault)) return fault
     throw error
@@ -89,7 +97,7 @@ export async function sendRequest(
 }
 
 /** As `sendRequest`, but every failure is a fault. */
-export async function requestFrom(
+export async function requestById(
   nc: NatsConnection,
   server: ServerInfo,
   question: ServerQuestion,
@@ -102,7 +110,7 @@ export async function requestFrom(
 }
 
 /**
- * As `requestFrom`, on the subject of all servers, which is the only one that some users have.
+ * As `requestById`, on the subject of all servers, which is the only one that some users have.
  * Names need not be unique, and older servers also match a part of theirs.
  */
 export async function requestByName(
@@ -119,6 +127,7 @@ export async function requestByName(
       getRequestSubject(question.kind),
       body,
       options,
+      // This is called for each response, until it chooses the one of the right server.
       (message, choose) => {
         const answer = readResponse(message)
         if (!isFault(answer)) {
@@ -155,6 +164,7 @@ export async function commandServer(
   const reply = await nc
     .request(`$SYS.REQ.SERVER.${id}.${command}`, toJson(options), {timeout})
     .catch((error) => {
+      // Without a response, the server may still carry out the command, and the error says so.
       if (isUnanswered(error)) throw toPendingChange(error)
       if (error.cause?.name !== 'NoResponders') throw error
       throw new CliError(`server ${name} (${ver}) does not support ${command}`, {

@@ -1,3 +1,8 @@
+// Commands ask a `ServerQuestion` through `Servers`, which hides whether the responses come from
+// the system account, from monitoring ports or from an archive. A server that fails does not fail
+// the question: it becomes a fault in the outcome, so that the responses of the others can be
+// shown.
+
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode, LOGIN_FLAGS, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -12,10 +17,7 @@ import {
 } from './answer.ts'
 import {fitToModel} from './conform.ts'
 
-/**
- * Monitoring endpoints of servers. `list` and `total` are the fields of paged responses with the
- * entries and the length of the whole list.
- */
+/** The monitoring endpoints of servers. */
 export const REQUEST_KINDS = {
   ACCOUNTZ: {file: 'accounts'},
   CONNZ: {file: 'connections', list: 'connections', total: 'total'},
@@ -35,8 +37,15 @@ export const REQUEST_KINDS = {
   VARZ: {file: 'variables'},
 } as const satisfies {[kind: string]: KindFacts}
 
-/** @param file the folder of its responses in an archive */
-export type KindFacts = {file: string; subject?: string; list?: string; total?: string}
+export type KindFacts = {
+  /** The name of the folder that has its responses in an archive. */
+  file: string
+  /** Only for a request about an account, which has another subject than those about servers. */
+  subject?: string
+  /** For a paged response: the fields with the entries, and with the length of the whole list. */
+  list?: string
+  total?: string
+}
 export type EndpointKind = keyof typeof REQUEST_KINDS
 
 export const getRequestSubject = (kind: EndpointKind): string =>
@@ -74,7 +83,7 @@ export type ServerQuestion = {
 }
 
 export type RequestOutcome = {
-  /** One for each server that failed or did not respond: see `complete`. */
+  /** One for each server that failed or did not respond. `requireAllServers` reports them. */
   faults: AnswerFault[]
   /** Number of active or expected servers, selected or not; 0 if unknown. */
   active: number
@@ -86,8 +95,11 @@ export type RequestOutcome = {
 }
 
 /**
- * The account whose view a command shows. `either` is like `system`, but the view of the own
- * account is preferred to the login of a context NAME-sys.
+ * The account whose view a command shows:
+ * - `system`: the system account, with the login of a context NAME-sys if necessary
+ * - `own`: the account of the user
+ * - `either`: like `system`, but if servers answer the question to any user, the command shows the
+ *   user's account instead of switching to NAME-sys
  */
 export type AskedAs = 'system' | 'own' | 'either'
 
@@ -129,15 +141,16 @@ export async function askOne(servers: Servers, question: ServerQuestion): Promis
 
 /** `N3: it did not answer; 2 unknown servers did not respond` */
 export function describeFaults(faults: AnswerFault[]): string {
-  const known = faults.filter(
+  // Servers that have neither a name nor a response are only counted.
+  const listed = faults.filter(
     ({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER,
   )
-  const texts = known.map(
+  const texts = listed.map(
     ({server = UNNAMED, problem, code}) =>
       `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
   )
-  const unknown = faults.length - known.length
-  if (unknown > 0) texts.push(`${counted(unknown, 'unknown server')} did not respond`)
+  const anonymousCount = faults.length - listed.length
+  if (anonymousCount > 0) texts.push(`${counted(anonymousCount, 'unknown server')} did not respond`)
   return texts.join('; ')
 }
 
@@ -147,6 +160,7 @@ export const describeUnchecked = (unchecked: string[] = []): string[] =>
     ? [`not checked: ${unchecked.join(', ')}; give --monitor a working address of each server`]
     : []
 
+/** Says how many servers answered, if that is known and some did not respond at all. */
 function describeMissing(faults: AnswerFault[], answered: number | undefined): string {
   const named = faults.filter(({server}) => server !== undefined)
   const isSilent = ({server, problem}: AnswerFault) => server === undefined || problem === NO_ANSWER
@@ -169,9 +183,11 @@ export function requireAllServers<T>(result: T, faults: AnswerFault[], answered?
 
 /** The error for a request that has only faults. */
 export function noUsableAnswer(faults: AnswerFault[]): CliError {
-  const isSilent = faults.every((fault) => mayBeTooLarge(fault) || fault.problem === NO_ANSWER)
+  const areAllTimeouts = faults.every(
+    (fault) => mayBeTooLarge(fault) || fault.problem === NO_ANSWER,
+  )
   return new CliError(`no server could answer: ${describeFaults(faults)}`, {
-    exitCode: isSilent ? ExitCode.Timeout : ExitCode.Failed,
+    exitCode: areAllTimeouts ? ExitCode.Timeout : ExitCode.Failed,
     hint: faults.some(mayBeTooLarge)
       ? 'connect to that server directly, or ask for fewer details'
       : undefined,
@@ -219,8 +235,8 @@ export async function onlyServer(servers: Servers): Promise<string> {
 }
 
 /**
- * Whether a word is the id of a server (`NCZFH2…`, a public NKEY). Each start has a new id, which is
- * also the name of a server without `server_name`.
+ * Whether a word is the id of a server (`NCZFH2…`, a public NKEY). Each start has a new id, which
+ * is also the name of a server without `server_name`.
  */
 export const isServerId = (word: string): boolean => /^N[A-Z2-7]{55}$/.test(word)
 
@@ -229,13 +245,15 @@ export const byNameOrId = (word: string): ServerSelection =>
   isServerId(word) ? {id: word} : {name: word}
 
 /**
- * The name of a server that may have restarted.
+ * The name under which to look for a server after an outage. A server without `server_name` is
+ * named after its id, which changes with a restart. Unless the user chose it, it is looked up
+ * again.
  *
- * @param given the server that the user has named, if any
+ * @param namedByUser the server that the user has named, if any
  * @throws as onlyServer
  */
-export async function nameAfterOutage(servers: Servers, name: string, given?: string) {
-  return given === undefined && isServerId(name) ? onlyServer(servers) : name
+export async function nameAfterOutage(servers: Servers, name: string, namedByUser?: string) {
+  return namedByUser === undefined && isServerId(name) ? onlyServer(servers) : name
 }
 
 /**
@@ -281,14 +299,16 @@ export const describeSelection = ({tags = [], ...select}: ServerSelection): stri
     ...tags.map((tag) => `tag ${tag}`),
   ].join(', ')
 
-const PUBLIC_KEY = /^A[A-Z2-7]{55}$/
+/** The public key of an account, which is its id in operator mode. */
+const ACCOUNT_KEY = /^A[A-Z2-7]{55}$/
 /** The request options that name an account. */
-const OPTIONS = ['account', 'acc', 'account_name'] as const
+const ACCOUNT_OPTIONS = ['account', 'acc', 'account_name'] as const
 
+/** Whether the options of a question select an account. */
 export const namesAccount = ({options = {}}: ServerQuestion): boolean =>
-  OPTIONS.some((name) => (options as {[name: string]: unknown})[name])
+  ACCOUNT_OPTIONS.some((name) => (options as {[name: string]: unknown})[name])
 
-const LIST = {system_account: '', accounts: ['']}
+const ACCOUNTZ_MODEL = {system_account: '', accounts: ['']}
 
 /**
  * Resolves the name of an account to the id that servers use. In operator mode this is a public
@@ -297,26 +317,28 @@ const LIST = {system_account: '', accounts: ['']}
  * @throws NotFoundError, or UsageError if several accounts have the name
  */
 export async function accountId(servers: Servers, name: string): Promise<string> {
-  if (PUBLIC_KEY.test(name)) return name
+  if (ACCOUNT_KEY.test(name)) return name
 
   // An archive may have no accounts.
-  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(nothing)
-  const owners = new Map<string, ServerInfo>()
+  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(noAnswersIfNotFound)
+  /** For each account, one server that has it loaded and can be asked for its name. */
+  const serverByAccount = new Map<string, ServerInfo>()
   let isOperatorMode = false
 
   for (const {server, data} of answers) {
-    const {system_account, accounts} = fitToModel(data, LIST)
-    isOperatorMode ||= PUBLIC_KEY.test(system_account)
-    for (const account of accounts) owners.set(account, server)
+    const {system_account, accounts} = fitToModel(data, ACCOUNTZ_MODEL)
+    isOperatorMode ||= ACCOUNT_KEY.test(system_account)
+    for (const account of accounts) serverByAccount.set(account, server)
   }
 
-  if (!isOperatorMode || owners.has(name)) return name
+  if (!isOperatorMode || serverByAccount.has(name)) return name
 
   const found = new Set<string>()
-  const ids = [...owners].filter(([id]) => PUBLIC_KEY.test(id))
+  const ids = [...serverByAccount].filter(([id]) => ACCOUNT_KEY.test(id))
   await forEachConcurrently(ids, CONCURRENCY.servers, async ([account, server]) => {
     const question: ServerQuestion = {kind: 'ACCOUNTZ', options: {account}, server}
-    for (const {data} of (await collectAnswers(servers, question).catch(nothing)).answers) {
+    for (const {data} of (await collectAnswers(servers, question).catch(noAnswersIfNotFound))
+      .answers) {
       if (fitToModel(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {
         found.add(account)
       }
@@ -340,26 +362,26 @@ export async function accountId(servers: Servers, name: string): Promise<string>
   return id
 }
 
-function nothing(error: unknown): {answers: ServerResponse[]} {
+function noAnswersIfNotFound(error: unknown): {answers: ServerResponse[]} {
   if (error instanceof NotFoundError) return {answers: []}
   throw error
 }
 
 /**
- * Resolves the account in the options of a request: see `accountId`.
+ * Replaces the name of an account in the options of a question with its id: see `accountId`.
  *
- * @param known a cache
+ * @param idsByName a cache, to which this adds
  */
 export async function withAccountId(
   servers: Servers,
   question: ServerQuestion,
-  known: Map<string, string>,
+  idsByName: Map<string, string>,
 ) {
   const options: {[name: string]: unknown} = {...question.options}
-  const option = OPTIONS.find((name) => options[name])
+  const option = ACCOUNT_OPTIONS.find((name) => options[name])
   if (!option) return question
   const name = String(options[option])
-  const id = known.get(name) ?? (await accountId(servers, name))
-  known.set(name, id)
+  const id = idsByName.get(name) ?? (await accountId(servers, name))
+  idsByName.set(name, id)
   return {...question, options: {...options, [option]: id}}
 }

@@ -8,7 +8,8 @@ import type {EndpointKind, ServerQuestion} from '../servers.ts'
 import {AddressError, type HttpOptions} from './http.ts'
 import {type Page, readPage} from './pages.ts'
 
-const VARIABLES = {
+/** The fields that are read from /varz, with their defaults for `fitToModel`. */
+const VARZ_MODEL = {
   ...textFields('server_name', 'server_id', 'host', 'version', 'now'),
   cluster: {name: ''},
   gateway: {name: ''},
@@ -16,22 +17,22 @@ const VARIABLES = {
   tags: [''],
 }
 
-/** What a server reports about itself and its connections to other servers. */
-export type Links = {variables: Json; routes: Json; gateways: Json}
+/** The pages in which a server reports itself and its connections to other servers. */
+export type Topology = {varz: Json; routez: Json; gatewayz: Json}
 
 /** The monitoring port of one server, for the time of one request. */
 export class MonitoringPort {
   readonly server: ServerInfo
   private readonly address: URL
   private readonly http: HttpOptions
-  private readonly variables: Page
-  private links?: Promise<Links>
+  private readonly varzPage: Page
+  private topology?: Promise<Topology>
 
-  private constructor(address: URL, http: HttpOptions, variables: Page) {
+  private constructor(address: URL, http: HttpOptions, varzPage: Page) {
     this.address = address
     this.http = http
-    this.variables = variables
-    this.server = toServerInfo(variables.data)
+    this.varzPage = varzPage
+    this.server = toServerInfo(varzPage.data)
   }
 
   /**
@@ -51,42 +52,48 @@ export class MonitoringPort {
   async *ask(question: ServerQuestion): AsyncIterable<ServerResponse> {
     const {kind, options = {}} = question
     if (kind === 'VARZ') {
-      yield this.toAnswer(this.variables)
+      yield this.toAnswer(this.varzPage)
       return
     }
 
     if (kind === 'STATSZ') {
-      const {variables, routes, gateways} = await this.readLinks()
-      yield this.toAnswer({...this.variables, data: toStatistics(variables, routes, gateways)})
+      const {varz, routez, gatewayz} = await this.readTopology()
+      yield this.toAnswer({...this.varzPage, data: toStatistics(varz, routez, gatewayz)})
       return
     }
 
-    for (let part: PageOptions | undefined = {}; part; ) {
-      const page = await this.read(kind, {...options, ...part})
-      // Since 2.10, the system account gets the status as a field.
+    for (let pageOptions: PageOptions | undefined = {}; pageOptions; ) {
+      const page = await this.read(kind, {...options, ...pageOptions})
+      // Since 2.10, the system account gets the status as a field. The pattern is for 2.0 to 2.9.
       if (kind === 'HEALTHZ' && !/^2\.\d\./.test(this.server.ver)) {
         page.data.status_code = page.status
       }
 
-      const {isUsed, next, problem} = planNextPage(question, page.data, part)
+      // A page is not used if it is empty, or if the list must be requested again as a whole.
+      const {isUsed, next, problem} = planNextPage(question, page.data, pageOptions)
       if (isUsed) yield this.toAnswer(page)
       if (problem) throw new AddressError(problem)
-      part = next
+      pageOptions = next
     }
   }
 
-  /** @throws AddressError */
-  readLinks(): Promise<Links> {
-    const {data: variables} = this.variables
-    const {gateway} = fitToModel(variables, VARIABLES)
-    const readIf = async (isUsed: unknown, kind: EndpointKind) =>
-      isUsed ? (await this.read(kind, {})).data : {}
+  /**
+   * Reads /routez and /gatewayz concurrently, and only once. Each is empty if the server has no
+   * cluster or no gateway.
+   *
+   * @throws AddressError
+   */
+  readTopology(): Promise<Topology> {
+    const {data: varz} = this.varzPage
+    const {gateway} = fitToModel(varz, VARZ_MODEL)
+    const readIfConfigured = async (configuredName: unknown, kind: EndpointKind) =>
+      configuredName ? (await this.read(kind, {})).data : {}
 
-    this.links ??= allInOrder([
-      readIf(this.server.cluster, 'ROUTEZ'),
-      readIf(gateway.name, 'GATEWAYZ'),
-    ]).then(([routes, gateways]) => ({variables, routes, gateways}))
-    return this.links
+    this.topology ??= allInOrder([
+      readIfConfigured(this.server.cluster, 'ROUTEZ'),
+      readIfConfigured(gateway.name, 'GATEWAYZ'),
+    ]).then(([routez, gatewayz]) => ({varz, routez, gatewayz}))
+    return this.topology
   }
 
   private async read(kind: EndpointKind, options: object): Promise<Page> {
@@ -99,6 +106,7 @@ export class MonitoringPort {
   }
 
   private toAnswer({data, rtt}: Page): ServerResponse {
+    // A page without `now` gets the time of /varz.
     const server = {...this.server, time: fitToModel(data.now, this.server.time)}
     return {
       server,
@@ -121,19 +129,19 @@ const withoutEmpty = ({cluster, domain, tags, ...server}: ServerInfo) => ({
 })
 
 function toServerInfo(data: Json): ServerInfo {
-  const variables = fitToModel(data, VARIABLES)
+  const varz = fitToModel(data, VARZ_MODEL)
   const {metadata, feature_flags} = data as Partial<ServerInfo>
   return {
-    name: variables.server_name,
-    host: variables.host,
-    id: variables.server_id,
-    cluster: variables.cluster.name || variables.gateway.name,
-    domain: variables.jetstream.config.domain,
-    ver: variables.version,
-    tags: variables.tags,
+    name: varz.server_name,
+    host: varz.host,
+    id: varz.server_id,
+    cluster: varz.cluster.name || varz.gateway.name,
+    domain: varz.jetstream.config.domain,
+    ver: varz.version,
+    tags: varz.tags,
     ...(metadata && {metadata}),
     ...(feature_flags && {feature_flags}),
     jetstream: isObject(data.jetstream) && isObject(data.jetstream.config),
-    time: variables.now,
+    time: varz.now,
   }
 }

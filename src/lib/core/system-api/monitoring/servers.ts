@@ -18,16 +18,17 @@ import {
 import {parseAddresses, showAddress} from './addresses.ts'
 import {AddressError, type HttpOptions} from './http.ts'
 import {toPath} from './pages.ts'
-import {type Links, MonitoringPort} from './port.ts'
+import {MonitoringPort, type Topology} from './port.ts'
 import {findUnchecked} from './unchecked.ts'
 
 /** Answers requests from the HTTP monitoring ports that the user gave, and contacts no others. */
 export class MonitoredServers implements Servers {
   private readonly addresses: URL[]
   private readonly http: Omit<HttpOptions, 'signal'>
-  private readonly accounts = new Map<string, string>()
+  /** The cache of `withAccountId`: the ids of accounts, by name. */
+  private readonly accountIds = new Map<string, string>()
   /** The address of each server that has answered, by its id. */
-  private readonly found = new Map<string, URL>()
+  private readonly addressById = new Map<string, URL>()
 
   private constructor(addresses: URL[], http: Omit<HttpOptions, 'signal'>) {
     this.addresses = addresses
@@ -51,36 +52,48 @@ export class MonitoredServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     // `toPath` throws if monitoring ports have no such page, so no port is contacted in vain.
+    // STATSZ has no page either, but is built from others.
     if (given.kind !== 'STATSZ') toPath(given.kind, given.options)
 
-    const question = await withAccountId(this, given, this.accounts)
-    const own = question.server && this.found.get(question.server.id)
+    const question = await withAccountId(this, given, this.accountIds)
+    const knownAddress = question.server && this.addressById.get(question.server.id)
     const round = new Round(question, read, this.http)
-    await round.run(own ? [own] : this.addresses)
+    await round.run(knownAddress ? [knownAddress] : this.addresses)
 
-    for (const {server, address} of round.identified.values()) this.found.set(server.id, address)
+    for (const {server, address} of round.identified.values()) {
+      this.addressById.set(server.id, address)
+    }
     return round.outcome()
   }
 }
 
 type Failure = AnswerFault & {exitCode: number}
 
-/** One request to all addresses. */
+/**
+ * One question to all addresses. Each is first asked for /varz, which identifies its server. If
+ * that server is selected, it then gets the question.
+ */
 class Round {
   /** Servers that have answered /varz, selected or not, by id. */
   readonly identified = new Map<string, {server: ServerInfo; address: URL}>()
   private readonly question: ServerQuestion
   private readonly read: (answer: ServerResponse) => void
   private readonly http: HttpOptions
-  private readonly over = new AbortController()
-  /** The request ends when so many servers have answered. */
-  private readonly wanted: number
+  /**
+   * Aborts the open requests once enough servers have answered. They then count as failures, which
+   * `outcome` ignores in that case.
+   */
+  private readonly stopRequests = new AbortController()
+  /** The round ends when this many servers have answered completely. Infinity waits for all. */
+  private readonly wantedCount: number
   /** Ids of servers with a first page. */
-  private readonly begun = new Set<string>()
-  private done = 0
-  private readonly links: Links[] = []
-  /** Addresses without a known server, and selected servers that failed later. */
+  private readonly begunIds = new Set<string>()
+  private completeCount = 0
+  /** The routes and gateways of the servers, which reveal other servers without an address. */
+  private readonly topologies: Topology[] = []
+  /** Addresses that did not answer /varz, so that their server is unknown. */
   private readonly unreachable: Failure[] = []
+  /** Selected servers that failed after /varz. */
   private readonly failed: Failure[] = []
 
   constructor(
@@ -90,9 +103,9 @@ class Round {
   ) {
     this.question = question
     this.read = read
-    this.http = {...http, signal: this.over.signal}
-    this.wanted = question.server ? 1 : (question.expect ?? Infinity)
-    setMaxListeners(0, this.over.signal)
+    this.http = {...http, signal: this.stopRequests.signal}
+    this.wantedCount = question.server ? 1 : (question.expect ?? Infinity)
+    setMaxListeners(0, this.stopRequests.signal)
   }
 
   async run(addresses: URL[]): Promise<void> {
@@ -101,7 +114,7 @@ class Round {
         this.askAddress(address),
       )
     } finally {
-      this.over.abort()
+      this.stopRequests.abort()
     }
   }
 
@@ -130,36 +143,44 @@ class Round {
   private async askServer(port: MonitoringPort): Promise<void> {
     const {id} = port.server
     for await (const answer of port.ask(this.question)) {
-      if (!this.begun.has(id) && this.begun.size >= this.wanted) return
-      this.begun.add(id)
+      if (!this.begunIds.has(id) && this.begunIds.size >= this.wantedCount) return
+      this.begunIds.add(id)
       this.read(answer)
     }
 
-    if (this.wanted === Infinity && !this.isAboutOne) this.links.push(await port.readLinks())
-    this.done++
-    if (this.done >= this.wanted) this.over.abort()
+    // Servers without an address matter only if the question is for all servers that match.
+    if (this.wantedCount === Infinity && !this.selectsByNameOrId) {
+      this.topologies.push(await port.readTopology())
+    }
+    this.completeCount++
+    if (this.completeCount >= this.wantedCount) this.stopRequests.abort()
   }
 
-  private get isAboutOne(): boolean {
+  private get selectsByNameOrId(): boolean {
     const {name, id} = this.question.select ?? {}
     return Boolean(name || id)
   }
 
   outcome(): RequestOutcome {
-    const {identified, wanted, done} = this
-    if (this.begun.size === 0) throw this.failure()
-    if (done >= wanted) return {faults: [], active: identified.size, unchecked: []}
+    const {identified, wantedCount, completeCount} = this
+    if (this.begunIds.size === 0) throw this.failure()
+    if (completeCount >= wantedCount) return {faults: [], active: identified.size, unchecked: []}
 
     // An unknown server may match any selection, except for the name of one that has answered.
-    const faults = toFaults([...this.failed, ...(this.isAboutOne ? [] : this.unreachable)])
-    const lacking = Number.isFinite(wanted) ? wanted - done - faults.length : 0
-    for (let i = 0; i < lacking; i++) faults.push({problem: '--monitor has no address for it'})
+    const faults = toFaults([...this.failed, ...(this.selectsByNameOrId ? [] : this.unreachable)])
+    // If more servers are expected than have answered or failed, each of the others gets a fault.
+    const withoutAddress = Number.isFinite(wantedCount)
+      ? wantedCount - completeCount - faults.length
+      : 0
+    for (let i = 0; i < withoutAddress; i++) {
+      faults.push({problem: '--monitor has no address for it'})
+    }
 
     const servers = [...identified.values()].map(({server}) => server)
     return {
       faults,
       active: identified.size + this.unreachable.length,
-      unchecked: findUnchecked(this.links, servers, this.question.select?.cluster),
+      unchecked: findUnchecked(this.topologies, servers, this.question.select?.cluster),
     }
   }
 
