@@ -109,7 +109,9 @@ class UnconfirmedAssumption {
     const value = this.evaluateValue(scope, entry)
     if (isNil(value)) return false
     if (confirms(value, this.assumption)) return true
-    if (this.sampleCount++ < MAX_SAMPLES && this.seenInstead.size < MAX_NAMES) {
+
+    this.sampleCount++
+    if (this.sampleCount <= MAX_SAMPLES && this.seenInstead.size < MAX_NAMES) {
       for (const name of listAlternatives(value, this.assumption).slice(0, MAX_NAMES)) {
         this.seenInstead.add(name)
       }
@@ -213,9 +215,11 @@ export class Observer {
   observe(scope: Scope, hasBody = true): void {
     if (hasBody && this.conditionalCaveats.length > 0) this.activateCaveats(scope)
     if (this.unconfirmed.length === 0) return
-    this.unconfirmed = this.unconfirmed.filter(
-      (one) => (one.needsBody && !hasBody) || !one.tryToConfirm(scope),
-    )
+    this.unconfirmed = this.unconfirmed.filter((assumption) => {
+      if (assumption.needsBody && !hasBody) return true
+      const isConfirmed = assumption.tryToConfirm(scope)
+      return !isConfirmed
+    })
   }
 
   private activateCaveats(scope: Scope): void {

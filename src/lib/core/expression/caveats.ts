@@ -28,7 +28,8 @@ export function noteSpecialValue(context: CheckContext, field: Checked, other: C
 
   const note = (text: string, isSpecial: (value: unknown) => boolean) => {
     // If the text has the path a second time, it probably tests for the special value there.
-    if (context.source.split(path).length > 2) return
+    const occurrences = context.source.split(path).length - 1
+    if (occurrences > 1) return
     context.caveats.push({text, at: tree.at, special: {tree, isSpecial}})
   }
 

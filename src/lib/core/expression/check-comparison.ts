@@ -207,8 +207,11 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
     option.kind === 'enum' ? option.names : [],
   )
   const isName = typeof value === 'string'
-  if (isName && (known.includes(value) || hasKind(type, 'text'))) return
-  if (!isName && (!isNumeric(value) || hasKind(type, 'number'))) return
+  if (!isName && !isNumeric(value)) return
+  if (isName && known.includes(value)) return
+
+  // In a union with any text or any number, the constant need not be one of the enum.
+  if (hasKind(type, isName ? 'text' : 'number')) return
 
   // Enums usually count from 0, so only a higher number can be one without a name.
   const mayBeUnnamed = !isName && Number(value) >= known.length

@@ -81,8 +81,9 @@ function suggestParent(context: CheckContext, {at}: Tree): string | undefined {
 
 /** Suggests brackets for `headers.Nats-Msg-Id`, whose hyphens were read as subtractions. */
 function suggestBrackets({source}: CheckContext, {at}: Tree): string | undefined {
-  for (const {index, 0: whole, 1: object, 2: key} of source.matchAll(/(\w+)\.(\w+(?:-\w+)+)/g)) {
-    if (index < at && at < index + whole.length) return `write ${object}["${key}"]`
+  for (const match of source.matchAll(/(\w+)\.(\w+(?:-\w+)+)/g)) {
+    const [whole, object, key] = match
+    if (match.index < at && at < match.index + whole.length) return `write ${object}["${key}"]`
   }
   return undefined
 }

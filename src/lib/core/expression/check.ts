@@ -19,7 +19,7 @@ import {
 } from './check-context.ts'
 import {checkFieldName, checkMember} from './check-field.ts'
 import {refuseWildcards} from './check-wildcards.ts'
-import {FUNCTIONS} from './functions.ts'
+import {FUNCTIONS, type ListFunction, type PlainFunction} from './functions.ts'
 import {watchListSearch} from './list-search.ts'
 import {isNumeric, negate} from './numbers.ts'
 import {formatTree, type Tree} from './parse.ts'
@@ -209,7 +209,7 @@ function checkInList(context: CheckContext, tree: Binary, value: Checked, trees:
   const left = nilIfComparedWithNil(value, items)
   const pairs = items.map((item) => checkEquality(context, left, item))
   // An item can make the value need a conversion, such as to nanoseconds. The first one is used.
-  const converted = pairs.find(([one]) => one !== left)?.[0] ?? left
+  const converted = pairs.map(([operand]) => operand).find((operand) => operand !== left) ?? left
   const list = toList(
     tree.right,
     pairs.map(([, item]) => item),
@@ -236,11 +236,8 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
 
   if (hasKind(type, 'list')) {
     // The item is checked like a comparison with an entry of the list. The list is not converted.
-    const [, converted] = checkEquality(
-      context,
-      {tree: container.tree, type: findEntryType(type)},
-      item,
-    )
+    const entry = {tree: container.tree, type: findEntryType(type)}
+    const [, converted] = checkEquality(context, entry, item)
     return combine(tree, [converted, container], BOOLEAN)
   }
 
@@ -256,7 +253,9 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
   }
 }
 
-function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked {
+type Call = Tree & {type: 'call'}
+
+function checkCall(context: CheckContext, tree: Call): Checked {
   const {name} = tree
   const called = FUNCTIONS.get(name)
   if (!called) {
@@ -279,28 +278,39 @@ function checkCall(context: CheckContext, tree: Tree & {type: 'call'}): Checked 
     )
   }
 
-  const isPlain = 'apply' in called
-  const args = tree.args
-    .slice(0, isPlain ? undefined : 1)
-    .map((arg) => asPrinted(check(context, arg)))
-  const [first] = args
-  if (first && called.takes) requireKind(context, first, name, called.takes)
-
-  if (isPlain) called.checkConstants?.(...args.map(readConstant))
-  if (first && !isPlain) {
-    const inner = {...context, lists: [...context.lists, first]}
-    const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
-    args.push(
-      called.isPredicate ? {tree: checkCondition(inner, each), type: BOOLEAN} : check(inner, each),
-    )
-  }
-
+  const args =
+    'apply' in called
+      ? checkPlainArguments(context, tree, called)
+      : checkListArguments(context, tree, called)
   const type =
     typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
-  // This also reports a wrong constant, as in duration("1 hour"), before anything is read.
-  if (isPlain && first && args.every((arg) => arg.tree.type === 'value')) {
+
+  // A call with constants is evaluated now. This also reports a wrong constant, as in
+  // duration("1 hour"), before anything is read.
+  const hasOnlyConstants = args.length > 0 && args.every((arg) => arg.tree.type === 'value')
+  if ('apply' in called && hasOnlyConstants) {
     const value = called.apply(...args.map(readConstant))
     if (isNumeric(value)) return {tree: {type: 'value', value, at: tree.at}, type}
   }
   return {tree: {...tree, args: args.map((arg) => arg.tree)}, type}
+}
+
+/** Checks the arguments of a function that takes values, such as `len(x)`. */
+function checkPlainArguments(context: CheckContext, tree: Call, called: PlainFunction): Checked[] {
+  const args = tree.args.map((arg) => asPrinted(check(context, arg)))
+  const [first] = args
+  if (first && called.takes) requireKind(context, first, tree.name, called.takes)
+  called.checkConstants?.(...args.map(readConstant))
+  return args
+}
+
+/** Checks the arguments of a function such as `any(list, # > 5)`. The second defaults to `#`. */
+function checkListArguments(context: CheckContext, tree: Call, called: ListFunction): Checked[] {
+  const list = asPrinted(check(context, tree.args[0]!))
+  if (called.takes) requireKind(context, list, tree.name, called.takes)
+
+  const inner = {...context, lists: [...context.lists, list]}
+  const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
+  if (!called.isPredicate) return [list, check(inner, each)]
+  return [list, {tree: checkCondition(inner, each), type: BOOLEAN}]
 }

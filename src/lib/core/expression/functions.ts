@@ -37,14 +37,14 @@ type Signature = {
   result: ValueType | ((args: ValueType[]) => ValueType)
 }
 
-type PlainFunction = Signature & {
+export type PlainFunction = Signature & {
   apply(...values: unknown[]): unknown
   /** Checks the arguments before anything is read. Those that are no constants are undefined. */
   checkConstants?(...values: unknown[]): void
 }
 
 /** A function of a list and an expression, in which `#` is the current entry. */
-type ListFunction = Signature & {
+export type ListFunction = Signature & {
   /** Whether the expression is a condition. */
   isPredicate: boolean
   applyToEntries(entries: unknown[], evaluate: (entry: unknown) => unknown): unknown

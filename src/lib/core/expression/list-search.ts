@@ -25,11 +25,18 @@ export function watchListSearch(context: CheckContext, tree: Binary): Binary {
   }
 
   function onList(items: unknown[], value: unknown, isFound: boolean): void {
-    if (isFound && operator !== 'contains') return
-    const hasItem = items.some((item) => isEqual(item, value))
-    if (hasItem && !isFound) context.noteListSearch(missed)
-    if (hasItem || !isFound) return
-    if (!items.some((item) => toText(item) === toText(value))) context.noteListSearch(partial)
+    if (!isFound) {
+      if (items.some((item) => isEqual(item, value))) context.noteListSearch(missed)
+      return
+    }
+
+    // `startsWith` and `endsWith` are meant to match a part of an item.
+    if (operator !== 'contains') return
+    // The search is by text, so "true" also matches the whole item `true`.
+    const hasWholeItem =
+      items.some((item) => isEqual(item, value)) ||
+      items.some((item) => toText(item) === toText(value))
+    if (!hasWholeItem) context.noteListSearch(partial)
   }
 
   return {...tree, onList}

@@ -38,9 +38,10 @@ const NOT_FINITE = new Map(['NaN', 'Infinity', '-Infinity'].map((text) => [text,
 export function parseNumber(text: string): Numeric | undefined {
   if (!NUMBER.test(text)) return NOT_FINITE.get(text)
   const double = Number(text)
-  if (text.length <= DOUBLE_DIGITS || text.length > MAX_DIGITS || String(double) === text) {
-    return double
-  }
+  const isExactAsDouble = text.length <= DOUBLE_DIGITS
+  if (isExactAsDouble || text.length > MAX_DIGITS) return double
+  // A longer text can still be exactly how a double is printed.
+  if (String(double) === text) return double
   return parseInteger(text) ?? new ExactNumber(text)
 }
 
