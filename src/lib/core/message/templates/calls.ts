@@ -2,7 +2,6 @@ import {CONDITIONS} from './conditions.ts'
 import type {TemplateOptions} from './errors.ts'
 import {
   builtins,
-  compileFormat,
   type Expression,
   randomText,
   replyBuiltins,
@@ -10,6 +9,7 @@ import {
   type ValueKind,
   type Vocabulary,
 } from './functions.ts'
+import {compileFormat} from './printf.ts'
 
 export const constant = (kind: ValueKind, value: TemplateValue): Expression => ({
   kind,
@@ -50,7 +50,9 @@ export function compileCall(
   const functions: Vocabulary = vocabulary ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
   const found = Object.hasOwn(functions, name) ? functions[name] : undefined
   if (!found) {
-    throw toError(`there is no function "${name}"`, UNSUPPORTED.test(name) && args.length > 0)
+    // Such a word counts as Go's only with arguments. Alone, {{index}} is just an unknown name.
+    const isValidInGo = UNSUPPORTED.test(name) && args.length > 0
+    throw toError(`there is no function "${name}"`, isValidInGo)
   }
 
   if (typeof found === 'function') {
@@ -67,10 +69,9 @@ export function compileCall(
 
 function compilePrintf([format, ...args]: Expression[], toError: ToError): Expression {
   if (typeof format?.constantValue !== 'string') {
-    throw toError(
-      'printf takes a format in quotes: {{printf "%03d" Count}}',
-      format?.kind === 'text',
-    )
+    // Go also accepts a format that is computed.
+    const isValidInGo = format?.kind === 'text'
+    throw toError('printf takes a format in quotes: {{printf "%03d" Count}}', isValidInGo)
   }
   try {
     const kinds = args.map(({kind}) => kind)
