@@ -8,7 +8,18 @@ import type {Message} from './headers.ts'
  * Text in single or double quotes, an escaped character, a template action, white space, or any
  * other character.
  */
-const PIECE = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|(\{\{.*?\}\})|(\s+)|./gsy
+const PIECE =
+  /'(?<singleQuoted>[^']*)'|"(?<doubleQuoted>(?:[^"\\]|\\.)*)"|\\(?<escaped>.)|\{\{.*?\}\}|(?<space>\s+)|./gsy
+
+/** The text that a match of `PIECE` adds to its argument. */
+function unquotePiece(match: RegExpExecArray, windows: boolean): string {
+  const {singleQuoted, doubleQuoted, escaped} = match.groups ?? {}
+  if (singleQuoted !== undefined) return singleQuoted
+  // In double quotes, a backslash escapes only these four characters.
+  if (doubleQuoted !== undefined) return doubleQuoted.replace(/\\(["\\$`])/g, '$1')
+  if (escaped !== undefined && !windows) return escaped
+  return match[0]
+}
 
 /**
  * Splits a command line into arguments as a shell does, with quotes and backslashes, but without
@@ -24,20 +35,15 @@ export function splitCommand(
 ): [string, ...string[]] {
   const words: string[] = []
   let word: string | undefined
-  for (const [piece, singleQuoted, doubleQuoted, escaped, action, space] of line.matchAll(PIECE)) {
-    if (space !== undefined) {
+  for (const match of line.matchAll(PIECE)) {
+    const [piece] = match
+    if (match.groups?.space !== undefined) {
       if (word !== undefined) words.push(word)
       word = undefined
     } else if (piece === '"' || piece === "'") {
       throw new UsageError(`${flag}: a quote is not closed in ${JSON.stringify(line)}`)
     } else {
-      word =
-        (word ?? '') +
-        (singleQuoted ??
-          doubleQuoted?.replace(/\\(["\\$`])/g, '$1') ??
-          (windows ? undefined : escaped) ??
-          action ??
-          piece)
+      word = (word ?? '') + unquotePiece(match, windows)
     }
   }
 

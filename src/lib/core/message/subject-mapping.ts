@@ -135,18 +135,26 @@ function withArguments(
 const isCall = (token: string): boolean =>
   token.length > 4 && token.startsWith('{{') && token.endsWith('}}')
 
+/** Undefined for a literal token. The name is empty if the text in the braces is no call. */
+function parseCall(token: string): {name: string; argumentText: string} | undefined {
+  // `$1` is short for `{{wildcard(1)}}`.
+  if (/^\$[+-]?\d+$/.test(token)) return {name: 'wildcard', argumentText: token.slice(1)}
+  if (!isCall(token)) return undefined
+
+  const [, name = '', argumentText = ''] = /\{\{\s*(\w+)\s*\((.*)\)\s*\}\}/.exec(token) ?? []
+  return {name, argumentText}
+}
+
 /**
- * The function that a token of the destination calls, if any. `$1` is short for `{{wildcard(1)}}`.
+ * The function that a token of the destination calls, if any.
  *
  * @throws UsageError
  */
 function parseFunction(destinationToken: string, source: string[]): Part | undefined {
-  const [, shortNumber] = /^\$([+-]?\d+)$/.exec(destinationToken) ?? []
-  if (shortNumber === undefined && !isCall(destinationToken)) return undefined
+  const call = parseCall(destinationToken)
+  if (!call) return undefined
 
-  const call = /\{\{\s*(\w+)\s*\((.*)\)\s*\}\}/.exec(destinationToken)
-  const [name, argumentText] =
-    shortNumber === undefined ? [call?.[1] ?? '', call?.[2]] : ['wildcard', shortNumber]
+  const {name, argumentText} = call
   const known = ACCEPTED_SPELLINGS.test(name) ? FUNCTIONS[name.toLowerCase()] : undefined
   if (!known) throw refusal('unknown function', destinationToken)
 

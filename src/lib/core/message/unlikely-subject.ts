@@ -62,13 +62,16 @@ export function warnOfUnlikelySubjects(subjects: string[], reporter: Reporter): 
   }
 }
 
+/** An empty subject, an empty token, or `>` before the last token. */
+const INVALID_SUBJECT = /^$|^\.|\.\.|\.$|(^|\.)>\./
+
 /** The subjects that an unlikely subject probably stands for. Any other one stands for itself. */
 export function guessSubjects(subject: string): string[] {
   let subjects = [subject]
   for (const {pattern, correct} of MISTAKES) {
     subjects = subjects.flatMap((one) => (pattern.test(one) ? correct(one) : [one]))
   }
-  return subjects.filter((one) => !/^$|^\.|\.\.|\.$|(^|\.)>\./.test(one))
+  return subjects.filter((one) => !INVALID_SUBJECT.test(one))
 }
 
 /** Rewrites the separators and wildcards of MQTT, AMQP and shell patterns as those of NATS. */
@@ -83,8 +86,9 @@ function correctWildcards(subject: string): string {
 
       // `orders*`, `orders:*` and `eu.orders>` mean everything below `orders`. But the last token
       // of `eu.orders*` is more likely a pattern for one token, and becomes `*`.
-      const prefix = /^([^*<>]*[^*<>:\\]):?([*>])$/.exec(token)
-      if (prefix && i === last && (i === 0 || prefix[2] === '>')) return `${prefix[1]}.>`
+      const [, prefix, wildcard] = /^([^*<>]*[^*<>:\\]):?([*>])$/.exec(token) ?? []
+      const meansAllBelow = i === last && (tokens.length === 1 || wildcard === '>')
+      if (prefix && meansAllBelow) return `${prefix}.>`
       return /[*>]/.test(token) ? '*' : token
     })
     .join('.')
