@@ -9,7 +9,7 @@ import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {type AnswerFault, isFault, readAnswer, type ServerResponse} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
-import {askStatistics, locateAccountAnswers, mergeArchivedConnections} from './archived-answers.ts'
+import {locateAccountAnswers, mergeArchivedConnections} from './archived-answers.ts'
 import {
   describeFaults,
   type EndpointKind,
@@ -22,9 +22,10 @@ import {
   type Servers,
   withAccountId,
 } from './servers.ts'
+import {askStatistics} from './statistics.ts'
 
 /** `capture/clusters/C1/N1/variables/0001.json`. */
-const SERVER_FILE = /^(capture\/clusters\/)([^/]+)\/([^/]+)\/([a-z_]+)\/\d+\.json$/
+const SERVER_FILE = /^capture\/clusters\/([^/]+)\/([^/]+)\/([a-z_]+)\/\d+\.json$/
 /** `capture/accounts/APP/servers/C1__N1/account_info/0001.json`. */
 const ACCOUNT_FILE = /^(capture\/accounts\/[^/]+\/servers\/)[^/]+\/([a-z_]+)\/\d+\.json$/
 /** `capture/profiles/C1/N1__goroutine_1.prof`. */
@@ -32,6 +33,18 @@ const PROFILE = /^capture\/profiles\/([^/]+)\/([^/]+)__([a-z]+)(?:_(\d))?\.prof$
 
 /** The option that names an account is `acc` for CONNZ, and `account` for other kinds. */
 type AccountOptions = {account?: string; acc?: string}
+
+const findAccount = ({account, acc}: AccountOptions): string | undefined => acc ?? account
+
+/** What the archive has for one question. */
+type Found = {
+  /** Stored responses that are errors, or cannot be read. */
+  faults: AnswerFault[]
+  /** Names of the servers with a usable response, selected or not. */
+  withResponse: Set<string>
+  /** Names of the servers whose responses were passed on. */
+  delivered: Set<string>
+}
 
 /** A server in an archive. Without a response of the server, only its name is known. */
 type Member = {name: string; cluster?: string; response?: Entry}
@@ -88,19 +101,27 @@ export class Archive implements Servers {
 
   private add(entry: Entry): void {
     this.entries.push(entry)
-    const [, serverPrefix, cluster = '', server = '', serverKind] =
-      SERVER_FILE.exec(entry.fileName) ?? []
-    const [, prefix = serverPrefix, kind = serverKind] = ACCOUNT_FILE.exec(entry.fileName) ?? []
-    if (prefix === undefined) return
+    const accountFile = ACCOUNT_FILE.exec(entry.fileName)
+    if (accountFile) {
+      const [, accountFolder, kind] = accountFile
+      this.addAtLocation(`${accountFolder}${kind}`, entry)
+      return
+    }
 
-    const siblings = this.entriesByLocation.get(`${prefix}${kind}`)
-    if (siblings) siblings.push(entry)
-    else this.entriesByLocation.set(`${prefix}${kind}`, [entry])
+    const serverFile = SERVER_FILE.exec(entry.fileName)
+    if (!serverFile) return
+    const [, cluster = '', server = '', kind] = serverFile
+    this.addAtLocation(`capture/clusters/${kind}`, entry)
 
-    if (!serverPrefix) return
     const name = fromFolder(server)
-    const {response = entry} = this.members.get(name) ?? {}
+    const response = this.members.get(name)?.response ?? entry
     this.members.set(name, {name, cluster: toClusterName(cluster), response})
+  }
+
+  private addAtLocation(location: string, entry: Entry): void {
+    const siblings = this.entriesByLocation.get(location)
+    if (siblings) siblings.push(entry)
+    else this.entriesByLocation.set(location, [entry])
   }
 
   /**
@@ -115,60 +136,67 @@ export class Archive implements Servers {
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
 
-    const faults: AnswerFault[] = []
-    const serversWithResponse = new Set<string>()
-    const deliveredServers = new Set<string>()
-
-    for await (const text of kind === 'PROFILEZ'
-      ? this.profiles(options)
-      : this.textsOf(kind, options)) {
+    const found: Found = {faults: [], withResponse: new Set(), delivered: new Set()}
+    const texts = kind === 'PROFILEZ' ? this.profiles(options) : this.textsOf(kind, options)
+    for await (const text of texts) {
       const answer = readAnswer(text)
       if (isFault(answer)) {
-        faults.push(answer)
+        found.faults.push(answer)
         continue
       }
 
       const {name} = answer.server
-      serversWithResponse.add(name)
-      if (
-        !isSelected(answer.server, select) ||
-        (deliveredServers.size >= expect && !deliveredServers.has(name))
-      ) {
-        continue
-      }
+      found.withResponse.add(name)
+      // Later pages of a server are still wanted when the expected number is reached.
+      const isSurplus = found.delivered.size >= expect && !found.delivered.has(name)
+      if (!isSelected(answer.server, select) || isSurplus) continue
 
-      deliveredServers.add(name)
+      found.delivered.add(name)
       read(answer)
     }
 
-    const {account, acc: owner = account} = options as AccountOptions
-    if (deliveredServers.size > 0) {
-      const accountedFor = new Set([
-        ...serversWithResponse,
-        ...faults.map(({server = ''}) => server),
-      ])
-      // Not every server knows every account.
-      const absentNames =
-        owner === undefined ? await this.listSelectedExcept(accountedFor, select) : []
-      const missing =
-        expect === Infinity
-          ? absentNames
-          : Array<undefined>(Math.max(0, expect - deliveredServers.size)).fill(undefined)
-      const absences = missing.map((name) => this.explainAbsence(kind, name))
-      return {faults: [...faults, ...absences], active: serversWithResponse.size + absences.length}
+    if (found.delivered.size === 0) throw await this.createNothingFoundError(question, found)
+    const absences = await this.listAbsences(question, found)
+    return {
+      faults: [...found.faults, ...absences],
+      active: found.withResponse.size + absences.length,
+    }
+  }
+
+  /** A fault for each server that should have a response in the archive, but has none. */
+  private async listAbsences(
+    {kind, options = {}, select = {}, expect = Infinity}: ServerQuestion,
+    {faults, withResponse, delivered}: Found,
+  ): Promise<AnswerFault[]> {
+    const accountedFor = new Set([...withResponse, ...faults.map(({server = ''}) => server)])
+    // Not every server knows every account.
+    const isAboutAccount = findAccount(options) !== undefined
+    const names = isAboutAccount ? [] : await this.listSelectedExcept(accountedFor, select)
+    if (expect === Infinity) return names.map((name) => this.explainAbsence(kind, name))
+
+    // Any servers would make up the expected number, so the missing ones have no names.
+    const length = Math.max(0, expect - delivered.size)
+    return Array.from({length}, () => this.explainAbsence(kind, undefined))
+  }
+
+  /** The error when no selected server has a response. */
+  private async createNothingFoundError(
+    {kind, options = {}, select = {}}: ServerQuestion,
+    {faults, withResponse}: Found,
+  ): Promise<CliError> {
+    let problems: AnswerFault[] = []
+    if (withResponse.size > 0) {
+      // Other servers have responses, so the selected ones either lack theirs or do not exist.
+      const names = await this.listSelectedExcept(withResponse, select)
+      if (names.length === 0) return noSuchServer(select, [...this.members.keys()])
+      problems = names.map(
+        (name) => faults.find(({server}) => server === name) ?? this.explainAbsence(kind, name),
+      )
     }
 
-    const absentSelected =
-      serversWithResponse.size > 0 ? await this.listSelectedExcept(serversWithResponse, select) : []
-    if (serversWithResponse.size > 0 && absentSelected.length === 0) {
-      throw noSuchServer(select, [...this.members.keys()])
-    }
-
-    const problems = absentSelected.map(
-      (name) => faults.find(({server}) => server === name) ?? this.explainAbsence(kind, name),
-    )
-    const whose = describeFaults(problems) || (owner ? `account ${owner}` : 'any server')
-    throw new NotFoundError(
+    const account = findAccount(options)
+    const whose = describeFaults(problems) || (account ? `account ${account}` : 'any server')
+    return new NotFoundError(
       `the archive ${quote(this.path)} does not contain ${REQUEST_KINDS[kind].file} for ${whose}`,
     )
   }
@@ -212,8 +240,7 @@ export class Archive implements Servers {
 
   private textsOf(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
     const answers = this.answersTo(kind, options)
-    const isOfAll = options.account === undefined && options.acc === undefined
-    return kind === 'CONNZ' && isOfAll
+    return kind === 'CONNZ' && findAccount(options) === undefined
       ? mergeArchivedConnections(answers, () => this.accountConnections())
       : answers
   }
@@ -229,11 +256,9 @@ export class Archive implements Servers {
     }
   }
 
-  private async *answersTo(
-    kind: EndpointKind,
-    {account, acc: owner = account}: AccountOptions,
-  ): AsyncIterable<string> {
-    const place = owner === undefined ? undefined : locateAccountAnswers(kind, owner)
+  private async *answersTo(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
+    const account = findAccount(options)
+    const place = account === undefined ? undefined : locateAccountAnswers(kind, account)
     const {folder, file} = place ?? {folder: 'capture/clusters/', file: REQUEST_KINDS[kind].file}
     for (const entry of this.entriesByLocation.get(`${folder}${file}`) ?? []) {
       const text = await this.textOf(entry)

@@ -85,12 +85,8 @@ export class Details {
   ): Details | undefined {
     const detailedList = LISTS[question.kind]
     const options: Json = {...question.options}
-    if (
-      !detailedList?.detailOptions.some((name) => options[name]) ||
-      options[detailedList.idOption]
-    ) {
-      return undefined
-    }
+    if (!detailedList?.detailOptions.some((name) => options[name])) return undefined
+    if (options[detailedList.idOption]) return undefined
     return new Details(question, detailedList, getServerInfo(nc).max_payload, lostEntries)
   }
 
@@ -116,26 +112,25 @@ export class Details {
     ask: Ask,
   ): Promise<ServerResponse | AnswerFault> {
     const {server, data} = outline
+    const {idField, listField} = this.detailedList
     const parts = this.split(this.listEntries(outline))
     if (parts.every(({size}) => size === 0)) return outline
 
     // A part above the limit has only one entry. It is still tried, as its size is an estimate.
     const oversized = parts
       .filter(({size}) => size > this.maxPayload)
-      .map(
-        ({entries}) =>
-          `${server.id} ${this.question.kind} ${entries[0][this.detailedList.idField]}`,
-      )
+      .map(({entries}) => `${server.id} ${this.question.kind} ${entries[0][idField]}`)
     if (oversized.some((entry) => this.lostEntries.has(entry))) {
       return {server: server.name, problem: MAY_BE_TOO_LARGE}
     }
 
     const pageRequest = {...this.question.options, ...page}
+    // A page that fits is requested whole, and results in a response. Parts result in entries.
     const result = await (parts.length === 1
       ? ask(pageRequest)
       : this.readParts(parts, pageRequest, ask))
     if (Array.isArray(result)) {
-      const whole = {...data, [this.detailedList.listField]: result}
+      const whole = {...data, [listField]: result}
       const text = toJson({...(parseJson(outline.text) as Json), data: whole})
       return {...outline, data: whole, text}
     }

@@ -48,6 +48,8 @@ const PING = '$SYS.REQ.SERVER.PING'
 // The last token of a reply subject tells which request a response belongs to. It is one of the
 // constants below, the id of a server for its separate request, or a number for a later page.
 const PING_TOKEN = 'ping'
+/** The request to all servers. */
+const ALL_TOKEN = '0'
 
 /** Sends requests to running servers. */
 export class LiveServers implements Servers {
@@ -131,13 +133,8 @@ export class LiveServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const faults: AnswerFault[] = []
-    for await (const answer of askServer(
-      this.nc,
-      server,
-      question,
-      this.timeout,
-      this.lostEntries,
-    )) {
+    const answers = askServer(this.nc, server, question, this.timeout, this.lostEntries)
+    for await (const answer of answers) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
     }
@@ -205,7 +202,7 @@ class Broadcast {
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
     const cancelPingWait = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
-      if (this.pingedServers.size === 0 && !this.requests.has('0')) this.askAll()
+      if (this.pingedServers.size === 0 && !this.requests.has(ALL_TOKEN)) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
       callback: (error, message) => {
@@ -274,7 +271,8 @@ class Broadcast {
   /** Sends separate requests, as long as few enough of them are unanswered. */
   private askQueuedServers(): void {
     const {options = {}, kind} = this.question
-    while (this.separateSent - this.completeIds.size - this.faults.length < CONCURRENCY.servers) {
+    const finished = this.completeIds.size + this.faults.length
+    while (this.separateSent - finished < CONCURRENCY.servers) {
       const next = this.separateQueue[this.separateSent]
       if (!next) return
 
@@ -317,7 +315,7 @@ class Broadcast {
     if (isFault(answer)) return
     this.pingedServers.set(answer.server.id, answer.server)
     this.census.add(answer)
-    if (this.requests.has('0')) return
+    if (this.requests.has(ALL_TOKEN)) return
     if (this.serverCount <= CONCURRENCY.servers) {
       this.askAll()
     } else if (isSelected(answer.server, this.question.select ?? {})) {
@@ -342,10 +340,9 @@ class Broadcast {
     const {server, data} = answer
     const {select = {}} = this.question
     if (!isSelected(server, select)) return
-    // Ignore duplicates.
-    if (this.completeIds.has(server.id) || (isFirstPage(page) && this.begunIds.has(server.id))) {
-      return
-    }
+    const isDuplicate =
+      this.completeIds.has(server.id) || (isFirstPage(page) && this.begunIds.has(server.id))
+    if (isDuplicate) return
     // A request by name can also reach a server with a similar name. Each request has its own page
     // object, so the identity shows whether it was meant for this server.
     if (!isFirstPage(page) && this.nextPages.get(server.id) !== page) return
@@ -362,7 +359,7 @@ class Broadcast {
   private isComplete(): boolean {
     const {expect = Infinity, select = {}} = this.question
     if (this.completeIds.size >= expect) return true
-    if (this.tokensWithoutResponders.has('0')) {
+    if (this.tokensWithoutResponders.has(ALL_TOKEN)) {
       // No server has this endpoint. Wait only for the result of the PING, which decides the error.
       return this.tokensWithoutResponders.has(PING_TOKEN) || this.pingedServers.size > 0
     }
@@ -400,31 +397,42 @@ class Broadcast {
 
   private outcome(): RequestOutcome {
     const {expect = Infinity, select = {}} = this.question
-    const {serverCount: active, pingedServers: known, faults} = this
+    const {serverCount: active, faults} = this
     if (this.begunIds.size === 0) throw this.failure(select)
     if (this.completeIds.size >= expect) return {faults, active}
 
     const silent = this.listSilent(select)
-    const faultsOfUnpinged = faults.filter(
-      ({server}) => ![...known.values()].some(({name}) => name === server),
-    ).length
-
-    // Whether an unknown server would match a selection cannot be determined.
     const selectsAll = !Object.values(select).some(Boolean)
-    const shortOfExpected = Number.isFinite(expect)
-      ? expect - this.completeIds.size - silent.length - faults.length
-      : 0
-    const absentCount = Math.max(
-      0,
-      selectsAll ? active - known.size - faultsOfUnpinged : shortOfExpected,
-    )
-    const names = (selectsAll ? this.census.listMissing() : []).filter(
-      (name) => !faults.some(({server}) => server === name),
-    )
-    const absent = Array.from({length: absentCount}, (_, i) =>
+    const absent = selectsAll ? this.listAbsent() : this.listShortOfExpected(silent.length)
+    return {faults: [...faults, ...silent, ...absent], active}
+  }
+
+  /** A fault for each server that is counted, but has sent nothing at all. */
+  private listAbsent(): AnswerFault[] {
+    const {faults, pingedServers} = this
+    const pingedNames = [...pingedServers.values()].map(({name}) => name)
+    // A server can send an error without answering the PING. It then has a fault already.
+    const otherFaults = faults.filter(({server}) => !pingedNames.some((name) => name === server))
+    const length = Math.max(0, this.serverCount - pingedServers.size - otherFaults.length)
+
+    // Other servers may know the names of some.
+    const names = this.census
+      .listMissing()
+      .filter((name) => !faults.some(({server}) => server === name))
+    return Array.from({length}, (_, i) =>
       names[i] ? {server: names[i], problem: NO_ANSWER} : {problem: NO_ANSWER},
     )
-    return {faults: [...faults, ...silent, ...absent], active}
+  }
+
+  /**
+   * Nobody knows whether a server that has sent nothing matches a selection. So with a selection,
+   * only `expect` can show that more servers are missing than the silent and failed ones.
+   */
+  private listShortOfExpected(silentCount: number): AnswerFault[] {
+    const {expect = Infinity} = this.question
+    if (!Number.isFinite(expect)) return []
+    const accountedFor = this.completeIds.size + silentCount + this.faults.length
+    return Array.from({length: Math.max(0, expect - accountedFor)}, () => ({problem: NO_ANSWER}))
   }
 
   /** A fault for each selected server that answered the PING, but not the whole question. */
@@ -440,10 +448,10 @@ class Broadcast {
   private failure(select: ServerSelection): CliError {
     const known = [...this.pingedServers.values()]
     if (this.faults.length > 0) return noUsableAnswer(this.faults)
-    if (this.tokensWithoutResponders.has('0') && known.length > 0) {
+    if (this.tokensWithoutResponders.has(ALL_TOKEN) && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
     }
-    if (this.tokensWithoutResponders.has('0')) return noSystemAccount()
+    if (this.tokensWithoutResponders.has(ALL_TOKEN)) return noSystemAccount()
     if (known.length > 0 && !known.some((server) => isSelected(server, select))) {
       return noSuchServer(
         select,

@@ -33,7 +33,9 @@ export const isFirstPage = ({offset, limit}: PageOptions): boolean =>
  */
 export function planNextPage(question: ServerQuestion, data: Json, page: PageOptions): PageStep {
   const {kind} = question
-  const {list = '', total = ''}: KindFacts = REQUEST_KINDS[kind]
+  const {list, total}: KindFacts = REQUEST_KINDS[kind]
+  if (list === undefined || total === undefined) return {isUsed: true}
+
   const entries = data[list]
   if (!isPaged(question) || !Array.isArray(entries)) return {isUsed: true}
 

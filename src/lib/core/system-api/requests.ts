@@ -130,9 +130,13 @@ export async function requestByName(
       // This is called for each response, until it chooses the one of the right server.
       (message, choose) => {
         const answer = readResponse(message)
-        if (!isFault(answer)) {
-          if (answer.server.id === id) choose(answer)
-        } else if ((answer.server ?? name) === name) choose({...answer, server: name})
+        if (isFault(answer)) {
+          // A fault has no id, and may have no name either.
+          const mayBeFromServer = (answer.server ?? name) === name
+          if (mayBeFromServer) choose({...answer, server: name})
+        } else if (answer.server.id === id) {
+          choose(answer)
+        }
       },
     )
   } catch (error) {

@@ -1,10 +1,10 @@
 import {allInOrder} from '#core/base/concurrent.ts'
 import {isObject, type Json, toJson} from '#core/base/json.ts'
 import type {ServerInfo, ServerResponse} from '../answer.ts'
-import {toStatistics} from '../archived-answers.ts'
 import {fitToModel, textFields} from '../conform.ts'
 import {type PageOptions, planNextPage} from '../paging.ts'
 import type {EndpointKind, ServerQuestion} from '../servers.ts'
+import {toStatistics} from '../statistics.ts'
 import {AddressError, type HttpOptions} from './http.ts'
 import {type Page, readPage} from './pages.ts'
 
@@ -64,10 +64,9 @@ export class MonitoringPort {
 
     for (let pageOptions: PageOptions | undefined = {}; pageOptions; ) {
       const page = await this.read(kind, {...options, ...pageOptions})
-      // Since 2.10, the system account gets the status as a field. The pattern is for 2.0 to 2.9.
-      if (kind === 'HEALTHZ' && !/^2\.\d\./.test(this.server.ver)) {
-        page.data.status_code = page.status
-      }
+      // Since 2.10, the system account gets the status as a field.
+      const isOlderServer = /^2\.\d\./.test(this.server.ver)
+      if (kind === 'HEALTHZ' && !isOlderServer) page.data.status_code = page.status
 
       // A page is not used if it is empty, or if the list must be requested again as a whole.
       const {isUsed, next, problem} = planNextPage(question, page.data, pageOptions)
