@@ -264,7 +264,7 @@ class Broadcast {
 
   private askAll(): void {
     const {kind, options = {}, select = {}} = this.question
-    this.request(getRequestSubject(kind), withSelection(options, select), {})
+    this.request(getRequestSubject(kind), withSelection(options, select), {}, ALL_TOKEN)
     this.checkPermission()
   }
 
@@ -316,6 +316,7 @@ class Broadcast {
     this.pingedServers.set(answer.server.id, answer.server)
     this.census.add(answer)
     if (this.requests.has(ALL_TOKEN)) return
+    // The count can fall after separate requests were sent, when a restarted server answers.
     if (this.serverCount <= CONCURRENCY.servers) {
       this.askAll()
     } else if (isSelected(answer.server, this.question.select ?? {})) {

@@ -133,6 +133,41 @@ describe('a request to all servers', () => {
   })
 })
 
+test('sends one request to all servers if their number turns out to be lower', async () => {
+  // M1 has restarted, and the other 49 servers still count its old id.
+  const names = Array.from({length: 50}, (_, i) => `M${i}`)
+  const answerOf = (name: string, data: object) =>
+    JSON.stringify({server: {name, id: name, time: '2026-01-31T12:00:00Z'}, data})
+  const statisticsOf = (name: string) =>
+    name === 'M1'
+      ? {active_servers: 50, start: '2026-01-31T11:59:50Z'}
+      : {active_servers: 51, start: '2026-01-01T00:00:00Z'}
+
+  // Servers do not respond in this account.
+  const url = system.appUrl.split(',')[0]!
+  const {nc} = await connectTo(url)
+  let requestsToAll = 0
+  const subscriptions = [
+    nc.subscribe('$SYS.REQ.SERVER.PING', {
+      callback: (_, request) => {
+        for (const name of names) request.respond(answerOf(name, statisticsOf(name)))
+      },
+    }),
+    nc.subscribe('$SYS.REQ.SERVER.*.ROUTEZ', {
+      callback: (_, request) => {
+        const target = request.subject.split('.')[3]!
+        if (target === 'PING') requestsToAll++
+        for (const name of target === 'PING' ? names : [target]) request.respond(answerOf(name, {}))
+      },
+    }),
+  ]
+  await nc.flush()
+
+  const {answers, faults} = await ask({kind: 'ROUTEZ'}, {url})
+  for (const subscription of subscriptions) await subscription.drain()
+  expect([answers.length, faults, requestsToAll]).toEqual([50, [], 1])
+})
+
 test('requests from many servers are limited to 50 at a time', async () => {
   const names = Array.from({length: 120}, (_, i) => `M${i}`)
   const answerOf = (name: string, data: object) => JSON.stringify({server: {name, id: name}, data})
