@@ -102,6 +102,7 @@ const incomparableError = (context: CheckContext, a: Checked, b: Checked, hint?:
 function convertPair(context: CheckContext, left: Checked, right: Checked): Pair {
   // Times and durations in text are compared with "" to see whether they are set.
   if (readConstant(right) === '' && mayBe(left.type, 'text')) return [left, right]
+  if (readConstant(left) === '' && mayBe(right.type, 'text')) return [left, right]
   return [convertOperand(context, left, right), convertOperand(context, right, left)]
 }
 

@@ -93,6 +93,7 @@ describe('Condition', () => {
     'config.name startsWith "ORD" and config.name endsWith "ERS" and config.name contains "DE"',
     'not config.name contains "x"',
     'config.max_msgs == -1',
+    'conns.uptime != "" and "" != conns.uptime',
     'state.bytes == 1024 ** 4',
     '2 + 3 * 4 - 1 == 13',
     '2 ** 3 ** 2 == 512',
