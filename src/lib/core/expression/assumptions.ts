@@ -223,9 +223,14 @@ export class Observer {
   }
 
   private activateCaveats(scope: Scope): void {
-    const found = this.conditionalCaveats.filter(({caveat, value}) =>
-      caveat.special?.isSpecial(value(scope)),
-    )
+    const found = this.conditionalCaveats.filter(({caveat, value}) => {
+      try {
+        return caveat.special?.isSpecial(value(scope))
+      } catch {
+        // The filter reports such an error itself, if the result depends on this part.
+        return false
+      }
+    })
     this.caveats.push(...found.map(({caveat}) => caveat))
     this.conditionalCaveats = this.conditionalCaveats.filter((one) => !found.includes(one))
   }

@@ -89,3 +89,9 @@ test.each([
   condition.confirm('stream', true, recordIn(warnings))
   expect(warnings).toEqual(text ? [expect.stringContaining(text)] : [])
 })
+
+test('looking for a special value does not fail in a part that the filter skips', () => {
+  const source = 'false and config.sources[int(config.name)].opt_start_time < now()'
+  const scope: object = {config: {name: 'ORDERS', sources: [{}]}}
+  expect(() => new Condition(source, names).observer.observe(scope)).not.toThrow()
+})
