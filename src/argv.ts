@@ -1,3 +1,7 @@
+// Finds what a command line asks for, with only the index of the build and before any command is
+// loaded. In `nats -s URL kv --json get CONFIG theme`, `kv` and `get` are names, the flags before
+// the last name are leading flags, and `CONFIG theme` is the rest. The command parses the leading
+// flags and the rest itself.
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {
@@ -72,30 +76,28 @@ const HELP_LLM = '--help-llm'
 const SHORT_HELP = '-h'
 
 /** These flags identify the old form of `bench`. */
-const OLD_BENCH = ['--pub', '--sub', '--request', '--reply', '--js', '--kv']
+const OLD_BENCH_FLAGS = ['--pub', '--sub', '--request', '--reply', '--js', '--kv']
 
 /** The switches that are read before the flags of the command are known. */
-const BUILT_IN = flagTable({
+const EARLY_SWITCHES = flagTable({
   ...HELP_FLAGS,
   json: {type: 'boolean', char: 'j'},
   version: {type: 'boolean'},
 })
 
-/**
- * The words before the arguments of a command: its names, with flags before and between them.
- */
-type Start = {
+/** What is known after some words of a line are read. Each step returns the next state. */
+type ParseState = {
   /** The command or topic; the root if there is none. */
   node: Node
   /** The ID of that command or topic; '' for the root. */
   id: string
   /** Global flags and those of topics, with their values. */
   leading: string[]
-  /** The last flag after the last name. */
+  /** The name of the last flag that was read, unless the name of a topic or command followed it. */
   lastFlag?: string
-  /** The word that asks for help, if any. */
-  help?: string
-  /** The words that follow. */
+  /** `help`, `--help`, `-h` or `--help-llm`, if one of them was read. */
+  helpWord?: string
+  /** The words that are not read yet. */
   rest: string[]
 }
 
@@ -108,34 +110,37 @@ type Start = {
  */
 export function interpret(argv: string[], index: Index): Request {
   const globals = flagTable(index.globalFlags)
-  const start = readStart(argv, index.root, globals)
-  const {node, id, leading, help, rest} = start
+  const state = readUpToArguments(argv, index.root, globals)
+  const {node, id, leading, helpWord, rest} = state
   const [word] = rest
 
-  const builtIn = id === '' ? interpretBuiltIn(argv, start, index.guides) : undefined
-  if (builtIn) return builtIn
+  const versionOrPage = id === '' ? interpretVersionOrPage(argv, state, index.guides) : undefined
+  if (versionOrPage) return versionOrPage
 
-  const tokens = [...readTokens(rest, BUILT_IN)]
+  const tokens = [...readTokens(rest, EARLY_SWITCHES)]
   const isOldBench =
     id === 'bench' &&
-    !continuesSecret(start) &&
-    tokens.some((token) => token.kind === 'unknown' && OLD_BENCH.includes(token.written))
+    !mayContinueSecret(state) &&
+    tokens.some((token) => token.kind === 'unknown' && OLD_BENCH_FLAGS.includes(token.written))
 
-  if (word !== undefined && !node.id && !isOldBench) return interpretUnknown(word, start, tokens)
+  // An unknown word is an error also with --help, so this comes before the test for help.
+  if (word !== undefined && !node.id && !isOldBench) return interpretUnknown(word, state, tokens)
 
   // The words after the name of a plugin are passed on, also --help.
-  if (node.id === RUN_PLUGIN && !help && /^[^-]/.test(word ?? '')) {
+  if (node.id === RUN_PLUGIN && !helpWord && /^[^-]/.test(word ?? '')) {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
 
-  if (help || tokens.some((token) => asksForHelp(token, rest))) {
-    return {kind: chooseHelp(argv, start), id}
+  if (helpWord || tokens.some((token) => asksForHelp(token, rest))) {
+    return {kind: chooseHelp(argv, state), id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
   if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
+
+  // The line names no command, and at most a topic.
   // Help would not say what is wrong with `server check --format connection`.
   const hasTopicFlag = [...readTokens(leading, flagTable(node.flags ?? {}))].some(isFlagToken)
-  if (hasTopicFlag) throw new UnknownCommand('', start)
+  if (hasTopicFlag) throw new UnknownCommand('', state)
   if (argv.length > leading.length) return {kind: 'incomplete', id}
   return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
 }
@@ -143,44 +148,52 @@ export function interpret(argv: string[], index: Index): Request {
 /**
  * A word that is no command may name a plugin, unless it follows a topic.
  *
- * @throws UsageError if it cannot
+ * @throws UsageError if it follows a topic, or is a flag
  */
-function interpretUnknown(word: string, start: Start, [first]: Token[]): Request {
-  const {id, leading, help, rest} = start
+function interpretUnknown(word: string, state: ParseState, [first]: Token[]): Request {
+  const {id, leading, helpWord, rest} = state
+  // Only the tokens of flags, known or not, have `written`.
   if (first && 'written' in first) throw new UnknownLeadingFlag(first.written, id)
 
-  const unknown = new UnknownCommand(word, start)
+  const unknown = new UnknownCommand(word, state)
   if (id) throw unknown
-  return {kind: 'plugin', leading, argv: help ? [word, '--help'] : rest, unknown}
+  return {kind: 'plugin', leading, argv: helpWord ? [word, '--help'] : rest, unknown}
 }
 
 /** The form of help that a command line asks for. */
-function chooseHelp(argv: string[], {leading, help, rest}: Start) {
+function chooseHelp(argv: string[], {leading, helpWord, rest}: ParseState) {
   if (wantsJson([...leading, ...rest])) return 'help as JSON'
 
   const asked = argv
-    .flatMap((word) => readBuiltIn([word]))
+    .flatMap((word) => readEarlySwitches([word]))
     .flatMap(({written, isOn}) => (isOn ? written : []))
   if (asked.includes(HELP_LLM)) return 'help as Markdown'
-  return help === 'help' || asked.includes('--help') ? 'help' : 'short help'
+  return helpWord === 'help' || asked.includes('--help') ? 'help' : 'short help'
 }
 
-/** Whether help that nobody asked for must fit the screen. */
+/** Whether a line without a command, such as `nats` or `nats kv`, gets the short help of -h. */
 export const prefersShortHelp = (isTerminal: boolean) => isTerminal && !followsGoClient()
 
-/** A command line as one for a plugin: the global flags, and the words from its name on. */
+/**
+ * Splits a line as if no command existed: into the global flags, and the words from the name of a
+ * plugin on. These words are empty if help was asked for before the name.
+ */
 export function readAsPlugin(argv: string[], index: Index): {leading: string[]; argv: string[]} {
   const root = {...index.root, children: {}, names: {}}
-  const {leading, help, rest} = readStart(argv, root, flagTable(index.globalFlags))
-  return {leading, argv: help ? [] : rest}
+  const {leading, helpWord, rest} = readUpToArguments(argv, root, flagTable(index.globalFlags))
+  return {leading, argv: helpWord ? [] : rest}
 }
 
 /** Recognizes `--version`, `help flags` and `help GUIDE`, which are not commands. */
-function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Request | undefined {
-  const {leading, help, rest} = start
+function interpretVersionOrPage(
+  argv: string[],
+  state: ParseState,
+  guides: string[],
+): Request | undefined {
+  const {leading, helpWord, rest} = state
   const [word] = rest
-  if (isSwitchedOn(readBuiltIn(rest.slice(0, 1)), 'version')) return {kind: 'version'}
-  if (!help || word === undefined) return undefined
+  if (isSwitchedOn(readEarlySwitches(rest.slice(0, 1)), 'version')) return {kind: 'version'}
+  if (!helpWord || word === undefined) return undefined
 
   if (word === 'flags') {
     return wantsJson(argv) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
@@ -195,42 +208,46 @@ function interpretBuiltIn(argv: string[], start: Start, guides: string[]): Reque
 }
 
 /** Reads words until one belongs to the command, or is unknown. */
-function readStart(argv: string[], root: Node, globals: FlagTable): Start {
-  let start: Start = {node: root, id: '', leading: [], rest: argv}
+function readUpToArguments(argv: string[], root: Node, globals: FlagTable): ParseState {
+  let state: ParseState = {node: root, id: '', leading: [], rest: argv}
   for (;;) {
-    const next = readBuiltInWord(start) ?? readFlag(start, globals) ?? readName(start)
-    if (!next) return start
-    start = next
+    const next = readHelpOrEarlySwitch(state) ?? readFlag(state, globals) ?? readName(state)
+    if (!next) return state
+    state = next
   }
 }
 
-/** Reads `help`, or a switch of `BUILT_IN`. */
-function readBuiltInWord(start: Start): Start | undefined {
-  const {node, id, leading} = start
-  const [word = '', ...rest] = start.rest
-  if (word === 'help' && id === '') return {...start, help: word, rest}
+/** Reads `help` or one of `EARLY_SWITCHES`. Undefined if the next word stays in `rest`. */
+function readHelpOrEarlySwitch(state: ParseState): ParseState | undefined {
+  const {node, id, leading} = state
+  const [word = '', ...rest] = state.rest
+  if (word === 'help' && id === '') return {...state, helpWord: word, rest}
 
-  const [token] = readBuiltIn([word])
+  const [token] = readEarlySwitches([word])
   if (!token) return undefined
 
   const {name} = token.flag
   if (name === 'json') {
-    return node.id ? undefined : {...start, leading: [...leading, word], lastFlag: name, rest}
+    // Before the name of the command, --json is kept for it like a global flag.
+    return node.id ? undefined : {...state, leading: [...leading, word], lastFlag: name, rest}
   }
+  // `interpret` answers `nats --version`. After a name, --version is not that of the program.
   if (name === 'version' && (token.isOn || id !== '')) return undefined
-  return token.isOn ? {...start, help: token.written, rest} : {...start, rest}
+  // This is a help flag, or a switch that is turned off and so is dropped: `--version=false`.
+  return token.isOn ? {...state, helpWord: token.written, rest} : {...state, rest}
 }
 
 /** Reads a global flag or one of the topic, with its value. */
-function readFlag(start: Start, globals: FlagTable): Start | undefined {
-  const {node, id, leading, rest} = start
+function readFlag(state: ParseState, globals: FlagTable): ParseState | undefined {
+  const {node, id, leading, rest} = state
   const flags = node.flags ? new Map([...globals, ...flagTable(node.flags)]) : globals
   const token = readToken(rest, flags)
   // The remaining words are arguments: `nats context -- -`.
-  if (token.kind === '--' && !node.id) return {...start, rest: rest.slice(1)}
+  if (token.kind === '--' && !node.id) return {...state, rest: rest.slice(1)}
   if (!isFlagToken(token)) return undefined
 
-  // In `-as URL`, the last letter takes the value.
+  // A word can have several flags. In `-as URL` the last letter takes the value, so the last token
+  // of the first word (`at` 0) says how many words are used (`end`).
   const tokens = [...readTokens(rest.slice(0, 2), flags)].filter(isFlagToken)
   const {flag, end} = tokens.findLast(({at}) => at === 0) ?? token
   if (rest.length < end) {
@@ -239,7 +256,7 @@ function readFlag(start: Start, globals: FlagTable): Start | undefined {
   }
 
   return {
-    ...start,
+    ...state,
     leading: [...leading, ...rest.slice(0, end)],
     lastFlag: flag.name,
     rest: rest.slice(end),
@@ -247,22 +264,22 @@ function readFlag(start: Start, globals: FlagTable): Start | undefined {
 }
 
 /** Reads the name of a topic or command. */
-function readName(start: Start): Start | undefined {
-  const {node, id} = start
-  const [word = '', ...rest] = start.rest
+function readName(state: ParseState): ParseState | undefined {
+  const {node, id} = state
+  const [word = '', ...rest] = state.rest
 
   // `nats errors 10065` is `nats errors lookup 10065`.
   if (id === 'errors' && /^\d+$/.test(word)) {
-    return {...start, node: node.children.lookup!, id: 'errors:lookup'}
+    return {...state, node: node.children.lookup!, id: 'errors:lookup'}
   }
 
   // `nats auth jwt decode` is `nats auth jwt`.
-  if (id === 'auth:jwt' && /^(decode|de|d)$/.test(word)) return {...start, rest}
+  if (id === 'auth:jwt' && /^(decode|de|d)$/.test(word)) return {...state, rest}
 
   const name = own(node.names, word) ?? word
   const child = own(node.children, name)
   return (
-    child && {...start, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
+    child && {...state, node: child, id: id ? `${id}:${name}` : name, lastFlag: undefined, rest}
   )
 }
 
@@ -270,13 +287,14 @@ function readName(start: Start): Start | undefined {
 const isWholeSwitch = (token: Token, argv: string[]): token is SwitchToken =>
   token.kind === 'switch' && token.rest === undefined && argv[token.at]!.startsWith(token.written)
 
-const readBuiltIn = (argv: string[]) =>
-  [...readTokens(argv, BUILT_IN)].filter((token) => isWholeSwitch(token, argv))
+const readEarlySwitches = (argv: string[]) =>
+  [...readTokens(argv, EARLY_SWITCHES)].filter((token) => isWholeSwitch(token, argv))
 
-export const wantsJson = (argv: string[]) => isSwitchedOn(readBuiltIn(argv), 'json')
+/** Whether a line has --json, which can be read without knowing its command. */
+export const wantsJson = (argv: string[]) => isSwitchedOn(readEarlySwitches(argv), 'json')
 
 /** Whether a word is --json, on or off. */
-export const isJson = (word: string) => readBuiltIn([word])[0]?.flag.name === 'json'
+export const isJsonFlag = (word: string) => readEarlySwitches([word])[0]?.flag.name === 'json'
 
 /**
  * After arguments, -h asks for help only as the last word. Before a value it is rather a mistake
@@ -290,9 +308,10 @@ function asksForHelp(token: Token, rest: string[]): boolean {
 
 /**
  * Whether the next word may be the rest of a secret that contains a space but is not in quotes. It
- * must not be taken for the subject of a benchmark, because that is printed.
+ * must not be taken for the subject of a benchmark, because that is printed. After a flag with a
+ * URL or a file, such as --server, only a word with `@` counts: it may end the password of a URL.
  */
-const continuesSecret = ({lastFlag = '', rest: [word = '']}: Start) =>
+const mayContinueSecret = ({lastFlag = '', rest: [word = '']}: ParseState) =>
   isSecretFlag(lastFlag) &&
   (['user', 'password', 'token', 'seed', 'jwt'].includes(lastFlag) || word.includes('@'))
 
@@ -315,19 +334,19 @@ export class UnknownCommand extends UsageError {
   /** Whether it follows `help`, so that it may be a guide. */
   readonly isHelp: boolean
 
-  constructor(word: string, {node, id, help, rest, lastFlag = ''}: Start) {
+  constructor(word: string, {node, id, helpWord, rest, lastFlag = ''}: ParseState) {
     // The word may be part of a secret that contains a space, and must not be printed.
-    const secret = rest.length > 0 && isSecretFlag(lastFlag)
+    const isSecret = rest.length > 0 && isSecretFlag(lastFlag)
     const prefix = id ? `${toTypedCommand(id)} ` : ''
-    const hint = secret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
-    const unknown = `unknown command ${secret ? 'after the flags' : quote(prefix + word)}`
+    const hint = isSecret ? 'a value with spaces must be in quotes' : `see: nats ${prefix}--help`
+    const unknown = `unknown command ${isSecret ? 'after the flags' : quote(prefix + word)}`
     super(rest.length > 0 ? unknown : `${prefix}needs a command after its flags`, hint)
     this.word = word
     this.topic = node
     this.id = id
     this.following = rest.slice(1)
-    this.isSecret = secret
-    this.isHelp = help === 'help' && id === ''
+    this.isSecret = isSecret
+    this.isHelp = helpWord === 'help' && id === ''
   }
 }
 

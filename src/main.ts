@@ -1,3 +1,6 @@
+// `start` is the entry of the process, and `main` runs one line inside of it, for `nats shell`.
+// argv.ts finds what a line asks for, and this file loads only the code for that request.
+// `VERSION` and `EXECUTABLE` are constants that the build inserts (globals.d.ts).
 import {chooseExitCode, type Ending} from '#core/base/compat.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {exitProcess} from '#core/output/exit.ts'
@@ -10,7 +13,7 @@ import {mayHidePlugin} from '#topics/plugins/first-names.ts'
 import {
   type Index,
   interpret,
-  isJson,
+  isJsonFlag,
   prefersShortHelp,
   type Request,
   readAsPlugin,
@@ -22,6 +25,10 @@ import type {NameQuery} from './completion/kinds.ts'
 import type {Load} from './loading/parts.ts'
 import {readCommandIndex} from './loading/read-index.ts'
 
+/**
+ * Loads a command, or one of the parts that loading/parts.ts lists with their files. Unlike
+ * `import`, it can use the code cache.
+ */
 export const load = loadByName as Load
 
 let index: Index | undefined
@@ -30,7 +37,8 @@ let index: Index | undefined
 export async function start(): Promise<void> {
   process.on('exit', leaveTerminal)
   const ending = toEnding(await runLine(process.argv.slice(2)))
-  // A plugin or the command of `server exec` can exit with 130 for reasons of its own.
+  // In a terminal, `exitProcess` turns the exit code 130 into death by SIGINT. A plugin or the
+  // command of `server exec` can exit with 130 for reasons of its own, so that code is kept.
   if (ending.kind === 'passed on' && !ending.gotSigint) process.exit(ending.exitCode)
   exitProcess(chooseExitCode(ending))
 }
@@ -39,7 +47,7 @@ export async function start(): Promise<void> {
  * Commands that `nats shell` runs in a separate process, because they need one to themselves:
  * servers, benchmarks with threads, and shells.
  */
-const SEPARATE = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
+const NEEDS_OWN_PROCESS = /^(server:(run|exec|check:exporter)$|bench:|shell$|browse$)/
 
 /**
  * Runs a command line.
@@ -69,9 +77,10 @@ async function runLine(argv: string[], session?: ShellSession): Promise<Ending |
 
     return await perform(request, argv, index, session)
   } catch (error) {
-    // Plugins have had their turn by now.
-    const meant = await replaceSynonym(argv, error).catch(() => undefined)
-    return meant ? runLine(meant, session) : reportError(error)
+    // A word that is neither a command nor a plugin may be a synonym of a command. If the search
+    // for one fails, the original error is reported.
+    const correctedLine = await replaceSynonym(argv, error).catch(() => undefined)
+    return correctedLine ? runLine(correctedLine, session) : reportError(error)
   }
 }
 
@@ -85,7 +94,7 @@ async function perform(
     case 'version':
       return showVersion(argv)
     case 'run':
-      if (session && SEPARATE.test(request.id)) {
+      if (session && NEEDS_OWN_PROCESS.test(request.id)) {
         return {exitCode: await session.runApart(argv), kind: 'passed on'}
       }
       return runCommand(request, index, session)
@@ -100,7 +109,8 @@ async function perform(
       const ending = await runPlugin(request.argv, request.leading, index.root)
       if (ending) return ending
       const [name, ...flags] = request.argv
-      if (name === 'version' && flags.every(isJson)) return showVersion(argv)
+      // `nats version` shows the version only if no plugin has that name.
+      if (name === 'version' && flags.every(isJsonFlag)) return showVersion(argv)
       throw request.unknown
     }
     case 'guide': {
@@ -132,20 +142,24 @@ async function runCommand(
     commands: index.root,
     readFile: readBuildFile,
     run: main,
-    complete: completions,
+    complete: findCompletions,
     session,
     command: EXECUTABLE ? [process.execPath] : [process.execPath, process.argv[1]!],
   })
 }
 
+/** The line with a command in place of its synonym, if that command only reads. */
 async function replaceSynonym(argv: string[], error: unknown): Promise<string[] | undefined> {
   if (!index || !(error instanceof UnknownCommand)) return undefined
   return (await load('help')).replaceSynonym(argv, error, index, readBuildFile)
 }
 
-/** A plugin with the name of a newer topic still gets the lines that are no command of that. */
+/**
+ * Like `interpret`, and also finds hidden plugins. A plugin is hidden if a later version of this
+ * program added a topic with its name. It still gets the lines that name no command of the topic.
+ */
 async function findRequest(argv: string[], index: Index): Promise<Request> {
-  const findPlugin = async (): Promise<Request | undefined> => {
+  const findHiddenPlugin = async (): Promise<Request | undefined> => {
     const line = readAsPlugin(argv, index)
     const [name = ''] = line.argv
     const isHidden = mayHidePlugin(name) && (await load('plugins')).isHidden(name, index.root)
@@ -154,9 +168,9 @@ async function findRequest(argv: string[], index: Index): Promise<Request> {
 
   try {
     const request = interpret(argv, index)
-    return (request.kind === 'incomplete' && (await findPlugin())) || request
+    return (request.kind === 'incomplete' && (await findHiddenPlugin())) || request
   } catch (error) {
-    const request = await findPlugin()
+    const request = await findHiddenPlugin()
     if (!request) throw error
     return request
   }
@@ -198,12 +212,12 @@ async function reportError(error: unknown): Promise<number> {
   return described.exitCode
 }
 
-const names = async (question: NameQuery) => (await load('names')).names(question)
+const findNames = async (question: NameQuery) => (await load('names')).names(question)
 
-const completions = async (words: string[]) =>
-  (await load('complete')).findCandidates(words, readBuildFile, names)
+const findCompletions = async (words: string[]) =>
+  (await load('complete')).findCandidates(words, readBuildFile, findNames)
 
-/** A newer version of this program can have a command with the name of a plugin. */
+/** Warns if a plugin has the name of this command or its topic, and so is not run. */
 async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
   const [name = ''] = id.split(':', 1)
   if (!name || !mayHidePlugin(name)) return
@@ -214,7 +228,7 @@ async function warnOfHiddenPlugin(id: string, {root}: Index): Promise<void> {
 /** Prints completions for the word at the cursor, and nothing if that fails. */
 async function completeLine(argv: string[]): Promise<number> {
   const {complete} = await load('complete')
-  await complete(argv, readBuildFile, names).catch(() => {})
+  await complete(argv, readBuildFile, findNames).catch(() => {})
   return ExitCode.Done
 }
 

@@ -66,14 +66,17 @@ export class Changes {
    * Prints what will change. If a question follows and the user does not see stdout, this goes to
    * stderr, like the question.
    */
-  show(text: Text, {force, 'dry-run': isDry}: {force?: boolean; 'dry-run'?: boolean}): void {
-    if (!isDry) this.begin()
-    const isAsking = !force && !isDry && shouldAsk('required')
+  show(text: Text, {force, 'dry-run': isDryRun}: {force?: boolean; 'dry-run'?: boolean}): void {
+    if (!isDryRun) this.begin()
+    const isAsking = !force && !isDryRun && shouldAsk('required')
     if (isAsking && !this.isStdoutSeen()) writeError(styled`${text}\n`)
     else this.output.log(text)
   }
 
-  /** Like `show`, for text that scripts read from stdout. */
+  /**
+   * Like `show`, for text that scripts read from stdout. If the user sees neither stdout nor
+   * stderr, the next prompt repeats the text on the terminal.
+   */
   showOnStdout(text: Text): void {
     this.output.log(text)
     if (!this.isStdoutSeen()) keepForPrompt(styled`${text}\n`)
@@ -84,9 +87,12 @@ export class Changes {
   }
 
   /**
-   * Asks for confirmation. Without a terminal, a required question needs --force, or `flag` instead.
+   * Asks for confirmation, unless --force is given. Without a terminal, a `required` question is an
+   * error that suggests `flag`, while `optional` and `timed` ones are skipped. A `timed` question
+   * also counts as confirmed if nobody presses a key.
    *
    * @returns whether it has asked
+   * @throws CliError if the user declines
    */
   async confirm(
     question: string,
@@ -122,13 +128,14 @@ export class Changes {
   }
 
   /**
-   * Like `confirmReplacements`, without the question.
+   * Warns with the old and new values of the saved settings that a command replaces, if any.
    *
    * @returns whether it replaces a setting that the user did not name
    */
   async showReplacement(replacement?: Replacement): Promise<boolean> {
     if (!replacement?.settings.length) return false
     const {describeReplacement, hasUnnamed} = await import('#core/output/layout/replaced.ts')
+    // `isData` keeps the values from being taken for a suggested command, which would get flags.
     this.reporter.report({...toWarning(describeReplacement(replacement)), isData: true})
     return hasUnnamed(replacement)
   }
@@ -137,7 +144,7 @@ export class Changes {
    * For a command that was asked to delete or edit something: reports what the server removes as a
    * consequence, and asks. Without a terminal, --force is required.
    *
-   * @throws as Announcement.make
+   * @returns and throws the same as `announceLoss`
    */
   confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
     return this.announceLoss({...plan, asks: 'required'}, flags)
@@ -147,7 +154,10 @@ export class Changes {
    * Reports what the server will remove because of a change. If there is something, a terminal
    * asks, and a script gets a warning. A `replacement` is confirmed with the same question.
    *
-   * @throws as Announcement.make
+   * @param plan its `asks` is the kind of question that is asked even if nothing is removed
+   * @returns the proof that the user was told, which requests that delete something need
+   * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if the loss has grown
+   *   during the question
    */
   async announceLoss(
     {replacement, ...plan}: LossPlan & {replacement?: Replacement},
@@ -165,7 +175,7 @@ export class Changes {
 
   /**
    * Says what has happened in the last line of a terminal, where the start of a long result scrolls
-   * away. Call it when the change is made.
+   * away. Call it when the change is made: the line goes to stdout when the command ends.
    *
    * @param otherwise is called at once if that line is not printed: in a pipe, with --json, and
    *   with NATS_COMPAT=go
@@ -178,24 +188,27 @@ export class Changes {
     return isWatched
   }
 
-  /** Whether `conclude` prints its line. */
+  /** Whether a person reads stdout and stderr in a terminal, so that `conclude` prints its line. */
   isWatched(): boolean {
     return this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
   }
 
-  /** Like `logDeletion`, before a long result. */
+  /**
+   * Reports a deletion that a long result follows. In a terminal it is the last line of stdout,
+   * with the target. Otherwise `logDeletion` prints it at once.
+   */
   concludeDeletion(text: string): void {
     this.conclude(this.withTarget(text), () => this.logDeletion(text))
   }
 
-  /** Reports on stderr what was deleted, and where. */
+  /** Reports on stderr what was deleted, with the target. --json omits the line. */
   reportDeletion(text: string): void {
     this.output.reporter.notice(this.withTarget(text))
   }
 
   /**
-   * Like `reportDeletion`, for a line of the result. Scripts read that without the target, which
-   * goes to stderr.
+   * Prints on stdout what was deleted, as a line of the result. In a terminal the line has the
+   * target. A pipe gets it without, and stderr gets a copy with the target.
    */
   logDeletion(text: string): void {
     if (isOutputTerminal()) {
@@ -216,12 +229,13 @@ export class Changes {
   }
 
   /**
-   * Reports what the command would do without --dry-run.
+   * Reports what the command would do without --dry-run, and ends it. This returns only if the
+   * command would change nothing.
    *
    * @param effect `delete Stream ORDERS with 2 messages (90 B)`
    * @param result of the command without --dry-run
    * @param isChange whether it would change anything; `unknown` if it has not seen the object
-   * @throws Exit (10) unless it would change nothing
+   * @throws Exit (10) with the result
    */
   preview<T extends object>(
     effect: string,

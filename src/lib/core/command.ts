@@ -56,7 +56,7 @@ export type GlobalFlags = Partial<Interfaces.InferredFlags<typeof globalFlags>>
 
 /**
  * Base class of all commands: parses flags, connects, prompts, prints results and errors, and
- * closes connections.
+ * closes connections. `Line` is the type of the records that a streaming command passes to `emit`.
  */
 export abstract class NatsCommand<Line extends object = never> extends Command {
   static override baseFlags = globalFlags
@@ -73,9 +73,10 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Flags that have no effect beside or without others. */
   static redundantFlags: readonly RedundantFlags[] = []
 
-  /** For NATS_COMPAT=go. */
+  /** How the command behaves in the Go client, whose exit codes NATS_COMPAT=go imitates. */
   static goClient: GoCompatibility = {}
 
+  /** Hints for the errors about a missing, surplus or invalid argument. */
   static argumentAdvice?: ArgumentAdvice
 
   /** Whether its flags take values as `info` and --json print them: `unlimited`, `1,000`. */
@@ -86,13 +87,16 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Read-only contexts refuse to connect, unless this is `reads`. */
   abstract readonly impact: Impact
+  /** Flags that replace `impact` when they are given. */
   readonly impactOfFlags?: ImpactOfFlags
 
   /** Undefined if oclif or another program has started the command. */
   protected program?: RunningProgram
   protected globals: GlobalFlags = {}
+  /** The flags and arguments as they were typed. */
   protected tokens: Token[] = []
-  private lostWildcard?: string
+  /** Set if the shell may have taken the `>` of a subject. It becomes a warning or a hint. */
+  private lostWildcardAdvice?: string
   /** Set once the flags are read. */
   protected connections!: Connections
   protected readonly interruption = new Interruption()
@@ -125,56 +129,66 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return runForOclif(this, argv)
   }
 
-  /** Runs the command `id` (`context:add`) with its arguments. Never throws. */
+  /**
+   * Runs the command `id` (`context:add`) with its arguments, closes its connections, and waits for
+   * the readers of its output. After a signal these steps have a time limit: when
+   * `interruption.expired` resolves, this returns without waiting for them. Never throws.
+   */
   static async execute(id: string, argv: string[], program?: RunningProgram): Promise<Ending> {
     this.id = id
     const Class = this as unknown as new (argv: string[], config: Config) => NatsCommand
     const command = new Class(argv, config)
     command.program = program
     const {interruption} = command
+    // This stays undefined if the time is up while the command still runs.
     let ending: Ending | undefined
-    const finish = async () => {
+    const runToEnd = async () => {
       ending = await command.runAndReport()
       await command.connections?.close(interruption.isInterrupted)
       ending = await command.waitForReaders(ending)
     }
 
-    const signalCode = await Promise.race([finish(), interruption.expired])
+    // `signalCode` is undefined unless the time is up.
+    const signalCode = await Promise.race([runToEnd(), interruption.expired])
     // Our own program ends the process now, and a late signal must not change its exit code.
     if (!program) interruption.stopListening()
     const isOutputComplete = closeQueues()
     const {gotSigint} = interruption
+    // If the time ran out, the command's own ending counts only if none of its output was lost.
     if (ending && (isOutputComplete || signalCode === undefined)) return {...ending, gotSigint}
     return {goClient: command.ctor.goClient, exitCode: signalCode!}
   }
 
   /** Waits until slow pipes have taken the output, which can still fail. */
   private async waitForReaders(ending: Ending): Promise<Ending> {
+    // A command may have asked for more time after a signal, but a stalled reader does not get it.
     this.interruption.limitGrace()
     try {
       await finishOutput()
       return ending
     } catch (error) {
       if (ending.exitCode !== ExitCode.Done) return ending
-      return {...ending, exitCode: await this.fail(error)}
+      return {...ending, exitCode: await this.reportFailure(error)}
     }
   }
 
   /** Runs the command, and prints its result or its error. */
   private async runAndReport(): Promise<Ending> {
     const {goClient} = this.ctor
-    const forced = this.interruption.listen()
-    const closed = watchOutput()
+    // These two promises can only reject: after a signal that the command does not handle in time
+    // or a lost connection, and after a failed write to stdout.
+    const forcedToEnd = this.interruption.listen()
+    const outputFailed = watchOutput()
     try {
       checkCompatVariable()
       const running = this.run().finally(printLastLines)
-      const result = await Promise.race([running, forced, closed])
+      const result = await Promise.race([running, forcedToEnd, outputFailed])
       printResult(result, this.jsonOutput)
       checkOutput()
-      if (this.lostWildcard) this.warn(this.lostWildcard)
+      if (this.lostWildcardAdvice) this.warn(this.lostWildcardAdvice)
       return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode, result}
     } catch (error) {
-      const exitCode = await this.fail(error)
+      const exitCode = await this.reportFailure(error)
       return {goClient, exitCode, kind: (error as CliError | undefined)?.kind}
     }
   }
@@ -184,7 +198,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   abstract override run(): Promise<unknown>
 
   /** Prints an error, and returns the exit code. */
-  private async fail(error: unknown): Promise<number> {
+  private async reportFailure(error: unknown): Promise<number> {
     if (error instanceof OutputClosed) return ExitCode.Done
 
     try {
@@ -199,16 +213,18 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     if (error instanceof Exit) return error.exitCode
 
     const {explainFailure} = await import('#core/failure.ts')
-    const {ctor, globals, tokens, lostWildcard, connections, reporter} = this
-    const run = {command: ctor, tokens, lostWildcard, connections, reporter}
+    const {ctor, globals, tokens, lostWildcardAdvice, connections, reporter} = this
+    const run = {command: ctor, tokens, lostWildcardAdvice, connections, reporter}
     const described = await explainFailure(error, run)
     const exitCode = this.toExitCode(described)
     const kind = (error as CliError | undefined)?.kind
+    // With NATS_COMPAT=go, some kinds of errors end with the exit code 0, and so only warn.
     const isWarning = chooseExitCode({exitCode, kind, goClient: ctor.goClient}) === ExitCode.Done
     await printError(described, globals.trace, isWarning ? 'warning:' : 'error:')
     return exitCode
   }
 
+  /** The exit code for an error. Monitoring checks override it, because they have their own. */
   protected toExitCode({exitCode}: ErrorDescription): number {
     return exitCode
   }
@@ -223,7 +239,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const loadHints = () => import('#core/jetstream/hints/fields.ts')
     const parsed = await parseWords(this.argv, this.ctor, loadHints)
     this.tokens = parsed.tokens
-    this.lostWildcard = parsed.lostWildcard
+    this.lostWildcardAdvice = parsed.lostWildcard
     await checkFlags(parsed, this.ctor, this.reporter)
 
     this.useFlags(parsed.flags as GlobalFlags)
@@ -241,10 +257,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       version: this.config.version,
       events: {
         reporter: this.reporter,
+        // A connection that is lost for good ends the command at once.
         lost: this.interruption.fail,
         trace: flags.trace ? (text) => this.printNotice({text, isData: true}) : undefined,
       },
       pool: this.program?.session,
+      // Read-only settings refuse to connect if this is set, and give it as the reason.
       change:
         impact === 'reads'
           ? undefined
@@ -350,7 +368,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     this.reporter.notice(text)
   }
 
-  /** Prints a status line, also with --json. */
+  /** Like `notice`, but also with --json. */
   protected inform(text: string): void {
     this.reporter.inform(text)
   }
@@ -363,8 +381,12 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** All lines of the reporter pass here. A command that draws on the screen overrides it. */
   protected printNotice(notice: Notice): void {
-    const isAdvice = this.connections && !notice.isData
-    const text = isAdvice ? this.connections.addFlags(notice.text, 'hh:mm:ss '.length) : notice.text
+    // A suggested command gets the connection flags of this one. They can need a second line, which
+    // is indented by the width of the time.
+    const maySuggestCommand = this.connections && !notice.isData
+    const text = maySuggestCommand
+      ? this.connections.addFlags(notice.text, 'hh:mm:ss '.length)
+      : notice.text
     writeNotice({...notice, text})
   }
 

@@ -17,15 +17,20 @@ type FailedRun = {
   command: Syntax
   tokens: Token[]
   /** Advice on a subject whose `>` the shell may have taken. */
-  lostWildcard?: string
+  lostWildcardAdvice?: string
   /** Undefined if the flags could not be read. */
   connections?: Connections
   reporter: Reporter
 }
 
-/** Describes the error of a command, with a hint that fits its command line and its connection. */
+/**
+ * Describes the error of a command, with a hint that fits its command line and its connection.
+ * Only one hint is printed, so each later step may replace that of an earlier one.
+ */
 export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
-  const {connections, lostWildcard} = run
+  const {connections, lostWildcardAdvice} = run
+  // This adds a hint to the error itself. It can send requests, which are wasted if nobody reads
+  // stderr, and which --minimal-requests (`isMinimal`) limits.
   if (connections?.isUsed && !isStderrDiscarded()) {
     const {explainApiError} = await import('#core/jetstream/hints/explain.ts')
     await explainApiError(error, run.command, connections.isMinimal)
@@ -33,23 +38,30 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
 
   const described =
     error instanceof UsageError ? await describeUsageError(error, run) : describeError(error)
-  // If the connection has failed, its flags may be the mistake, which `context explain` examines.
-  const needsFlags =
+  // A command in the hint gets the connection flags of this one, such as --server. If the
+  // connection has failed, these flags may be the mistake. Then only `context explain` gets them,
+  // because it examines them.
+  const shouldAddFlags =
     !(error instanceof ConnectionError) || described.hint?.includes('nats context explain')
-  if (connections && described.hint && needsFlags) {
+  if (connections && described.hint && shouldAddFlags) {
     described.hint = connections.addFlags(described.hint, 'nats: hint: '.length)
   }
-  if (lostWildcard && !(error instanceof InvalidLiteralSubject)) {
+  if (lostWildcardAdvice && !(error instanceof InvalidLiteralSubject)) {
     // Whatever else has failed, the command cannot work with this subject.
-    described.hint = lostWildcard
+    described.hint = lostWildcardAdvice
   }
 
-  const {unusedSystemContext: system, overruled, hasFailed} = connections ?? {}
+  const {
+    unusedSystemContext: system,
+    overruled: overruledWarning,
+    hasFailed: hasFailedToConnect,
+  } = connections ?? {}
   if (system && described.exitCode === ExitCode.Auth) {
     described.hint = `the context ${system} has the system account: add --context ${quoteForShell(system)}`
   }
-  if (overruled && (hasFailed || described.exitCode === ExitCode.Unreachable)) {
-    run.reporter.warn(overruled)
+  // A variable such as NATS_URL has overruled the selected context, which may explain the failure.
+  if (overruledWarning && (hasFailedToConnect || described.exitCode === ExitCode.Unreachable)) {
+    run.reporter.warn(overruledWarning)
   }
   return described
 }
@@ -60,6 +72,7 @@ async function describeUsageError(error: UsageError, run: FailedRun): Promise<Er
   addUsage(error, run.command)
   const described = describeError(error)
   described.message = withTypedNames(described.message, run.tokens)
+  // An unquoted `>` may have taken a flag from the line: stdout is then a file with its name.
   described.hint = explainRedirection() ?? described.hint
   return described
 }

@@ -24,7 +24,7 @@ export type ShellSession = ConnectionPool & {
   runApart(argv: string[]): Promise<number>
 }
 
-/** The variable with `Session.flags` as JSON, for the commands of a line with a pipe. */
+/** The variable with `ShellSession.flags` as JSON, for the commands of a line with a pipe. */
 export const SHELL_FLAGS = 'NATS_SHELL_FLAGS'
 
 export type Topic = {
