@@ -1,3 +1,7 @@
+// A body is first decompressed, and then read by the codec of its format. --decode, the headers of
+// the message and --schema decide which compression and codec that are. A Protobuf schema gives a
+// body two values: the printed one, and the inspected one for filters and templates, which also has
+// the fields with their default value, and each field under all its names.
 import {isUtf8} from 'node:buffer'
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -32,20 +36,25 @@ type Options = DecodeOptions & {
 
 /**
  * The code for all formats that bodies can have. Loaded in advance, because messages are processed
- * synchronously.
+ * synchronously. The keys are names; looking up `undefined` is allowed, and finds nothing.
  */
 type Loaded = {
-  codecs: Map<string | undefined, Codec>
+  /** JSON, MessagePack and CBOR, which never have a schema. */
+  selfDescribing: Map<string | undefined, Codec>
   compressions: Map<string | undefined, Compression>
   schemas: Schemas
-  /** For bodies of these formats that no schema describes. */
-  withoutSchema: Map<string | undefined, Codec>
+  /** For Protobuf and Avro bodies that no schema describes. */
+  schemaFallbacks: Map<string | undefined, Codec>
 }
 
-/** `bytes` has the text to print if the body has no format. */
-type Decoded = {value: unknown; bytes?: Buffer; inspect?: () => unknown}
+type Decoded = {
+  value: unknown
+  /** Printed instead of the JSON of `value`: a body that was only decompressed, or hex digits. */
+  bytes?: Buffer
+  /** Decodes the body again, to its inspected value. Absent if that is the same as `value`. */
+  inspect?: () => unknown
+}
 
-/** Which value of a body: the one that is printed, or the one for filters (see Codec). */
 type View = 'printed' | 'inspected'
 
 /** Messages about more kinds of problems would hide the output. */
@@ -55,20 +64,23 @@ const CONTROL = /[\0-\x08\x0e-\x1a\x1c-\x1f]/
 
 /** Decodes bodies for `--decode`. */
 export class Decoder {
-  /** Undefined for `auto`, which uses the headers of each message. */
-  private readonly kind: Decoding | undefined
+  /**
+   * What --decode names. It is undefined for `auto`, which uses the headers of each message, and
+   * empty without --decode, when only the schemas give formats.
+   */
+  private readonly decoding: Decoding | undefined
   private readonly loaded: Loaded
   private readonly options: Options
-  private readonly reported = new Set<string>()
+  private readonly reportedKeys = new Set<string>()
   /** Numbers of printed messages: all, and those that could not be decoded. */
   private total = 0
   private failures = 0
   /** Messages that could not be decoded and therefore did not match a condition. */
   private missed = 0
 
-  private constructor(options: Options, kind: Decoding | undefined, loaded: Loaded) {
+  private constructor(options: Options, decoding: Decoding | undefined, loaded: Loaded) {
     this.options = options
-    this.kind = kind
+    this.decoding = decoding
     this.loaded = loaded
   }
 
@@ -77,21 +89,22 @@ export class Decoder {
     const {decode, decodeContext, isOnlyHinting} = options
     const where =
       decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
-    const kind = decode === undefined ? {} : parseDecode(decode, where)
+    const decoding = decode === undefined ? {} : parseDecode(decode, where)
+    // A format selects among the schemas of the context only if the flag gives it.
     const schemas = await Schemas.open(
       options,
-      decodeContext === undefined ? kind?.format : undefined,
+      decodeContext === undefined ? decoding?.format : undefined,
     )
-    const withoutSchema = await loadSchemaless(
-      (name) => !kind || (kind.format === name && !schemas.has(name)),
+    const schemaFallbacks = await loadSchemaless(
+      (name) => !decoding || (decoding.format === name && !schemas.has(name)),
     )
-    const codecs = await loadCodecs((name) => !kind || kind.format === name)
+    const selfDescribing = await loadCodecs((name) => !decoding || decoding.format === name)
 
     // If the flag names no compression, headers can.
     const compressions = await loadCompressions(
-      (name) => !isOnlyHinting && (kind?.compression ?? name) === name,
+      (name) => !isOnlyHinting && (decoding?.compression ?? name) === name,
     )
-    return new Decoder(options, kind, {codecs, compressions, schemas, withoutSchema})
+    return new Decoder(options, decoding, {selfDescribing, compressions, schemas, schemaFallbacks})
   }
 
   get isOnlyHinting(): boolean {
@@ -104,11 +117,13 @@ export class Decoder {
 
   /** The type of the values for filters. Formats without a schema can have any. */
   get type(): ValueType {
-    const {codecs, schemas, withoutSchema} = this.loaded
-    const types = [...schemas.listCodecs(), ...codecs.values(), ...withoutSchema.values()].map(
-      ({type}) => type ?? ANY,
-    )
-    return types.length > 0 && !this.kind?.isHex ? union(...types) : ANY
+    const {selfDescribing, schemas, schemaFallbacks} = this.loaded
+    const types = [
+      ...schemas.listCodecs(),
+      ...selfDescribing.values(),
+      ...schemaFallbacks.values(),
+    ].map(({type}) => type ?? ANY)
+    return types.length > 0 && !this.decoding?.isHex ? union(...types) : ANY
   }
 
   /**
@@ -121,7 +136,7 @@ export class Decoder {
     try {
       const decoded = this.decode(message)
       if (!decoded) {
-        this.hint(message)
+        this.hintIfBinary(message)
         return
       }
 
@@ -134,17 +149,18 @@ export class Decoder {
       }
     } catch (error) {
       this.failures++
-      this.report(
+      this.reportOnce(
         'failure',
         `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`,
       )
     }
   }
 
-  private hint({data}: Message): void {
-    if (this.options.form !== 'text' || !this.isOnlyHinting || this.reported.has('hint')) return
+  /** Points to --decode once, if this decoder exists only for that (`isOnlyHinting`). */
+  private hintIfBinary({data}: Message): void {
+    if (this.options.form !== 'text' || !this.isOnlyHinting || this.reportedKeys.has('hint')) return
     if (isUtf8(data) && !CONTROL.test(Buffer.from(data).toString('latin1'))) return
-    this.report(
+    this.reportOnce(
       'hint',
       'This body is not text: --decode FORMAT shows it as JSON, and --decode hex shows its bytes',
     )
@@ -166,8 +182,8 @@ export class Decoder {
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
   matches(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
-    const {result, problem} = this.evaluate(message, holds, 'inspected')
-    if (problem) this.miss(message, problem)
+    const {result, problem} = this.testWithLazyBody(message, holds, 'inspected')
+    if (problem) this.reportMiss(message, problem)
     return result && !problem
   }
 
@@ -176,9 +192,10 @@ export class Decoder {
    * it searches the body as it is.
    */
   finds(message: Message, search: (message: Message) => boolean): boolean {
-    const {result, problem} = this.evaluate(message, (decoded) =>
+    const {result, problem} = this.testWithLazyBody(message, (decoded) =>
       search({
         ...message,
+        // A search that does not read the body does not decode it.
         get data() {
           return toText(decoded()) ?? message.data
         },
@@ -186,11 +203,15 @@ export class Decoder {
     )
 
     // A message that was found is printed, which reports the problem.
-    if (problem && !result) this.miss(message, problem)
+    if (problem && !result) this.reportMiss(message, problem)
     return result
   }
 
-  private evaluate(
+  /**
+   * Calls `holds` with a function that decodes the body on first use. If that fails, the function
+   * returns undefined, and the error is returned as `problem`.
+   */
+  private testWithLazyBody(
     message: Message,
     holds: (decoded: () => unknown) => boolean,
     view?: View,
@@ -208,9 +229,10 @@ export class Decoder {
     return {result, problem}
   }
 
-  private miss({subject}: Message, {message}: Error): void {
+  /** Counts and reports a message that did not match, and whose body cannot be decoded. */
+  private reportMiss({subject}: Message, {message}: Error): void {
     this.missed++
-    this.report('failure', `A body on "${subject}" does not match: ${message}`)
+    this.reportOnce('failure', `A body on "${subject}" does not match: ${message}`)
   }
 
   /** A value of the body; undefined if it cannot be decoded, which is not reported. */
@@ -237,18 +259,18 @@ export class Decoder {
    * @throws Error that names the format that the body does not have
    */
   private decode(message: Message, view: View = 'printed'): Decoded | undefined {
-    const {kind, isOnlyHinting} = this
+    const {decoding, isOnlyHinting} = this
     if (isOnlyHinting) return undefined
     const {subject, headers, data} = message
     const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-    if (kind?.isHex) {
-      return this.toHex(kind.compression ? this.decompress(body, kind.compression) : body)
+    if (decoding?.isHex) {
+      return this.toHex(decoding.compression ? this.decompress(body, decoding.compression) : body)
     }
 
     const declared = readBodyKind(headers)
     const codec = this.chooseCodec(message, declared?.format)
     if (data.length === 0 && !codec?.mayBeEmpty) return undefined
-    const compression = kind?.compression ?? declared?.compression
+    const compression = decoding?.compression ?? declared?.compression
     const decompressed = compression
       ? this.decompress(body, compression)
       : this.decompressDetected(body, codec)
@@ -257,28 +279,31 @@ export class Decoder {
     const bytes = decompressed ?? body
     const inspect = codec.inspect && (() => codec.inspect?.(bytes))
     if (inspect && view === 'inspected') return {value: readAs(codec.name, inspect)}
-    const note = (text: string) => this.report(text, `A body on "${subject}" ${text}`)
+    const note = (text: string) => this.reportOnce(text, `A body on "${subject}" ${text}`)
     return {value: readAs(codec.name, () => codec.decode(bytes, note)), inspect}
   }
 
   /**
-   * --decode names the format of all bodies, except for those with a schema for their subject or
-   * header.
+   * --decode names the format of all bodies, except for those with a specific schema: one for their
+   * subject or header. If it names no format, the headers do. Undefined if no codec fits.
    *
    * @param declared the format in the headers
    */
   private chooseCodec(message: Message, declared: FormatName | undefined): Codec | undefined {
-    const {codecs, schemas, withoutSchema} = this.loaded
-    const wanted = this.kind?.format
+    const {selfDescribing, schemas, schemaFallbacks} = this.loaded
+    const wanted = this.decoding?.format
     const format = wanted ?? declared
-    const codec = codecs.get(format)
+    const codec = selfDescribing.get(format)
+    // For JSON, MessagePack and CBOR, a specific schema wins only if the headers do not confirm
+    // the format.
     if (codec && (!wanted || declared === wanted)) return codec
     if (codec) return schemas.findSpecific(message) ?? codec
 
+    // A schema of the format, or any if that is unknown; then a specific one of another format.
     return (
       schemas.find(message, format) ??
       (wanted && schemas.findSpecific(message)) ??
-      withoutSchema.get(format)
+      schemaFallbacks.get(format)
     )
   }
 
@@ -288,7 +313,7 @@ export class Decoder {
 
   /** `auto` also recognizes compressions that no header names. */
   private decompressDetected(body: Buffer, codec: Codec | undefined): Buffer | undefined {
-    const compression = this.kind ? undefined : detectCompression(body)
+    const compression = this.decoding ? undefined : detectCompression(body)
     try {
       return compression && this.decompress(body, compression)
     } catch (error) {
@@ -304,16 +329,20 @@ export class Decoder {
     return {value, bytes: Buffer.from(this.options.form === 'text' ? renderHexDump(bytes) : value)}
   }
 
-  /** Reports only the first message with each kind of problem. */
-  private report(problem: string, text: string): void {
+  /**
+   * Reports only the first message with each kind of problem.
+   *
+   * @param key the kind: `hint`, `failure`, or the note of a codec
+   */
+  private reportOnce(key: string, text: string): void {
     if (
-      this.reported.has(problem) ||
-      (this.reported.size >= MAX_REPORTS && problem !== 'failure')
+      this.reportedKeys.has(key) ||
+      (this.reportedKeys.size >= MAX_REPORTS && key !== 'failure')
     ) {
       return
     }
 
-    this.reported.add(problem)
+    this.reportedKeys.add(key)
     this.options.reporter.inform(text)
   }
 
@@ -324,8 +353,8 @@ export class Decoder {
    * @throws CliError (9) if bodies could not be decoded, except with `auto`
    */
   finish(result?: object): void {
-    const {failures, total, missed, kind} = this
-    if (!kind || failures + missed === 0) return
+    const {failures, total, missed, decoding} = this
+    if (!decoding || failures + missed === 0) return
     const printed =
       failures > 0 ? [`${formatNumber(failures)} of ${counted(total, 'message')}`] : []
     const others = missed > 0 ? [`${counted(missed, 'message')} that did not match`] : []

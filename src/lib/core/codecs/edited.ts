@@ -1,3 +1,6 @@
+// A record is a message as --json prints it, which a command reads to send it again. With --decode
+// it has the body and its value, `decoded`. Without --encode only the body is sent, so an edit of
+// `decoded` would be lost. To notice one, the body is decoded again and compared.
 import {CliError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import type {DecodedCheck} from '#core/message/composer.ts'
@@ -7,7 +10,10 @@ import {Decoder} from './decoder.ts'
 import {readBodyKind} from './kind.ts'
 import type {SchemaOptions} from './schemas.ts'
 
-/** A record does not say how it was decoded. */
+/**
+ * A record does not say how it was decoded, so all of these are tried. `auto` gets the schemas, and
+ * so covers Avro and Protobuf with a schema. `isFormatKnown` relies on the order of the first four.
+ */
 const DECODINGS = ['auto', 'json', 'msgpack', 'cbor', 'hex', 'protobuf']
 
 /**
@@ -26,6 +32,7 @@ export async function openDecodedCheck(
   const decoders = await Promise.all(
     DECODINGS.map((decode) => open(decode, decode === 'auto' ? options : {})),
   )
+  // The record may have been printed with --emit-defaults.
   if (options.schema?.length) decoders.push(await open('auto', {...options, printsDefaults: true}))
   let hasWarned = false
 
@@ -37,7 +44,7 @@ export async function openDecodedCheck(
       values.push(value)
     }
 
-    if (isDecodable(message, values, Boolean(options.schema?.length))) {
+    if (isFormatKnown(message, values, Boolean(options.schema?.length))) {
       throw new CliError('"decoded" does not match the body, which would be sent unchanged', {
         hint,
       })
@@ -62,20 +69,24 @@ function tryDecoding(decoder: Decoder, message: Message): unknown {
 }
 
 /**
- * Whether the true value of a body is among these.
+ * Whether one of the decoders has read the body in its real format. Only then does a `decoded` that
+ * matches none of their values prove an edit.
  *
- * @param values in the order of DECODINGS
+ * @param values in the order of DECODINGS; undefined where a decoder has failed
  */
-function isDecodable(
+function isFormatKnown(
   {headers}: Message,
   [auto, json, msgpack, cbor]: unknown[],
   hasSchema: boolean,
 ): boolean {
   const format = readBodyKind(headers)?.format
+  // Without a schema, `auto` may read these too, but not as the schema of the record did.
   if (format === 'protobuf' || format === 'avro') return hasSchema && auto !== undefined
+  // The headers or a schema give the format, and `auto` has used it.
   if (format || (hasSchema && auto !== undefined)) return auto !== undefined
 
-  // Short bodies of any format are valid numbers in MessagePack and CBOR.
+  // The format must be guessed. Short bodies of any format are valid numbers in MessagePack and
+  // CBOR, so only a list or map counts.
   return (
     json !== undefined ||
     [msgpack, cbor].some((value) => typeof value === 'object' && value !== null)

@@ -39,8 +39,8 @@ export class Encoder implements BodyEncoder {
     }
 
     const codec = (await loadCodecs((name) => name === format)).get(format)
-    const loaded = (await loadCompressions((name) => name === compression)).get(compression)
-    if (compression && !loaded?.compress) {
+    const compressor = (await loadCompressions((name) => name === compression)).get(compression)
+    if (compression && !compressor?.compress) {
       throw new UsageError(
         `--encode: ${compression} needs Node 22.15 or later`,
         'update Node, or use gzip',
@@ -50,11 +50,15 @@ export class Encoder implements BodyEncoder {
     return new Encoder(
       kind,
       (subject, headers) => codec ?? findCodec(schemas, {subject, headers}, format),
-      loaded,
+      compressor,
     )
   }
 
-  /** @throws UsageError if the body is not JSON, or does not fit the schema */
+  /**
+   * @param original the body that the JSON was decoded from. In MessagePack and CBOR, the values
+   *   that were not edited keep their bytes, and so the types that JSON lacks
+   * @throws UsageError if the body is not JSON, or does not fit the schema
+   */
   encode(
     body: Uint8Array,
     subject: string,
@@ -66,15 +70,21 @@ export class Encoder implements BodyEncoder {
     return compression?.compress?.(data) ?? data
   }
 
-  /** Undefined if the original has another format. */
+  /**
+   * Splits the original into its values with their bytes. If it cannot be read as it is, it is
+   * decompressed first. Undefined if it has another format.
+   */
   private splitOriginal(codec: Codec, original: Uint8Array): Part | undefined {
     const body = Buffer.from(original)
-    const attempts = [() => body, () => this.compression?.decompress(body, MAX_BYTES) ?? body]
-    for (const unpack of attempts) {
+    const asIsOrDecompressed = [
+      () => body,
+      () => this.compression?.decompress(body, MAX_BYTES) ?? body,
+    ]
+    for (const unpack of asIsOrDecompressed) {
       try {
         return codec.split?.(unpack())
       } catch {
-        // It may be compressed.
+        // The body is compressed, or has another format.
       }
     }
     return undefined
@@ -83,6 +93,7 @@ export class Encoder implements BodyEncoder {
   private convert(body: Uint8Array, codec: Codec, original: Uint8Array | undefined): Uint8Array {
     const {format} = this.kind
     const text = decodeText(body, 'the body')
+    // This only checks the text: it throws a usage error that has the position of a mistake.
     parseJsonDocument('the body', text, undefined, ExitCode.Usage)
 
     // Keep the text, so that numbers keep all their digits.

@@ -1,3 +1,7 @@
+// A body with a Protobuf schema has two values. The printed one is the JSON that the decoder has
+// put into `message.data`. The inspected one, from `message.inspect`, also has the fields with
+// their default value, and each field under all its names. A path gives the printed value where
+// there is one, and otherwise the inspected value.
 import {UsageError} from '#core/base/errors.ts'
 import {parseJson} from '#core/base/json.ts'
 import {ALL, followPath, type PathStep, parseJsonPath} from '#core/documents/json-path.ts'
@@ -30,7 +34,8 @@ export function compileField(path: string, type: ValueType): (message: Message) 
   return ({data, inspect}) => {
     const printed = parseBody(data)
     const found = printed === undefined ? [] : followPath(printed, steps)
-    // Inspecting decodes the body again.
+    // Inspecting decodes the body again, so it is avoided. With a wildcard, other items than those
+    // that were found may have the field with its default value.
     if (!inspect || (found.length > 0 && !hasWildcard)) return found
     return findValues(inspect(), printed, steps)
   }
@@ -38,12 +43,14 @@ export function compileField(path: string, type: ValueType): (message: Message) 
 
 function parseBody(data: Uint8Array): unknown {
   try {
+    // `brief` tells the parser that the value is dropped before the next body is read.
     return parseJson(Buffer.from(data).toString(), 'brief')
   } catch {
     return undefined
   }
 }
 
+/** Follows a path through both values at once. `printed` is undefined where it lacks a field. */
 function findValues(inspected: unknown, printed: unknown, [step, ...rest]: PathStep[]): unknown[] {
   if (step === undefined) {
     return [printed, inspected].filter((value) => value !== undefined).slice(0, 1)
@@ -62,15 +69,17 @@ function listPrintedKeys(printed: unknown): (string | number)[] {
   return isContainer(printed) ? Object.keys(printed) : []
 }
 
+/** @throws UsageError if no body of this type can have the path */
 function checkPath(path: string, steps: PathStep[], body: ValueType): void {
   let type = body
   for (const step of steps) {
-    const isEntry =
+    // A wildcard also fits an unknown type. An index counts only where the type has a list.
+    const selectsEntries =
       step === ALL
         ? mayBe(type, 'list', 'map', 'object')
         : typeof step === 'number' && hasKind(type, 'list')
     const name = step === ALL ? '*' : String(step)
-    const next = isEntry ? findEntryType(type) : findFieldType(type, name)
+    const next = selectsEntries ? findEntryType(type) : findFieldType(type, name)
 
     if (!next) {
       const hint = hasKind(type, 'list')

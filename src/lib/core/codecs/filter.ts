@@ -1,3 +1,7 @@
+// An --expression reads the values of a message from a `MessageScope`. A mistyped field is no error
+// there: it only matches nothing. So the `observer` of the condition sees the messages too, and in
+// the end lists doubts, such as a field that no message had, and caveats, which are comparisons
+// that often do not mean what their author thinks.
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -35,21 +39,25 @@ export const MESSAGE_FIELDS: {[name: string]: ValueType} = {
   sequence: NUMBER,
 }
 
-/** The values of these names. Most are computed only if the expression uses them. */
+/**
+ * The values of these names, and of `decoded`. Most are getters, so that they are computed only if
+ * the expression uses them. Each getter sets `isMessageUsed`.
+ */
 export class MessageScope {
-  /** Undefined if the message of a dead letter cannot be read. */
+  /** Undefined only for `nats dead-letters`, if the message that a letter names cannot be read. */
   readonly message: Message | undefined
   readonly sequence: Integer | undefined
   /** Whether the expression has used a value of the message. */
   isMessageUsed = false
-  /** The decoded body, once it was used. */
+  /** The inspected value of the body, once the expression or a strict filter has decoded it. */
   body: unknown
   private readonly milliseconds: number | undefined
   private text: string | undefined
   private decoder: Decoder | undefined
   private inspect: (() => unknown) | undefined
   private printedBody: unknown
-  private pairs: Map<object, object> | undefined
+  /** For each object in `body`, the same object in `printedBody`. */
+  private printedObjects: Map<object, object> | undefined
 
   constructor(message: Message | undefined, place?: Place) {
     this.message = message
@@ -57,6 +65,7 @@ export class MessageScope {
     this.milliseconds = place?.time
   }
 
+  /** Call this before `decoded` is read. `inspect` decodes the body for it. */
   useDecoder(decoder: Decoder, inspect: () => unknown): void {
     this.decoder = decoder
     this.inspect = inspect
@@ -100,19 +109,25 @@ export class MessageScope {
     return this.body
   }
 
+  /**
+   * Returns an object of `decoded`, or one of its fields, as it is printed: without the default
+   * values and second names that a Protobuf schema adds for filters. The expression calls this to
+   * learn whether a field is set, and to search a whole object.
+   */
   [PRINTED](object: object, field?: string): unknown {
-    const printed = this.findPrinted(object) ?? object
+    const printed = this.findPrintedObject(object) ?? object
     return field === undefined ? printed : findPrintedField(object, printed, field)
   }
 
-  private findPrinted(object: object): unknown {
+  /** Undefined without a schema, and for an object that is not a part of the body. */
+  private findPrintedObject(object: object): unknown {
     const {decoder, message, body} = this
     if (!message || !decoder?.hasSchemas || body === undefined) return undefined
 
     this.printedBody ??= decoder.peek(message, 'printed')
     if (object === body) return this.printedBody
-    this.pairs ??= pairObjects(body, this.printedBody)
-    return this.pairs.get(object)
+    this.printedObjects ??= pairObjects(body, this.printedBody)
+    return this.printedObjects.get(object)
   }
 }
 
@@ -163,6 +178,8 @@ export class MessageFilter {
 
     if (!decoder || !message) {
       const isMatch = this.holds(scope)
+      // Observing reads values too. For a missing message, it must not set `isMessageUsed`, which
+      // tells the caller whether the result depends on the message.
       if (scope.isMessageUsed || message) observer.observe(scope)
       return isMatch
     }
@@ -172,7 +189,8 @@ export class MessageFilter {
       return this.holds(scope)
     })
 
-    // Decoding only to look for a field is slow. It is worth it if the alternative is a refusal.
+    // The expression may have had its result without the body. Decoding it only for the observer is
+    // slow, but a strict filter would fail in the end for a field that was never seen.
     if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
     observer.observe(scope, scope.body !== undefined)
     return isMatch
@@ -198,7 +216,11 @@ export class MessageFilter {
     }
   }
 
-  /** A subscription may never end, so this does not wait for `finish`. */
+  /**
+   * `contains` and similar operators search a list as one text, and so find "retry" in
+   * ["no-retry"]. This warns once when a result differs from that of a search for an item. A
+   * subscription may never end, so it does not wait for `finish`.
+   */
   private warnOfListSearch(): void {
     const {listSearch} = this.condition
     if (!listSearch || this.hasWarnedOfList || this.options.isStrict) return
@@ -215,6 +237,7 @@ export class MessageFilter {
     const {condition} = this
     const {isStrict, reporter} = this.options
     const {observer} = condition
+    // With `true`, there are no doubts about values that were never observed.
     const doubts: Doubt[] = [...observer.listDoubts('message', true), ...observer.caveats]
     if (isStrict && condition.listSearch) doubts.push(condition.listSearch)
     for (const doubt of doubts) {

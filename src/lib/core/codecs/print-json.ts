@@ -1,3 +1,4 @@
+// The JSON of a value can be far larger than its body, so a value is measured before it is printed.
 import {toJsonWithBigInts} from '#core/base/json.ts'
 import {bytes} from '#core/output/human.ts'
 import {MAX_PRINTED} from './limits.ts'
@@ -13,23 +14,27 @@ const ESCAPE_LENGTH = 6
  * @throws Error if it is too large even then
  */
 export function printJson(value: unknown, indent?: number): string {
-  const {characters, lines, levels, hasBigInt} = checkPrintedSize(value)
-  const canIndent = indent !== undefined && characters + lines + levels * indent <= MAX_PRINTED
+  const {characters, lines, indentLevels, hasBigInt} = measureAndCheckJson(value)
+  // Indentation adds a line break to each line, and `indent` spaces for each of its levels.
+  const canIndent =
+    indent !== undefined && characters + lines + indentLevels * indent <= MAX_PRINTED
   const step = canIndent ? ' '.repeat(indent) : ''
   if (hasBigInt) return toJsonWithBigInts(value, step.length)
   return step ? JSON.stringify(value, undefined, step) : JSON.stringify(value)
 }
 
 /**
- * @throws Error if the JSON of a value would be too large. Numbers are left out, because they have
- *   other limits.
+ * Measures the texts and keys of a value. Numbers are left out, because they have other limits.
+ *
+ * @throws Error if its JSON would be too large
  */
-export function checkPrintedSize(value: unknown): Size {
-  // Most values are so small that their texts need not be read.
-  let size = counted && counted.value === value ? counted.size : new Size(value, false)
-  counted = undefined
+export function measureAndCheckJson(value: unknown): JsonSize {
+  let size =
+    lastCounted && lastCounted.value === value ? lastCounted.size : new JsonSize(value, false)
+  lastCounted = undefined
+  // Counting escape sequences reads every character, so it is done only if they could matter.
   if (size.characters <= MAX_PRINTED && size.characters * ESCAPE_LENGTH > MAX_PRINTED) {
-    size = new Size(value, true)
+    size = new JsonSize(value, true)
   }
 
   if (size.characters > MAX_PRINTED) {
@@ -38,22 +43,26 @@ export function checkPrintedSize(value: unknown): Size {
   return size
 }
 
-/** A value whose keys were counted is usually printed next, so that one walk serves for both. */
-let counted: {value: unknown; size: Size} | undefined
+/**
+ * The last value of `countJsonKeys`. It is usually printed next, so `measureAndCheckJson` takes its
+ * size from here instead of walking it again.
+ */
+let lastCounted: {value: unknown; size: JsonSize} | undefined
 
 /** The number of keys in all maps of a value. */
 export function countJsonKeys(value: unknown): number {
-  counted = {value, size: new Size(value, false)}
-  return counted.size.keys
+  lastCounted = {value, size: new JsonSize(value, false)}
+  return lastCounted.size.keys
 }
 
-class Size {
+/** The constructor walks a value, and adds up its size. */
+class JsonSize {
   keys = 0
-  /** Of texts and keys. */
+  /** The length of all texts and keys; as they are escaped in JSON if `countsEscapes` is true. */
   characters = 0
   lines = 0
   /** The sum of the levels of all lines. */
-  levels = 0
+  indentLevels = 0
   hasBigInt = false
   private readonly countsEscapes: boolean
 
@@ -88,7 +97,7 @@ class Size {
     }
 
     this.lines += lines
-    this.levels += lines * level
+    this.indentLevels += lines * level
   }
 }
 

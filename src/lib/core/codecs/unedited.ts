@@ -1,3 +1,6 @@
+// A user can decode a body to JSON, edit that, and encode it again. But JSON has no bytes or times,
+// and does not tell 20.0 from 20. So both the original and the newly encoded body are split into
+// trees of `Part`, and each value that is the same in both gets its original bytes back.
 import {toJson} from '#core/base/json.ts'
 
 /** A value of a MessagePack or CBOR body. The parts of a map are its keys and values in turn. */
@@ -24,8 +27,7 @@ export class PartRecorder {
 }
 
 /**
- * JSON has no bytes and times, and does not tell 20.0 from 20. So every value that was not edited
- * gets its original bytes. Maps and lists count their items, not their bytes, which allows that.
+ * Returns the bytes of `edited`, with the original bytes for every value that was not edited.
  *
  * @throws Error if an edit is inside of a tag or extension
  */
@@ -33,43 +35,53 @@ export function keepUnedited(edited: Part, original: Part | undefined): Buffer {
   if (!original) return edited.bytes
   if (isSame(edited, original)) return original.bytes
 
-  const [only] = original.parts
-  if (only && only.value === original.value) return keepUnedited(edited, only)
+  // Some tags of CBOR are not printed. Such a tag has the value of its only part.
+  const [first] = original.parts
+  if (first && first.value === original.value) return keepUnedited(edited, first)
   if (!isContainer(edited) || !isContainer(original)) return edited.bytes
   if (Array.isArray(edited.value) !== Array.isArray(original.value)) return edited.bytes
 
   const parts = Array.isArray(edited.value)
     ? keepItems(edited.parts, original.parts)
     : keepEntries(edited.parts, original)
-  const size = edited.parts.reduce((sum, {bytes}) => sum + bytes.length, 0)
-  return Buffer.concat([edited.bytes.subarray(0, edited.bytes.length - size), ...parts])
+  // The bytes before the parts are the header of the list or map. It has the number of items and
+  // not their size, so it stays valid.
+  const partsSize = edited.parts.reduce((sum, {bytes}) => sum + bytes.length, 0)
+  return Buffer.concat([edited.bytes.subarray(0, edited.bytes.length - partsSize), ...parts])
 }
 
 const isContainer = ({value}: Part): boolean => typeof value === 'object' && value !== null
 const isSame = (one: Part, other: Part): boolean => toJson(one.value) === toJson(other.value)
 
-/** Items move when others are added or removed. */
+/**
+ * Items move when others are added or removed. So each is compared with an equal original, at its
+ * own position if possible. An edited item is compared with the original at its position.
+ */
 function keepItems(items: Part[], originals: Part[]): Buffer[] {
   const byValue = new Map(originals.map((item) => [toJson(item.value), item]))
   return items.map((item, i) => {
     const inPlace = originals[i]
-    const moved = inPlace && isSame(item, inPlace) ? inPlace : byValue.get(toJson(item.value))
-    return keepUnedited(item, moved ?? inPlace)
+    const equal = inPlace && isSame(item, inPlace) ? inPlace : byValue.get(toJson(item.value))
+    return keepUnedited(item, equal ?? inPlace)
   })
 }
 
 function keepEntries(parts: Part[], original: Part): Buffer[] {
+  // A tag or extension is printed as an object too, but lacks the two parts for each key. A map has
+  // more of them if it repeats a key.
   const isMap = original.parts.length >= 2 * Object.keys(original.value as object).length
   if (!isMap) throw new Error('a value with a tag or an extension type cannot be edited')
 
-  const entries = new Map(listEntries(original.parts).map((entry) => [nameKey(entry[0]), entry]))
+  const entries = new Map(
+    listEntries(original.parts).map((entry) => [toPrintedKey(entry[0]), entry]),
+  )
   return listEntries(parts).flatMap(([key, value]) => {
-    const [oldKey = key, oldValue] = entries.get(nameKey(key)) ?? []
+    const [oldKey = key, oldValue] = entries.get(toPrintedKey(key)) ?? []
     return [oldKey.bytes, keepUnedited(value, oldValue)]
   })
 }
 
-const nameKey = ({value}: Part): string => (typeof value === 'string' ? value : toJson(value))
+const toPrintedKey = ({value}: Part): string => (typeof value === 'string' ? value : toJson(value))
 
 const listEntries = (parts: Part[]): [key: Part, value: Part][] =>
   parts.flatMap((key, i) => (i % 2 === 0 ? [[key, parts[i + 1]!] as [Part, Part]] : []))

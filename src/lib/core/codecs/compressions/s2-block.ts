@@ -1,9 +1,15 @@
+// A block of S2, which extends Snappy, has its uncompressed size and then elements. An element is a
+// literal, or a copy of the output that lies `offset` bytes back. It begins with a tag byte:
+//   LLLLLL00  a literal of L + 1 bytes; with an L of 60 to 63, the next 1 to 4 bytes hold L
+//   OOOLLL01  a copy of L + 4 bytes; the offset is O × 256 plus the next byte
+//   LLLLLL10  a copy of L + 1 bytes; the offset is in the next 2 bytes
+//   LLLLLL11  a copy of L + 1 bytes; the offset is in the next 4 bytes
 import {tooLargeDecompressed} from './limit.ts'
 
 /** Provides the memory for uncompressed data. */
 export type Allocate = (size: number) => Buffer
 
-/** The kinds of elements, in the last two bits of their tags. */
+/** The kinds of elements, in the last two bits of their tags. Any other is the fourth kind. */
 const LITERAL = 0
 const NEAR_COPY = 1
 const COPY = 2
@@ -60,7 +66,8 @@ function readElements(input: Buffer, output: Buffer): void {
   const source = new DataView(input.buffer, input.byteOffset, inputSize)
   const target = new DataView(output.buffer, output.byteOffset, size)
   let at = 0
-  let end = 0
+  let written = 0
+  // The offset of the last copy, which the next copy can repeat.
   let offset = 0
 
   while (at < inputSize) {
@@ -71,30 +78,33 @@ function readElements(input: Buffer, output: Buffer): void {
     if (kind === LITERAL) {
       if (length > 60) {
         const bytes = length - 60
+        // Without the limit, `| 0` could overflow. A length that was cut still fails the next test.
         length = Math.min(readInteger(input, at, bytes) + 1, inputSize) | 0
         at = (at + bytes) | 0
       }
       if (at + length > inputSize) throw truncated()
-      if (end + length > size) throw damaged()
+      if (written + length > size) throw damaged()
 
-      if (length > MAX_LOOP_BYTES || at + length + 3 > inputSize || end + length + 3 > size) {
-        input.copy(output, end, at, at + length)
+      if (length > MAX_LOOP_BYTES || at + length + 3 > inputSize || written + length + 3 > size) {
+        input.copy(output, written, at, at + length)
       } else {
         for (let i = 0; i < length; i += 4) {
-          target.setInt32(end + i, source.getInt32(at + i, true), true)
+          target.setInt32(written + i, source.getInt32(at + i, true), true)
         }
       }
       at = (at + length) | 0
-      end = (end + length) | 0
+      written = (written + length) | 0
       continue
     }
 
     if (kind === NEAR_COPY) {
       if (at === inputSize) throw truncated()
-      const near = ((tag >> 5) << 8) | source.getUint8(at++)
+      const nearOffset = ((tag >> 5) << 8) | source.getUint8(at++)
       length = ((tag >> 2) & 7) + 4
-      if (near > 0) {
-        offset = near
+      // In S2, the offset 0 repeats the last one. With an L of 5 to 7, the next 1 to 3 bytes then
+      // hold the length.
+      if (nearOffset > 0) {
+        offset = nearOffset
       } else if (length > 8) {
         const bytes = length - 8
         length = (readInteger(input, at, bytes) + REPEAT_LENGTHS[bytes]!) | 0
@@ -107,23 +117,23 @@ function readElements(input: Buffer, output: Buffer): void {
       at = (at + bytes) | 0
     }
 
-    const next = (end + length) | 0
-    if (offset <= 0 || offset > end || next > size) throw damaged()
+    const copyEnd = (written + length) | 0
+    if (offset <= 0 || offset > written || copyEnd > size) throw damaged()
 
     // A copy that overlaps its result repeats it.
     if (length > MAX_LOOP_BYTES && offset >= length) {
-      output.copyWithin(end, end - offset, next - offset)
-    } else if (offset >= 4 && next + 3 <= size) {
-      for (let i = end; i < next; i += 4) {
+      output.copyWithin(written, written - offset, copyEnd - offset)
+    } else if (offset >= 4 && copyEnd + 3 <= size) {
+      for (let i = written; i < copyEnd; i += 4) {
         target.setInt32(i, target.getInt32(i - offset, true), true)
       }
     } else {
-      for (let i = end; i < next; i++) target.setUint8(i, target.getUint8(i - offset))
+      for (let i = written; i < copyEnd; i++) target.setUint8(i, target.getUint8(i - offset))
     }
-    end = next
+    written = copyEnd
   }
 
-  if (end !== size) throw truncated()
+  if (written !== size) throw truncated()
 }
 
 function readInteger(input: Buffer, at: number, bytes: number): number {

@@ -3,18 +3,18 @@ import {tooLargeDecompressed} from './limit.ts'
 import {computeChecksum} from './xxhash.ts'
 import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
 
-/*
- * Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it for each block. With
- * one, it does not say how much it wrote. So each frame gets a further block, with random bytes that mark its end.
- */
+// Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it
+// for each block. With one, it does not say how much it wrote. So each frame gets a further block,
+// with random bytes that mark its end.
 const MARK = Buffer.from(Array.from({length: 16}, () => Math.floor(Math.random() * 256)))
+/** In the three bytes of a block header, bit 0 marks the last block. The size begins at bit 3. */
 const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])
 
 /**
- * The output of small frames, for which allocating takes longer than decompressing. It never keeps
- * a mark.
+ * The output of small frames, for which allocating takes longer than decompressing. The mark is
+ * erased after each frame, also after an error, or it would be taken for the end of the next one.
  */
-const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
+const sharedOutput = Buffer.alloc(4 * MAX_BLOCK_BYTES)
 
 /**
  * Decompresses a frame on Node 20, which has no zstd.
@@ -23,17 +23,19 @@ const shared = Buffer.alloc(4 * MAX_BLOCK_BYTES)
  */
 export function decompressWithLibrary(frame: ZstdFrame, limit: number): Buffer {
   const {bytes, size, maxSize, hasChecksum} = frame
-  // The library uses the space of a whole block for its literals.
+  // The library keeps the literals of a block in the output, at the end of the space for a whole
+  // block. A declared size has room for them, but `limit` can end in the middle of a block.
   const length = (size ?? Math.min(maxSize, limit) + MAX_BLOCK_BYTES) + MARK.length
-  const output = length <= shared.length ? shared.subarray(0, length) : Buffer.alloc(length)
+  const output =
+    length <= sharedOutput.length ? sharedOutput.subarray(0, length) : Buffer.alloc(length)
 
   let content: Buffer
   try {
     content = decompressInto(output, frame)
   } catch (error) {
-    shared.fill(0)
-    const isLimited = size === undefined && maxSize > limit
-    throw isLimited && error instanceof RangeError
+    sharedOutput.fill(0)
+    const mayExceedLimit = size === undefined && maxSize > limit
+    throw mayExceedLimit && error instanceof RangeError
       ? tooLargeDecompressed()
       : new Error('it is damaged')
   }
@@ -51,6 +53,7 @@ function decompressInto(output: Buffer, frame: ZstdFrame): Buffer {
   // The library compares the array with a number, which would convert all its bytes to text.
   const target = Object.assign(toPlainArray(output), {valueOf: () => 0})
   decompress(toPlainArray(appendMark(frame)), target)
+  // With a declared size, the output ends with the mark, so this can find it only at that size.
   const end = output.indexOf(MARK, frame.size)
   if (end < 0) throw new Error('the frame has another size than it declares')
 
@@ -66,10 +69,12 @@ const toPlainArray = ({buffer, byteOffset, length}: Buffer) =>
 
 function appendMark({bytes, lastBlock, hasChecksum}: ZstdFrame): Buffer {
   const end = bytes.length - (hasChecksum ? CHECKSUM_BYTES : 0)
-  // The library skips the checksum without reading it.
+  // The new block overwrites the checksum. The space for a checksum after it stays uninitialized,
+  // because the library skips it without reading it.
   const marked = Buffer.allocUnsafe(bytes.length + LAST_BLOCK.length)
   marked.set(bytes)
   marked.set(LAST_BLOCK, end)
+  // The frame's own last block is no longer the last.
   marked.writeUInt8(marked.readUInt8(lastBlock) & ~1, lastBlock)
   return marked
 }

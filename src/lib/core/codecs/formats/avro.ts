@@ -6,7 +6,7 @@ import {describeType} from './avro/types.ts'
 import {toValueType} from './avro/value-type.ts'
 import {writeAvro} from './avro/writer.ts'
 import {Decimal} from './decimal.ts'
-import {isPlainNumber} from './json-numbers.ts'
+import {isKnownToFitDouble} from './json-numbers.ts'
 
 /**
  * The codec of an Avro type. docs/reference/avro.md describes its JSON.
@@ -31,7 +31,7 @@ export function openAvro(
     decode: createBodyReader(type),
     encode: (value) => writeAvro(type, value),
     // Only the schema says whether a number is a decimal, which needs all its digits.
-    parseNumber: (text) => (isPlainNumber(text) ? Number(text) : Decimal.parse(text)),
+    parseNumber: (text) => (isKnownToFitDouble(text) ? Number(text) : Decimal.parse(text)),
   }
 }
 

@@ -33,7 +33,7 @@ export class BodyReader {
   }
 
   /** Moves over bytes, and returns the position of the first. */
-  protected take(length: number): number {
+  protected advance(length: number): number {
     if (length > this.remaining) throw truncated()
     this.at += length
     return this.at - length
@@ -45,16 +45,17 @@ export class BodyReader {
     return byte
   }
 
+  // Here and in `readBase64`, `advance` is evaluated first, so `this.at` is the end of the bytes.
   readBytes(length: number): Buffer {
-    return this.body.subarray(this.take(length), this.at)
+    return this.body.subarray(this.advance(length), this.at)
   }
 
   protected readBase64(length: number): string {
-    return this.body.toString('base64', this.take(length), this.at)
+    return this.body.toString('base64', this.advance(length), this.at)
   }
 
   protected readText(length: number): string {
-    const start = this.take(length)
+    const start = this.advance(length)
     const text = this.body.toString('utf8', start, this.at)
     // toString replaces invalid bytes with this character.
     if (text.includes('\ufffd') && !isUtf8(this.body.subarray(start, this.at))) {
@@ -63,14 +64,14 @@ export class BodyReader {
     return text
   }
 
-  /** To be called before values are read, so that a wrong count is refused at once. */
+  /** Counts towards MAX_VALUES. Call it before reading, so that a wrong count fails at once. */
   protected countValues(count: number): void {
     this.values += count
     if (this.values > MAX_VALUES) throw tooManyValues()
   }
 
-  /** Like countValues, for values that need at least a byte each. */
-  protected expectValues(count: number): void {
+  /** Like `countValues`, and also refuses more values than there are bytes left. */
+  protected countNonEmptyValues(count: number): void {
     if (count > this.remaining) {
       throw new Error(
         `it declares ${counted(count, 'value')} in the last ${counted(this.remaining, 'byte')}`,
@@ -79,42 +80,45 @@ export class BodyReader {
     this.countValues(count)
   }
 
-  protected enter(): void {
+  /** Counts a level of the printed JSON towards MAX_DEPTH, until `leaveLevel`. */
+  protected enterLevel(): void {
     if (++this.depth > MAX_DEPTH) throw tooDeep()
   }
 
-  protected leave(): void {
+  protected leaveLevel(): void {
     this.depth--
   }
 
   /**
-   * Reads a key that is no text, and returns its JSON.
+   * MessagePack and CBOR allow any value as the key of a map, but JSON only text. This reads a key
+   * of another type, and returns its JSON as the text.
    *
-   * @param isBare whether a text needs no quotes
+   * @param isTime whether a key that is decoded to a string is a time. That gets no quotes, unlike
+   *   the base64 of bytes
    */
-  protected readOtherKey(readValue: () => unknown, isBare: boolean): string {
-    const wasInKey = this.isInKey
+  protected readNonTextKey(readValue: () => unknown, isTime: boolean): string {
+    const isInOuterKey = this.isInKey
     this.isInKey = true
     const key = readValue()
-    this.isInKey = wasInKey
-    if (typeof key === 'string') return isBare ? key : printJson(key)
+    this.isInKey = isInOuterKey
+    if (typeof key === 'string') return isTime ? key : printJson(key)
     if (typeof key !== 'object' || key === null) return String(key)
 
-    // Each further level would double the number of backslashes.
-    if (wasInKey) throw new Error('a key of a map has a list or map as a key')
+    // The JSON of a key inside of a key is escaped again, which doubles its backslashes each time.
+    if (isInOuterKey) throw new Error('a key of a map has a list or map as a key')
     return printJson(key)
   }
 
   /**
-   * Adds an entry, and counts its key.
+   * Adds an entry, and counts its key. A repeated key replaces the earlier value, with a note.
    *
-   * @param hasOtherKeys whether the map has keys that were no text, such as 1, which is printed
-   *   like "1"
+   * @param hasNonTextKeys makes a repeated key an error, because the two may be different keys
+   *   that are printed alike, such as 1 and "1"
    */
-  protected addEntry(map: PlainObject, key: string, value: unknown, hasOtherKeys = false): void {
+  protected addEntry(map: PlainObject, key: string, value: unknown, hasNonTextKeys = false): void {
     this.countValues(1)
     if (Object.hasOwn(map, key)) {
-      if (hasOtherKeys) throw new Error('two keys of a map are the same as text')
+      if (hasNonTextKeys) throw new Error('two keys of a map are the same as text')
       this.note(REPEATED_KEY)
     }
     setKey(map, key, value)

@@ -64,14 +64,18 @@ export class CborReader extends BodyReader {
     }
   }
 
+  /**
+   * Reads the number that belongs to the first byte of a value: an integer, a length or a tag. The
+   * low five bits are the number itself, or 24 to 27 if it is in the next 1, 2, 4 or 8 bytes.
+   */
   private readArgument(head: number): number | bigint {
     const info = head & 31
     if (info < 24) return info
-    if (info === 27) return this.body.readBigUInt64BE(this.take(8))
+    if (info === 27) return this.body.readBigUInt64BE(this.advance(8))
     if (info > 27) throw this.unexpected(head)
 
     const length = 1 << (info - 24)
-    return this.body.readUIntBE(this.take(length), length)
+    return this.body.readUIntBE(this.advance(length), length)
   }
 
   private readLength(head: number): number {
@@ -86,11 +90,15 @@ export class CborReader extends BodyReader {
   private readCount(head: number): number {
     if ((head & 31) === INDEFINITE) return Infinity
     const count = this.readLength(head)
-    this.expectValues(count)
+    this.countNonEmptyValues(count)
     return count
   }
 
-  private hasItem(index: number, count: number): boolean {
+  /**
+   * Returns false after the last item. If the `count` is Infinity, this also skips the break, or
+   * counts the item.
+   */
+  private beginItem(index: number, count: number): boolean {
     if (count !== Infinity) return index < count
     if (this.body[this.at] === BREAK) {
       this.at++
@@ -103,7 +111,7 @@ export class CborReader extends BodyReader {
   /** Reads the chunks of a text or of bytes of indefinite length. */
   private readChunks<T>(head: number, read: (length: number) => T): T[] {
     const chunks: T[] = []
-    while (this.hasItem(chunks.length, Infinity)) {
+    while (this.beginItem(chunks.length, Infinity)) {
       const chunk = this.readByte()
       if (chunk >> 5 !== head >> 5) throw this.unexpected(chunk)
       chunks.push(read(this.readLength(chunk)))
@@ -123,31 +131,31 @@ export class CborReader extends BodyReader {
 
   private readArray(head: number): unknown[] {
     const count = this.readCount(head)
-    this.enter()
+    this.enterLevel()
     const array = count === Infinity ? [] : new Array<unknown>(count)
-    for (let i = 0; this.hasItem(i, count); i++) array[i] = this.readValue()
-    this.leave()
+    for (let i = 0; this.beginItem(i, count); i++) array[i] = this.readValue()
+    this.leaveLevel()
     return array
   }
 
   private readMap(head: number): PlainObject {
     const count = this.readCount(head)
-    this.enter()
+    this.enterLevel()
 
     const map: PlainObject = {}
-    let hasOtherKeys = false
-    for (let i = 0; this.hasItem(i, count); i++) {
-      const first = this.body[this.at] ?? 0
-      const isText = first >> 5 === TEXT
-      const isTimeText = first === ((TAG << 5) | TIME_TEXT)
+    let hasNonTextKeys = false
+    for (let i = 0; this.beginItem(i, count); i++) {
+      const keyHead = this.body[this.at] ?? 0
+      const isText = keyHead >> 5 === TEXT
+      const isTimeText = keyHead === ((TAG << 5) | TIME_TEXT)
       const key = isText
         ? String(this.readValue())
-        : this.readOtherKey(() => this.readValue(), isTimeText)
-      hasOtherKeys ||= !isText
-      this.addEntry(map, key, this.readValue(), hasOtherKeys)
+        : this.readNonTextKey(() => this.readValue(), isTimeText)
+      hasNonTextKeys ||= !isText
+      this.addEntry(map, key, this.readValue(), hasNonTextKeys)
     }
 
-    this.leave()
+    this.leaveLevel()
     return map
   }
 
@@ -158,24 +166,26 @@ export class CborReader extends BodyReader {
       return tag === BIG_NEGATIVE ? negate(unsigned) : toPlainInteger(unsigned)
     }
 
-    this.enter()
+    this.enterLevel()
     const contents = this.readValue()
-    this.leave()
+    this.leaveLevel()
     if (tag === TIME_TEXT || tag === SELF_DESCRIBED) return contents
     const time = tag === TIME_NUMBER ? formatSeconds(contents) : undefined
     if (time !== undefined) return time
 
+    // Any other tag is printed as an object with two values.
     this.countValues(2)
     return {tag, contents}
   }
 
+  /** Reads false, true, null, undefined, or a float of 16, 32 or 64 bits. */
   private readSimple(head: number): unknown {
     if (head === 0xf4 || head === 0xf5) return head === 0xf5
     // JSON has no undefined.
     if (head === 0xf6 || head === 0xf7) return null
-    if (head === 0xf9) return toPlainNumber(fromHalf(this.body.readUInt16BE(this.take(2))))
-    if (head === 0xfa) return toPlainNumber(this.body.readFloatBE(this.take(4)))
-    if (head === 0xfb) return toPlainNumber(this.body.readDoubleBE(this.take(8)))
+    if (head === 0xf9) return toPlainNumber(fromHalf(this.body.readUInt16BE(this.advance(2))))
+    if (head === 0xfa) return toPlainNumber(this.body.readFloatBE(this.advance(4)))
+    if (head === 0xfb) return toPlainNumber(this.body.readDoubleBE(this.advance(8)))
     throw this.unexpected(head)
   }
 }
@@ -203,6 +213,7 @@ const TIME_DIGITS = 22
  * Formats seconds since the epoch, with at least milliseconds. Undefined if that would lose digits.
  */
 function formatSeconds(seconds: unknown): string | undefined {
+  // This is the fast path. A Date can hold all whole seconds up to 2^40, about 35,000 years.
   if (Number.isInteger(seconds) && Math.abs(Number(seconds)) < 2 ** 40) {
     return new Date(Number(seconds) * 1000).toISOString()
   }

@@ -4,6 +4,7 @@ import type {Codec} from '../codec.ts'
 import {PartRecorder} from '../unedited.ts'
 import {CborReader} from './cbor-reader.ts'
 
+/** Also records the bytes of each value, so that --encode can keep those that were not edited. */
 class PartReader extends CborReader {
   readonly recorder = new PartRecorder()
 
@@ -24,5 +25,6 @@ export const cbor: Codec = {
     reader.readBody()
     return reader.recorder.root
   },
+  // The library's default `mapSorter` would change the order of the keys.
   encode: (value) => encode(value, {typeEncoders: {bigint: bigIntEncoder}, mapSorter: undefined}),
 }

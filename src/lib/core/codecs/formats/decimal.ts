@@ -62,7 +62,7 @@ export class Decimal {
    * Whether these are digits of a double. Programs print it with as few as possible (0.1), or with
    * a fixed number (0.10000000000000001).
    */
-  describes(double: number): boolean {
+  hasDigitsOf(double: number): boolean {
     if (this.equals(String(double))) return true
     const {length} = this.digits
     return length > 0 && length <= MAX_PRECISION && this.equals(double.toPrecision(length))

@@ -7,24 +7,29 @@ const SAFE_LENGTH = 15
 /** From 1e21 on, whole numbers are printed with an exponent. */
 const WHOLE_DIGITS = 21
 
-const SHOWN = 40
+const MAX_SHOWN_LENGTH = 40
 
-/** Whether the text of a number is known to mean the same as the double, without a closer look. */
-export function isPlainNumber(json: string, start = 0, end = json.length): boolean {
-  let isShort = end - start <= SAFE_LENGTH
-  // Only the e of an exponent comes after the digits.
-  for (let at = start; isShort && at < end; at++) isShort = json.charCodeAt(at) <= 0x39
-  if (isShort) return true
+/**
+ * A fast test of whether a double keeps all digits of the number between `start` and `end`. After
+ * false it still may, which `Decimal` can find out.
+ */
+export function isKnownToFitDouble(json: string, start = 0, end = json.length): boolean {
+  let isShortWithoutExponent = end - start <= SAFE_LENGTH
+  // Of the characters in a number, only `e` and `E` have a higher code than `9` (0x39).
+  for (let at = start; isShortWithoutExponent && at < end; at++) {
+    isShortWithoutExponent = json.charCodeAt(at) <= 0x39
+  }
+  if (isShortWithoutExponent) return true
 
   const text = json.slice(start, end)
   return String(Number(text)) === text
 }
 
 /**
- * The value of a whole number that is written with digits only, or that is printed so; otherwise
- * undefined.
+ * The exact value of a whole number; undefined for a fraction. A number with a point or an exponent
+ * (`1.0`, `1e18`) counts only below 1e21, so that `1e300` stays a double.
  */
-export function toWhole(decimal: Decimal): bigint | undefined {
+export function toWholeNumber(decimal: Decimal): bigint | undefined {
   return /^-?\d+$/.test(decimal.text) ? BigInt(decimal.text) : decimal.toUnscaled(0, WHOLE_DIGITS)
 }
 
@@ -36,11 +41,13 @@ export function toWhole(decimal: Decimal): bigint | undefined {
  */
 export function parseExactNumber(text: string): number | bigint {
   const double = Number(text)
-  if (isPlainNumber(text) && Math.abs(double) <= Number.MAX_SAFE_INTEGER) return double
+  if (isKnownToFitDouble(text) && Math.abs(double) <= Number.MAX_SAFE_INTEGER) return double
 
   const decimal = Decimal.parse(text)
-  const whole = decimal && toWhole(decimal)
+  const whole = decimal && toWholeNumber(decimal)
   if (whole !== undefined) return Number.isSafeInteger(double) ? double : whole
-  if (decimal?.describes(double)) return double
-  throw new Error(`${truncate(text, SHOWN)} does not fit a double, which would be ${double}`)
+  if (decimal?.hasDigitsOf(double)) return double
+  throw new Error(
+    `${truncate(text, MAX_SHOWN_LENGTH)} does not fit a double, which would be ${double}`,
+  )
 }

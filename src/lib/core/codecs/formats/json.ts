@@ -7,16 +7,17 @@ import {MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues} from '../limits.ts'
 import {REPEATED_KEY, toPlainInteger} from '../plain.ts'
 import {countJsonKeys} from '../print-json.ts'
 import {Decimal} from './decimal.ts'
-import {isPlainNumber, toWhole} from './json-numbers.ts'
+import {isKnownToFitDouble, toWholeNumber} from './json-numbers.ts'
 
 export const json: Codec = {
   name: 'json',
   decode(body, note) {
     const text = readText(body)
-    const {keys, hasPlainNumbers} = scan(text)
+    const {keys, allFitDoubles} = scanAndCheckLimits(text)
     try {
-      if (hasPlainNumbers) {
-        // This is several times as fast, but hides repeated keys.
+      if (allFitDoubles) {
+        // This is several times as fast, but drops repeated keys: the value then has fewer keys
+        // than the text. `brief` says that the value is dropped before the next body is read.
         const value = parsePlainJson(text, 'brief')
         if (countJsonKeys(value) === keys) return value
       }
@@ -35,39 +36,45 @@ export const json: Codec = {
 /** decodeText is slower, and needed only for errors, UTF-16 and a byte order mark. */
 function readText(body: Buffer): string {
   const text = body.toString()
-  const isPlain = body[0] !== 0 && body[1] !== 0 && body[0] !== 0xef && !text.includes('\ufffd')
-  return isPlain ? text : decodeText(body)
+  const isUtf8WithoutMark =
+    body[0] !== 0 && body[1] !== 0 && body[0] !== 0xef && !text.includes('\ufffd')
+  return isUtf8WithoutMark ? text : decodeText(body)
 }
 
 const isDigit = (code: number) => code >= 0x30 && code <= 0x39
 
 /**
- * Looks at a text before any value is created.
+ * Counts the keys of a text and looks at its numbers, before any value takes up memory.
  *
  * @throws Error if it is above a limit
  */
-function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
+function scanAndCheckLimits(text: string): {keys: number; allFitDoubles: boolean} {
   let depth = 0
   let keys = 0
   let values = 0
-  let hasPlainNumbers = true
+  let allFitDoubles = true
 
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     if (code === 0x22) {
+      // A quote begins a string, which is skipped up to its closing quote.
       at = findEndOfText(text, at)
       values++
     } else if (code === 0x3a) {
+      // Outside of strings, a colon follows each key.
       keys++
     } else if (isDigit(code)) {
       const end = findEndOfNumber(text, at)
-      hasPlainNumbers &&= isPlainNumber(text, at, end)
+      allFitDoubles &&= isKnownToFitDouble(text, at, end)
+      // `end` is after the number, and the loop adds 1.
       at = end - 1
       values++
     } else if (code === 0x7b || code === 0x5b) {
+      // `{` or `[`
       if (++depth > MAX_DEPTH) throw tooDeep()
       values++
     } else if (code === 0x7d || code === 0x5d) {
+      // `}` or `]`
       depth--
     } else if (code === 0x74 || code === 0x66 || code === 0x6e) {
       // The first letter of true, false or null.
@@ -76,7 +83,7 @@ function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
   }
 
   if (values > MAX_VALUES) throw tooManyValues()
-  return {keys, hasPlainNumbers}
+  return {keys, allFitDoubles}
 }
 
 /**
@@ -86,13 +93,13 @@ function scan(text: string): {keys: number; hasPlainNumbers: boolean} {
  */
 function parseNumber(text: string, note?: (text: string) => void): number | bigint {
   const double = Number(text)
-  const decimal = isPlainNumber(text) ? undefined : Decimal.parse(text)
+  const decimal = isKnownToFitDouble(text) ? undefined : Decimal.parse(text)
   if (!decimal) return double
 
-  const whole = toWhole(decimal)
+  const whole = toWholeNumber(decimal)
   if (whole !== undefined) return toPlainInteger(whole)
   if (!Number.isFinite(double)) throw new Error('it has a number that is too large for a double')
-  if (!decimal.describes(double)) {
+  if (!decimal.hasDigitsOf(double)) {
     note?.('has a number that exceeds double precision, which is shown rounded')
   }
   return double

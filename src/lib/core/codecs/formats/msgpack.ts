@@ -9,6 +9,7 @@ import {MsgpackReader} from './msgpack-reader.ts'
 
 const MIN_INT64 = -(2n ** 63n)
 
+/** Also records the bytes of each value, so that --encode can keep those that were not edited. */
 class PartReader extends MsgpackReader {
   readonly recorder = new PartRecorder()
 
@@ -31,17 +32,17 @@ export const msgpack: Codec = {
   },
   // The library counts the innermost value as a level.
   encode: (value) =>
-    encode(copyDeeply(value, convertNumber), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
+    encode(copyDeeply(value, toLibraryNumber), {useBigInt64: true, maxDepth: MAX_DEPTH + 1}),
 }
 
 /**
- * The library writes whole numbers above 32 bits as floats unless they are bigints, and of those
- * the last 64 bits.
+ * The library writes a whole number above 32 bits as a float, unless it is a bigint. It cuts a
+ * bigint to 64 bits without an error, so a larger one must become a double.
  */
-function convertNumber(value: unknown): unknown {
+function toLibraryNumber(value: unknown): unknown {
   if (typeof value === 'number') return needs64Bits(value) ? BigInt(value) : value
   if (typeof value === 'bigint') {
-    return value > MAX_UINT64 || value < MIN_INT64 ? toDouble(value) : value
+    return value > MAX_UINT64 || value < MIN_INT64 ? toEqualDouble(value) : value
   }
   return value
 }
@@ -50,11 +51,12 @@ const needs64Bits = (value: number) =>
   Number.isSafeInteger(value) && (value >= 2 ** 32 || value < -(2 ** 31))
 
 /**
- * A double such as 1e20 is printed as a whole number.
+ * Converts a bigint to the double that is printed with the same digits, apart from zeros at the
+ * end. A decoded double such as 1e20 is printed as a whole number, and so comes back as a bigint.
  *
- * @throws Error for other numbers
+ * @throws Error if the double would have other digits
  */
-function toDouble(value: bigint): number {
+function toEqualDouble(value: bigint): number {
   const double = Number(value)
   if (Decimal.from(value)?.digits === Decimal.from(double)?.digits) return double
   throw new Error(`MessagePack has no whole number as large as ${value}`)

@@ -1,3 +1,7 @@
+// Each field begins with a tag: `tag >>> 3` is its number, and `tag & 7` its wire type. A nested
+// message is either bytes with a length, or a group that lasts until an end tag with its number.
+// `groupNumber` is 0 outside of a group. Only a schema could tell a nested message from text, so
+// all bytes that can be read as a message are shown as one.
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {toInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -24,7 +28,7 @@ export const rawProtobuf: Codec = {
 /**
  * Checks whether bytes are a message. Most texts are not, and an exception for each would be slow.
  */
-class Probe extends Reader {
+class MessageProbe extends Reader {
   private isValid = true
 
   isMessage(start: number, end: number, depth: number): boolean {
@@ -35,6 +39,7 @@ class Probe extends Reader {
     return this.isValid && start < end
   }
 
+  /** Instead of throwing, this moves to the end and returns 0, which ends every loop over tags. */
   protected override fail(): number {
     this.isValid = false
     this.position = this.end
@@ -44,17 +49,18 @@ class Probe extends Reader {
 
 class RawDecoder {
   private readonly reader: Reader
-  private readonly probe: Probe
+  private readonly probe: MessageProbe
 
   constructor(body: Buffer) {
     this.reader = new Reader(body)
-    this.probe = new Probe(body)
+    this.probe = new MessageProbe(body)
   }
 
-  countValues(group: number, depth: number, counter: ValueCounter): void {
+  /** Walks the fields as `readMessage` does, but creates no values. It throws above the limits. */
+  countValues(groupNumber: number, depth: number, counter: ValueCounter): void {
     checkDepth(depth)
     const {reader, probe} = this
-    for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
+    for (let tag = reader.nextTag(groupNumber); tag !== 0; tag = reader.nextTag(groupNumber)) {
       counter.add()
       if ((tag & 7) === WireType.StartGroup) {
         this.countValues(tag >>> 3, depth + 1, counter)
@@ -70,11 +76,11 @@ class RawDecoder {
     }
   }
 
-  readMessage(group: number, depth: number): object {
+  readMessage(groupNumber: number, depth: number): object {
     checkDepth(depth)
     const {reader} = this
     const fields: Json = {}
-    for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
+    for (let tag = reader.nextTag(groupNumber); tag !== 0; tag = reader.nextTag(groupNumber)) {
       addField(fields, tag >>> 3, this.readValue(tag, depth))
     }
     return fields
@@ -84,6 +90,7 @@ class RawDecoder {
     const {reader} = this
     switch (tag & 7) {
       case WireType.Varint: {
+        // Reading a number returns its lower 32 bits, and then `reader.high` has the upper ones.
         const value = joinHalves(reader.readVarint(), reader.high >>> 0)
         return typeof value === 'bigint' ? toInteger(value) : value
       }
@@ -106,6 +113,7 @@ class RawDecoder {
   /** A message if the bytes can be read as one, otherwise text or base64. */
   private readBytes(depth: number): unknown {
     const {reader, probe} = this
+    // `enter` limits the reader to the bytes of the field, and `leave` continues after them.
     const outerEnd = reader.enter()
     const {position, end} = reader
     const isMessage = probe.isMessage(position, end, depth)

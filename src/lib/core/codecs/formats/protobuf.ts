@@ -38,11 +38,11 @@ export async function openProtobuf(
 
   const chosen = name ?? schema.findOnlyName()
   if (chosen === undefined && mayChooseLater && schema.hasMessages()) {
-    return codecs.get(schema.explainChoice())
+    return codecs.get(schema.createChoiceError())
   }
 
   const type = chosen === undefined ? undefined : schema.find(chosen)
-  if (!type) throw schema.explainChoice(name)
+  if (!type) throw schema.createChoiceError(name)
   if (type instanceof CliError) throw type
   return codecs.get(type)
 }

@@ -7,12 +7,14 @@ import {readBlock as readSnappyBlock} from '../../compressions/s2-block.ts'
 import {decompressFrames} from '../../compressions/zstd.ts'
 import {splitFrames} from '../../compressions/zstd-frames.ts'
 import {MAX_BYTES, MAX_FRAMES} from '../../limits.ts'
-import {checkPrintedSize} from '../../print-json.ts'
+import {measureAndCheckJson} from '../../print-json.ts'
 import {Compiler} from './compiler.ts'
 import {SchemaDocument} from './definitions.ts'
 import {AvroReader} from './reader.ts'
 import type {AvroType} from './types.ts'
 
+// A container file has metadata with its schema and its compression, which Avro calls a codec, and
+// then blocks of values. A sync marker follows the metadata and each block.
 // https://avro.apache.org/docs/1.12.0/specification/#object-container-files
 
 const MAGIC = 0x4f626a01
@@ -23,7 +25,7 @@ const MAX_SCHEMA_BYTES = 1024 * 1024
 
 type Decompress = (block: Buffer, limit: number) => Buffer
 
-const CODECS = new Map<string, Decompress>([
+const COMPRESSIONS = new Map<string, Decompress>([
   ['null', (block) => block],
   [
     'deflate',
@@ -50,12 +52,17 @@ export function readContainer(body: Buffer, note?: (text: string) => void): unkn
   }
 }
 
-function readBlocks(file: AvroReader, contents: AvroReader): unknown[] {
+/**
+ * @param file reads the metadata and the compressed blocks
+ * @param blockReader gets each decompressed block in place of its body. One reader serves all
+ *   blocks, so that their values count towards one limit
+ */
+function readBlocks(file: AvroReader, blockReader: AvroReader): unknown[] {
   const {type, decompress} = readMetadata(file)
   const sync = file.readBytes(SYNC_BYTES)
 
   const values: unknown[] = []
-  let left = MAX_BYTES
+  let bytesLeft = MAX_BYTES
   for (let blocks = 0; file.remaining > 0; blocks++) {
     if (blocks === MAX_FRAMES) {
       throw new Error(`it has more than ${formatNumber(MAX_FRAMES)} blocks`)
@@ -66,24 +73,25 @@ function readBlocks(file: AvroReader, contents: AvroReader): unknown[] {
       throw new Error('a block does not end with its marker')
     }
 
-    const block = decompress(compressed, left)
-    left -= block.length
-    contents.readBlock(block, type, count, values)
+    const block = decompress(compressed, bytesLeft)
+    bytesLeft -= block.length
+    blockReader.appendBlock(block, type, count, values)
   }
 
   // Each value can repeat long names of the schema.
-  checkPrintedSize(values)
+  measureAndCheckJson(values)
   return values
 }
 
 function readMetadata(file: AvroReader): {type: AvroType; decompress: Decompress} {
   const metadata = file.readMap({kind: 'bytes'})
+  // The reader returns bytes as they are printed, in base64.
   const readEntry = (key: string) => Buffer.from(String(metadata[key] ?? ''), 'base64')
 
   const codec = readEntry('avro.codec').toString() || 'null'
-  const decompress = CODECS.get(codec)
+  const decompress = COMPRESSIONS.get(codec)
   if (!decompress) {
-    throw new Error(`its codec ${quote(codec)} is none of ${[...CODECS.keys()].join(', ')}`)
+    throw new Error(`its codec ${quote(codec)} is none of ${[...COMPRESSIONS.keys()].join(', ')}`)
   }
 
   const schema = readEntry('avro.schema')
@@ -94,14 +102,14 @@ function readMetadata(file: AvroReader): {type: AvroType; decompress: Decompress
 }
 
 /** Most messages have the schema of the one before. */
-let last: {text: string; type: AvroType} | undefined
+let lastSchema: {text: string; type: AvroType} | undefined
 
 function compile(text: string): AvroType {
-  if (last?.text !== text) {
+  if (lastSchema?.text !== text) {
     const document = new SchemaDocument(parseJsonDocument('its schema', text))
-    last = {text, type: new Compiler().compileDocument(document)}
+    lastSchema = {text, type: new Compiler().compileDocument(document)}
   }
-  return last.type
+  return lastSchema.type
 }
 
 function decompressSnappy(block: Buffer, limit: number): Buffer {

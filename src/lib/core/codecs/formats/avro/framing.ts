@@ -1,10 +1,13 @@
+// A body is a plain Avro value, or has one of three frames: the header of Avro's single object
+// encoding, the header of Confluent's schema registry, or a container file. A plain value can begin
+// with the same bytes as each of them, so such a body may be read in both ways.
 import type {Codec} from '../../codec.ts'
 import {isContainerFile, readContainer} from './container.ts'
 import {computeFingerprint} from './fingerprint.ts'
 import {AvroReader} from './reader.ts'
 import type {AvroType} from './types.ts'
 
-/** Two bytes, and the fingerprint of the schema. */
+/** The bytes 0xc3 and 1, and the fingerprint of the schema. */
 const SINGLE_OBJECT_BYTES = 10
 /** A zero, and the ID of the schema in its registry. */
 const CONFLUENT_BYTES = 5
@@ -15,16 +18,15 @@ type Note = (text: string) => void
 type Attempt = {value?: unknown; error?: Error; notes: Set<string>}
 
 /**
- * Creates a function that reads a plain value, a single object, a container file, or a value after
- * the header of Confluent. A plain value can begin like each of the others, so it is always tried,
- * too.
+ * Creates a function that reads a body with or without a frame. If both ways fail, its steps return
+ * the attempt whose error is the more useful, or throw a better error.
  */
 export function createBodyReader(type: AvroType): Codec['decode'] {
   let fingerprint: Buffer | undefined
   const readFrom = (body: Buffer, start: number) =>
     attempt((note) => new AvroReader(body.subarray(start), note).readBody(type))
 
-  function readSingleObject(body: Buffer): Attempt {
+  function readSingleObjectOrPlain(body: Buffer): Attempt {
     fingerprint ??= computeFingerprint(type)
     const found = body.subarray(2, SINGLE_OBJECT_BYTES)
     if (found.equals(fingerprint)) return readFrom(body, SINGLE_OBJECT_BYTES)
@@ -35,7 +37,8 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
     throw new Error(`it is a single object of another schema: ${fingerprints}`)
   }
 
-  function readWithOwnSchema(body: Buffer): Attempt {
+  /** The container file wins, unless only the plain value can be read. */
+  function readContainerOrPlain(body: Buffer): Attempt {
     const container = attempt((note) => readContainer(body, note))
     container.notes.add(
       'is a container file, and is shown as a list of its values, with its own schema',
@@ -44,7 +47,11 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
     return plain && !plain.error ? plain : container
   }
 
-  function readAfterZero(body: Buffer): Attempt {
+  /**
+   * The plain value wins if it can be read. It gets a note if the body can also be read with a
+   * header that has a usual ID.
+   */
+  function readConfluentOrPlain(body: Buffer): Attempt {
     const plain = readFrom(body, 0)
     const id = body.readUInt32BE(1)
     if (!plain.error && !isUsualId(id)) return plain
@@ -62,10 +69,12 @@ export function createBodyReader(type: AvroType): Codec['decode'] {
 
   return (body, note) => {
     if (body[0] === 0xc3 && body[1] === 1 && body.length >= SINGLE_OBJECT_BYTES) {
-      return accept(readSingleObject(body), note)
+      return acceptOrThrow(readSingleObjectOrPlain(body), note)
     }
-    if (body[0] === 0 && body.length >= CONFLUENT_BYTES) return accept(readAfterZero(body), note)
-    if (isContainerFile(body)) return accept(readWithOwnSchema(body), note)
+    if (body[0] === 0 && body.length >= CONFLUENT_BYTES) {
+      return acceptOrThrow(readConfluentOrPlain(body), note)
+    }
+    if (isContainerFile(body)) return acceptOrThrow(readContainerOrPlain(body), note)
     return new AvroReader(body, note).readBody(type)
   }
 }
@@ -88,7 +97,7 @@ function attempt(read: (note: Note) => unknown): Attempt {
   }
 }
 
-function accept({value, error, notes}: Attempt, note?: Note): unknown {
+function acceptOrThrow({value, error, notes}: Attempt, note?: Note): unknown {
   if (error) throw error
   for (const text of notes) note?.(text)
   return value

@@ -5,6 +5,9 @@ import {isMap} from './definitions.ts'
 import {TIME_TYPES} from './times.ts'
 import type {LogicalType} from './types.ts'
 
+// A logical type gives a meaning to a number, a text or bytes. `parse` converts JSON to that
+// underlying value, and `format` converts it back. A type without `format` is printed as its
+// underlying value, and bytes as base64. `allows` checks a decoded value.
 // https://avro.apache.org/docs/1.12.0/specification/#logical-types
 
 /**
@@ -22,26 +25,29 @@ export function readLogicalType(schema: PlainObject): LogicalType | undefined {
   return TIME_TYPES.find(({name, kind}) => name === logicalType && kind === type)
 }
 
-const isCount = (value: unknown): value is number => Number.isInteger(value) && Number(value) >= 0
+const isWholeAndNotNegative = (value: unknown): value is number =>
+  Number.isInteger(value) && Number(value) >= 0
 
 function createDecimal(
   {precision, scale = 0}: PlainObject,
   size: number | undefined,
 ): LogicalType | undefined {
   if (
-    !isCount(precision) ||
-    !isCount(scale) ||
+    !isWholeAndNotNegative(precision) ||
+    !isWholeAndNotNegative(scale) ||
     precision === 0 ||
     scale > Math.min(precision, MAX_DIGITS)
   ) {
     return undefined
   }
+  // The bits of a fixed type, without the one for the sign, must have room for all digits.
   if (size !== undefined && precision > Math.floor((8 * size - 1) * Math.log10(2))) return undefined
 
   return {
     name: 'decimal',
     expects: `a number with at most ${precision - scale} digits before the point and ${scale} after it`,
     isDecimal: true,
+    // The precision limits the digits without the sign, the point and leading zeros.
     allows: (printed) =>
       printed.length <= precision || printed.replace(/^[-0.]+|\./g, '').length <= precision,
     parse(value) {
@@ -61,6 +67,7 @@ function createDecimal(
 
 /** In two's complement, by default with as few bytes as possible. */
 function writeSigned(value: bigint, size?: number): Buffer {
+  // The sign needs one more bit than the number. A negative number needs as many as `~value`.
   const length = size ?? Math.floor((value < 0n ? ~value : value).toString(2).length / 8) + 1
   const hex = BigInt.asUintN(8 * length, value).toString(16)
   return Buffer.from(hex.padStart(2 * length, '0'), 'hex')
@@ -93,7 +100,7 @@ const DURATION: LogicalType = {
     const bytes = Buffer.alloc(12)
     for (const [i, name] of DURATION_PARTS.entries()) {
       const part = value[name]
-      if (!isCount(part) || part >= 2 ** 32) return undefined
+      if (!isWholeAndNotNegative(part) || part >= 2 ** 32) return undefined
       bytes.writeUInt32LE(part, 4 * i)
     }
     return bytes

@@ -28,13 +28,16 @@ export class AvroReader extends BodyReader {
     return value
   }
 
-  /** Reads a block of a container file into its list. The limits are for all blocks together. */
-  readBlock(block: Buffer, type: AvroType, count: number, list: unknown[]): void {
+  /**
+   * Replaces the body with a block of a container file, and appends its values to `list`. The
+   * limits are for all blocks together.
+   */
+  appendBlock(block: Buffer, type: AvroType, count: number, list: unknown[]): void {
     this.body = block
     this.at = 0
-    this.enter()
+    this.enterLevel()
     this.readItems(type, count, list)
-    this.leave()
+    this.leaveLevel()
     this.finish()
   }
 
@@ -50,9 +53,9 @@ export class AvroReader extends BodyReader {
       case 'long':
         return this.readLong()
       case 'float':
-        return toPlainNumber(toPrintedFloat(this.body.readFloatLE(this.take(4))))
+        return toPlainNumber(toPrintedFloat(this.body.readFloatLE(this.advance(4))))
       case 'double':
-        return toPlainNumber(this.body.readDoubleLE(this.take(8)))
+        return toPlainNumber(this.body.readDoubleLE(this.advance(8)))
       case 'string':
         return this.readText(this.readLength())
       case 'bytes':
@@ -93,6 +96,8 @@ export class AvroReader extends BodyReader {
       if (byte < 0x80) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
     }
 
+    // Three more bytes have the upper 15 of the 64 bits. Only the last one can make `high` too
+    // large, and the loop then ends with the error.
     let high = 0
     for (let shift = 0; shift <= 14; shift += 7) {
       const byte = this.readByte()
@@ -123,7 +128,8 @@ export class AvroReader extends BodyReader {
     if (Buffer.isBuffer(value)) return value.toString('base64')
     if (typeof value !== 'string') return value
 
-    // A byte can stand for a decimal with thousands of digits.
+    // A byte can stand for a decimal with thousands of digits. To limit the memory, each 64
+    // characters count as a value.
     if (value.length > 64) this.countValues(value.length >> 6)
     if (logical.allows?.(value) === false) {
       this.note(`has a ${logical.name} that its schema does not allow`)
@@ -140,10 +146,10 @@ export class AvroReader extends BodyReader {
 
   private readRecord({fields}: RecordType): PlainObject {
     this.countValues(fields.length)
-    this.enter()
+    this.enterLevel()
     const record: PlainObject = {}
     for (const {name, type} of fields) setKey(record, name, this.readValue(type))
-    this.leave()
+    this.leaveLevel()
     return record
   }
 
@@ -156,48 +162,54 @@ export class AvroReader extends BodyReader {
   }
 
   private readArray(items: AvroType): unknown[] {
-    this.enter()
+    this.enterLevel()
     const array: unknown[] = []
     for (let count = this.readCount(); count > 0; count = this.readCount()) {
       this.readItems(items, count, array)
     }
-    this.leave()
+    this.leaveLevel()
     return array
   }
 
   private readItems(type: AvroType, count: number, list: unknown[]): void {
+    // There can be more items than bytes only if the items are written as nothing, such as null.
     if (count > this.remaining && hasNoBytes(type)) this.countValues(count)
-    else this.expectValues(count)
+    else this.countNonEmptyValues(count)
 
     for (let i = 0; i < count; i++) list.push(this.readValue(type))
   }
 
   readMap(values: AvroType): PlainObject {
-    this.enter()
+    this.enterLevel()
     const map: PlainObject = {}
     for (let count = this.readCount(); count > 0; count = this.readCount()) {
-      this.expectValues(count)
+      this.countNonEmptyValues(count)
       for (let i = 0; i < count; i++) {
         this.addEntry(map, this.readText(this.readLength()), this.readValue(values))
       }
     }
 
-    this.leave()
+    this.leaveLevel()
     return map
   }
 
+  /**
+   * A value is printed bare (`"a"`), or wrapped in the name of its branch (`{"string": "a"}`). Some
+   * unions wrap all values. The others wrap a value only if --encode would choose another branch.
+   */
   private readUnion(union: UnionType): unknown {
     const branch = this.readChoice(union.branches, 'a union', 'branch')
     if (branch.kind === 'null') return null
 
     if (union.isWrapped) {
-      this.enter()
+      this.enterLevel()
       const value = this.readValue(branch)
-      this.leave()
+      this.leaveLevel()
       return this.wrap(branch, value)
     }
 
     const value = this.readValue(branch)
+    // `overlaps` saves the slow test for the branches whose values are never ambiguous.
     const isAmbiguous =
       union.overlaps[union.branches.indexOf(branch)] && needsWrapping(union, branch, value)
     return isAmbiguous ? this.wrap(branch, value) : value
@@ -215,6 +227,7 @@ export class AvroReader extends BodyReader {
 function hasNoBytes(type: AvroType, seen = new Set<AvroType>()): boolean {
   if (type.kind === 'fixed') return type.size === 0
   if (type.kind !== 'record') return type.kind === 'null'
+  // This record has no bytes, or is still being examined: its other fields then decide.
   if (seen.has(type)) return true
 
   seen.add(type)

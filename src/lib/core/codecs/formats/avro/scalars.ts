@@ -14,8 +14,10 @@ export function convertScalar(type: ScalarType, value: unknown): AvroScalar | Mi
   if (!logical) return convertUnderlying(type, value)
 
   const parsed = logical.parse(value)
+  // Text and bytes are ready to be written. A number still needs the check of its range.
   if (typeof parsed === 'string' || Buffer.isBuffer(parsed)) return parsed
-  // A decimal is not read as base64, because too many words are valid base64.
+  // A value that is not in the logical form may be in the underlying one, except for the types with
+  // `allows`: a UUID as text must be valid, and too many words are valid base64 of a decimal.
   if (parsed === undefined && logical.allows) {
     return Mismatch.wrong(type, `write ${logical.expects}`)
   }
@@ -29,8 +31,8 @@ export function convertScalar(type: ScalarType, value: unknown): AvroScalar | Mi
 }
 
 /**
- * Converts the default of a field, which has bytes as characters, and may have more digits than a
- * float.
+ * Converts the default of a field. A schema writes bytes as the characters U+0000 to U+00FF instead
+ * of base64, and a number may have more digits than a float keeps.
  */
 export function convertDefault(type: ScalarType, value: unknown): AvroScalar | Mismatch {
   const {kind} = type
@@ -77,6 +79,7 @@ function convertInteger(
   if (typeof value === 'number' && value === (value | 0)) return value
 
   const decimal = Decimal.from(value)
+  // The digits of a Decimal do not end with zeros, so a negative exponent means a fraction.
   if (!decimal || decimal.exponent < 0) return Mismatch.wrong(type)
   const whole = decimal.toUnscaled(0, LONG_DIGITS)
   if (whole !== undefined && BigInt.asIntN(bits, whole) === whole) return whole
@@ -90,6 +93,7 @@ export const isFloatName = (value: unknown): boolean =>
 export const toPrintedFloat = (float: number): number =>
   Number.isSafeInteger(float) ? float : shortenFloat(float)
 
+/** Accepts a number only if storing it keeps the digits with which it was written. */
 function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   if (isFloatName(value)) return Number(value)
   if (type.kind === 'double' && typeof value === 'number') return value
@@ -99,9 +103,10 @@ function convertFloat(type: ScalarType, value: unknown): number | Mismatch {
   const double = Number(decimal.text)
   const stored = type.kind === 'float' ? Math.fround(double) : double
   const printed = type.kind === 'float' ? toPrintedFloat(stored) : double
-  const isAsPrinted = printed === double && decimal.describes(double)
-  // A fraction can be written with more digits than are printed.
-  const fits = isAsPrinted || (!Number.isSafeInteger(stored) && decimal.describes(stored))
+  const isAsPrinted = printed === double && decimal.hasDigitsOf(double)
+  // A fraction can be written with more digits than are printed: 0.10000000149 for the float 0.1.
+  // A whole number must be exact, or 123456790 would pass as the rounded digits of 123456792.
+  const fits = isAsPrinted || (!Number.isSafeInteger(stored) && decimal.hasDigitsOf(stored))
   return fits ? stored : Mismatch.wrong(type, `it would become ${printed}`)
 }
 

@@ -16,12 +16,16 @@ function parseInstant(text: string): bigint | undefined {
   const [, year, rest] = /^([+-]\d{6})(-.*)$/.exec(text) ?? []
   if (year === undefined) return parseNanoTime(text)
 
+  // Move the year by whole cycles to between 2000 and 2399, and add their days again afterwards.
   const cycles = Math.floor((Number(year) - 2000) / CYCLE_YEARS)
   const time = parseNanoTime(`${Number(year) - cycles * CYCLE_YEARS}${rest}`)
   return time === undefined ? undefined : time + BigInt(cycles) * CYCLE_DAYS * NANOSECONDS.d
 }
 
-/** A date and time without a zone. */
+/**
+ * Reads a date and time without a zone as UTC, not in the zone of this machine. A date alone, which
+ * has no colon, is read as UTC already.
+ */
 const parseLocal = (text: string) => parseInstant(text.includes(':') ? `${text}Z` : text)
 
 function parseTimeOfDay(text: string): bigint | undefined {
@@ -29,8 +33,11 @@ function parseTimeOfDay(text: string): bigint | undefined {
   return time !== undefined && time < NANOSECONDS.d ? time : undefined
 }
 
-/** A type whose numbers count units. It refuses texts that are more precise. */
-function count(
+/**
+ * A type that is printed as its number of units, each of `unit` nanoseconds. It also accepts text,
+ * unless that is more precise than the unit.
+ */
+function createNumericTimeType(
   name: string,
   unit: bigint,
   example: string,
@@ -48,11 +55,12 @@ function count(
 }
 
 /** A type that is printed as text, if its value is one that dates can have. */
-function instant(name: string, unit: bigint, example: string): TimeType {
+function createTextTimeType(name: string, unit: bigint, example: string): TimeType {
   return {
-    ...count(name, unit, example, parseInstant),
+    ...createNumericTimeType(name, unit, example, parseInstant),
     format(value) {
-      // A number above 2^53 stands for the digits with which it is printed.
+      // The reader returns a number above 2^53 only if it prints as the exact digits of the long.
+      // Its binary value can differ from these, so it is converted through text.
       const nanoseconds = BigInt(Number.isSafeInteger(value) ? Number(value) : String(value)) * unit
       if (!canFormatTime(nanoseconds)) return undefined
       const text = toTime(nanoseconds)
@@ -62,13 +70,23 @@ function instant(name: string, unit: bigint, example: string): TimeType {
 }
 
 export const TIME_TYPES: TimeType[] = [
-  instant('date', NANOSECONDS.d, '2026-01-31'),
-  instant('timestamp-millis', NANOSECONDS.ms, '2026-01-31T08:15:00.123Z'),
-  instant('timestamp-micros', NANOSECONDS.us, '2026-01-31T08:15:00.123456Z'),
-  instant('timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789Z'),
-  count('local-timestamp-millis', NANOSECONDS.ms, '2026-01-31T08:15:00.123', parseLocal),
-  count('local-timestamp-micros', NANOSECONDS.us, '2026-01-31T08:15:00.123456', parseLocal),
-  count('local-timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789', parseLocal),
-  count('time-millis', NANOSECONDS.ms, '08:15:00.123', parseTimeOfDay),
-  count('time-micros', NANOSECONDS.us, '08:15:00.123456', parseTimeOfDay),
+  createTextTimeType('date', NANOSECONDS.d, '2026-01-31'),
+  createTextTimeType('timestamp-millis', NANOSECONDS.ms, '2026-01-31T08:15:00.123Z'),
+  createTextTimeType('timestamp-micros', NANOSECONDS.us, '2026-01-31T08:15:00.123456Z'),
+  createTextTimeType('timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789Z'),
+  createNumericTimeType(
+    'local-timestamp-millis',
+    NANOSECONDS.ms,
+    '2026-01-31T08:15:00.123',
+    parseLocal,
+  ),
+  createNumericTimeType(
+    'local-timestamp-micros',
+    NANOSECONDS.us,
+    '2026-01-31T08:15:00.123456',
+    parseLocal,
+  ),
+  createNumericTimeType('local-timestamp-nanos', 1n, '2026-01-31T08:15:00.123456789', parseLocal),
+  createNumericTimeType('time-millis', NANOSECONDS.ms, '08:15:00.123', parseTimeOfDay),
+  createNumericTimeType('time-micros', NANOSECONDS.us, '08:15:00.123456', parseTimeOfDay),
 ]

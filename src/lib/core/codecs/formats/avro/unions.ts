@@ -8,7 +8,10 @@ import {type AvroType, dropNamespace, Mismatch, nameBranch, type UnionType} from
 // format of the specification (`{"string": "urgent"}`). It is printed bare if that is encoded as
 // the same value again.
 
-/** Limits the branches that are tried for each decoded value. Only many decimals can exceed it. */
+/**
+ * A union with more branches is always wrapped, which limits the branches that are tried for each
+ * decoded value. Most such unions have two of one group anyway, but decimals are in no group.
+ */
 const MAX_BARE_BRANCHES = 16
 
 /** @param schemas the JSON of the branches */
@@ -25,12 +28,12 @@ export function createUnion(branches: AvroType[], schemas: unknown[]): UnionType
   const groups = branches.flatMap((branch, i) => findGroup(branch, schemas[i]) ?? [])
   const isWrapped = new Set(groups).size < groups.length || branches.length > MAX_BARE_BRANCHES
   const overlaps = branches.map(
-    (branch) => !isWrapped && branches.some((other) => mayBeTaken(branch, other)),
+    (branch) => !isWrapped && branches.some((other) => mayBeEncodedAs(branch, other)),
   )
   return {kind: 'union', branches, isWrapped, overlaps}
 }
 
-const GROUPS: {[kind: string]: string} = {
+const GROUP_OF_KIND: {[kind: string]: string} = {
   long: 'int',
   float: 'int',
   double: 'int',
@@ -40,12 +43,13 @@ const GROUPS: {[kind: string]: string} = {
 }
 
 /**
- * A union with two branches of one group is always wrapped. Scripts depend on these groups, also on
- * that of "long".
+ * The types of a group look alike in JSON, so a union with two of them is always wrapped. A logical
+ * type that is printed as text (`format`) is in no group. The plain schema "long" has its own, so
+ * ["int", "long"] is printed bare. A change here changes the JSON that scripts read.
  */
 function findGroup(branch: AvroType, schema: unknown): string | undefined {
   if (branch.logical?.format) return undefined
-  return schema === 'long' ? 'long' : (GROUPS[branch.kind] ?? branch.kind)
+  return schema === 'long' ? 'long' : (GROUP_OF_KIND[branch.kind] ?? branch.kind)
 }
 
 const NUMBERS = ['int', 'long', 'float', 'double']
@@ -57,7 +61,7 @@ export const isScalar = (type: AvroType): type is ScalarType =>
   !['record', 'array', 'map', 'union'].includes(type.kind)
 
 /** Whether some bare value of a branch may be encoded as another. */
-function mayBeTaken(branch: AvroType, other: AvroType): boolean {
+function mayBeEncodedAs(branch: AvroType, other: AvroType): boolean {
   if (other.kind === 'null') return false
   // An object with one key can look like a wrapped value.
   if (branch.kind === 'map') return true
@@ -81,10 +85,12 @@ const isTextOrNumber = (type: AvroType) =>
 export function needsWrapping(union: UnionType, branch: AvroType, value: unknown): boolean {
   if (isMap(value)) {
     const wrapped = unwrapUnion(union, value)
-    return wrapped !== undefined && rank(wrapped.branch, wrapped.value) !== undefined
+    return wrapped !== undefined && rankBranch(wrapped.branch, wrapped.value) !== undefined
   }
 
-  for (const candidate of findBranches(union, value)) {
+  // The writer takes the first of these branches that the value fits. The name is needed if that is
+  // another branch, unless both are plain numbers.
+  for (const candidate of listCandidateBranches(union, value)) {
     if (candidate === branch) return false
     if (!isScalar(candidate) || convertScalar(candidate, value) instanceof Mismatch) continue
     return !(isPlainNumber(candidate) && isPlainNumber(branch))
@@ -108,14 +114,22 @@ export function unwrapUnion(
 }
 
 /** The branches that can have a bare value of this kind, in the order in which they are tried. */
-export function findBranches({branches}: UnionType, value: unknown): AvroType[] {
-  const ranks: AvroType[][] = [[], [], []]
-  for (const branch of branches) ranks[rank(branch, value) ?? ranks.length]?.push(branch)
-  return ranks.flat()
+export function listCandidateBranches({branches}: UnionType, value: unknown): AvroType[] {
+  const branchesByRank: AvroType[][] = [[], [], []]
+  for (const branch of branches) {
+    branchesByRank[rankBranch(branch, value) ?? branchesByRank.length]?.push(branch)
+  }
+  return branchesByRank.flat()
 }
 
-/** 0 if a value has the usual form of a type, more for other forms; undefined if it cannot fit. */
-function rank(type: AvroType, value: unknown): number | undefined {
+/**
+ * When a branch is tried for a bare value; undefined if the value cannot fit.
+ * - 0: the value has the usual form of the type.
+ * - 1: a float after the other numbers, "NaN" after strings, a duration after records and maps.
+ * - 2: bytes, because many words are valid base64, and the remaining forms of logical types, such
+ *   as a number for a timestamp.
+ */
+function rankBranch(type: AvroType, value: unknown): number | undefined {
   const {kind, logical} = type
   if (value === null) return kind === 'null' ? 0 : undefined
   if (typeof value === 'boolean') return kind === 'boolean' ? 0 : undefined

@@ -11,7 +11,7 @@ import {
   type RecordType,
   type UnionType,
 } from './types.ts'
-import {findBranches, isScalar, unwrapUnion} from './unions.ts'
+import {isScalar, listCandidateBranches, unwrapUnion} from './unions.ts'
 
 /** Pieces of a body, which are joined at the end. */
 type Parts = Buffer | Parts[]
@@ -19,7 +19,7 @@ type Result = Parts | Mismatch
 
 const NOTHING = Buffer.alloc(0)
 const END_OF_BLOCKS = Buffer.from([0])
-const SHOWN_KEY = 60
+const MAX_SHOWN_KEY_LENGTH = 60
 
 /**
  * Writes a value of JSON in the binary encoding of Avro.
@@ -30,20 +30,24 @@ export function writeAvro(type: AvroType, value: unknown): Buffer {
   const result = new Writer(false).write(type, value, 0)
   if (result instanceof Mismatch) {
     throw new Error(
-      `${result.path.map((key) => truncate(key, SHOWN_KEY)).join('.') || 'it'} ${result.problem}`,
+      `${result.path.map((key) => truncate(key, MAX_SHOWN_KEY_LENGTH)).join('.') || 'it'} ${result.problem}`,
     )
   }
   return Buffer.concat(([result] as unknown[]).flat(Infinity) as Buffer[])
 }
 
 class Writer {
-  /** Whether the values are defaults of the schema. */
-  private readonly isDefault: boolean
-  /** Without these, the time to try the branches of nested unions would double with each level. */
+  /**
+   * Whether the values are defaults of the schema. These have the JSON format of the specification:
+   * bytes are not base64, and a union is never wrapped and takes its first branch that fits.
+   * Unknown fields in them are ignored.
+   */
+  private readonly isWritingDefault: boolean
+  /** The result for each union and object. Without it, nested unions take exponential time. */
   private readonly tried = new Map<UnionType, Map<unknown, Result>>()
 
-  constructor(isDefault: boolean) {
-    this.isDefault = isDefault
+  constructor(isWritingDefault: boolean) {
+    this.isWritingDefault = isWritingDefault
   }
 
   write(type: AvroType, value: unknown, depth: number): Result {
@@ -65,7 +69,7 @@ class Writer {
       default:
         return writeScalar(
           type,
-          this.isDefault ? convertDefault(type, value) : convertScalar(type, value),
+          this.isWritingDefault ? convertDefault(type, value) : convertScalar(type, value),
         )
     }
   }
@@ -74,11 +78,12 @@ class Writer {
     if (!isMap(value)) return Mismatch.wrong(record)
 
     const names = record.fields.map(({name}) => name)
-    const unknown = Object.keys(value).find((key, i) => key !== names[i] && !names.includes(key))
-    if (unknown !== undefined && !this.isDefault) {
+    // Keys are usually in the order of the fields, which saves the search.
+    const unknownKey = Object.keys(value).find((key, i) => key !== names[i] && !names.includes(key))
+    if (unknownKey !== undefined && !this.isWritingDefault) {
       return new Mismatch(
         `is not a field of ${record.name}, which has ${shortList(names).join(', ') || 'none'}`,
-        [unknown],
+        [unknownKey],
       )
     }
 
@@ -117,17 +122,24 @@ class Writer {
     return result
   }
 
+  /**
+   * A value that is wrapped in the name of a branch (`{"string": "a"}`) is tried in that branch
+   * first. Then it is tried as a bare value in each candidate. The first scalar branch that fits
+   * wins, unless a record or map has fitted before it. Otherwise exactly one branch must fit.
+   */
   private chooseBranch(union: UnionType, value: unknown, depth: number): Result {
-    const wrapped = this.isDefault ? undefined : unwrapUnion(union, value)
-    const named = wrapped && this.writeBranch(union, wrapped.branch, wrapped.value, depth)
-    if (named && !(named instanceof Mismatch)) return named
+    const wrapped = this.isWritingDefault ? undefined : unwrapUnion(union, value)
+    const wrappedResult = wrapped && this.writeBranch(union, wrapped.branch, wrapped.value, depth)
+    if (wrappedResult && !(wrappedResult instanceof Mismatch)) return wrappedResult
 
     const mismatches: Mismatch[] = []
     const fitting = new Map<string, Parts>()
-    for (const branch of this.isDefault ? union.branches : findBranches(union, value)) {
+    for (const branch of this.isWritingDefault
+      ? union.branches
+      : listCandidateBranches(union, value)) {
       const result = this.writeBranch(union, branch, value, depth)
       if (result instanceof Mismatch) mismatches.push(result)
-      else if (this.isDefault || (isScalar(branch) && fitting.size === 0)) return result
+      else if (this.isWritingDefault || (isScalar(branch) && fitting.size === 0)) return result
       else fitting.set(nameBranch(branch), result)
     }
 
@@ -136,8 +148,8 @@ class Writer {
     if (first) {
       return new Mismatch(`fits ${[...fitting.keys()].join(' and ')}: write {"${first[0]}": …}`)
     }
-    if (wrapped && named) return named.inside(nameBranch(wrapped.branch))
-    return explain(union, mismatches)
+    if (wrapped && wrappedResult) return wrappedResult.inside(nameBranch(wrapped.branch))
+    return explainUnionMismatch(union, mismatches)
   }
 
   private writeBranch(union: UnionType, branch: AvroType, value: unknown, depth: number): Result {
@@ -147,12 +159,13 @@ class Writer {
 }
 
 /** The reason of the only branch that is of the right kind, or else the types of all. */
-function explain(union: UnionType, [only, other]: Mismatch[]): Mismatch {
-  if (only && !other) return only
-  const hasRecords = only !== undefined && only.path.length > 0
+function explainUnionMismatch(union: UnionType, [first, second]: Mismatch[]): Mismatch {
+  if (first && !second) return first
+  // A path means that a field or entry does not fit, which the list of types would not explain.
+  const failsInsideValue = first !== undefined && first.path.length > 0
   return Mismatch.wrong(
     union,
-    hasRecords ? 'it matches no type of the union; to see why, write {"TYPE": …}' : undefined,
+    failsInsideValue ? 'it matches no type of the union; to see why, write {"TYPE": …}' : undefined,
   )
 }
 

@@ -7,7 +7,7 @@ export type ProtoFile = {
   /** The declarations, in the JSON form of the library. */
   content: protobuf.INamespace
   /** Whether the user named the file or its folder. */
-  isNamed: boolean
+  isNamedByUser: boolean
   imports: ProtoFile[]
   missingImports: string[]
   /** Why the file cannot be read. It is reported only if a type is missing. */
@@ -69,7 +69,7 @@ const PROTO3: Features = {...EDITIONS, field_presence: 'IMPLICIT'}
 export const createFile = (name: string, content: protobuf.INamespace = {}): ProtoFile => ({
   name,
   content,
-  isNamed: false,
+  isNamedByUser: false,
   imports: [],
   missingImports: [],
 })

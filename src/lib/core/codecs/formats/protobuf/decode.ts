@@ -1,3 +1,6 @@
+// Decoding has two steps. `MessageReader` reads the bytes into `Values`, and this file converts
+// them to the JSON format of Protobuf, in which well-known types such as Timestamp have their own
+// `form`. A field without presence cannot tell its default value from being absent.
 import {toInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {setKey} from '#core/base/objects.ts'
@@ -23,7 +26,15 @@ import {type ProtoTime, printDuration, printFieldMask, printTimestamp} from './t
 export type DecodeMode = 'json' | 'defaults' | 'inspect'
 
 /** The types whose values are read as JSON has them. */
-const UNCHANGED = new Set(['string', 'bool', 'int32', 'uint32', 'sint32', 'fixed32', 'sfixed32'])
+const UNCONVERTED_KINDS = new Set([
+  'string',
+  'bool',
+  'int32',
+  'uint32',
+  'sint32',
+  'fixed32',
+  'sfixed32',
+])
 
 /** Converts one body to JSON. */
 export class BodyDecoder {
@@ -44,8 +55,8 @@ export class BodyDecoder {
     if (body.length > 0 && !reader.hasKnownField) throw new Error('it has none of its fields')
 
     const result = this.convertMessage(type, values, 1)
-    const missing = note && this.notes.describe()
-    if (missing) note(missing)
+    const noteText = note && this.notes.describe()
+    if (noteText) note(noteText)
     return result
   }
 
@@ -61,6 +72,7 @@ export class BodyDecoder {
       case 'fieldMask':
         return printFieldMask((values.paths ?? []) as string[])
       case 'wrapper':
+        // A type such as StringValue is printed as its only field, which has the number 1.
         return this.convertField(getField(type, 1), values, depth)
       case 'value':
         return this.convertJsonValue(type, values, depth)
@@ -77,6 +89,8 @@ export class BodyDecoder {
       const value = this.convertField(field, values, depth)
       setKey(result, field.jsonName, value)
 
+      // The name of the schema is not enumerable, so that the field is listed only once. It is left
+      // out if it is the JSON name of another field.
       const hasSecondName = this.mode === 'inspect' && field.name !== field.jsonName
       if (hasSecondName && type.byJsonName.get(field.name) === field) {
         Object.defineProperty(result, field.name, {value})
@@ -86,19 +100,21 @@ export class BodyDecoder {
   }
 
   /**
-   * In the order of the schema. The time does not depend on the number of optional fields that are
-   * absent.
+   * The fields to print, in the order of the schema. A field with presence is shown if it was read.
+   * One without is shown if it differs from its default, or always if the mode shows defaults. The
+   * loop is over the values, so that absent optional fields take no time.
    */
   private listShownFields(type: MessageType, values: Values): ProtoField[] {
-    const hasDefaults = this.mode !== 'json'
-    const fields = hasDefaults ? [...type.withoutPresence] : []
+    const showsDefaults = this.mode !== 'json'
+    const fields = showsDefaults ? [...type.withoutPresence] : []
     let isSorted = true
 
     for (const name of Object.keys(values)) {
       const field = type.byName.get(name)
       const value = values[name]
       if (!field || value === undefined) continue
-      if (!field.hasPresence && (hasDefaults || isDefault(value))) continue
+      // With `showsDefaults`, the list has the fields without presence already.
+      if (!field.hasPresence && (showsDefaults || isDefault(value))) continue
 
       isSorted &&= field.index > (fields.at(-1)?.index ?? -1)
       fields.push(field)
@@ -110,6 +126,7 @@ export class BodyDecoder {
   private convertField(field: ProtoField, values: Values, depth: number): unknown {
     const {type} = field
     const value = values[field.name]
+    // The reader has counted only the values in the body, but defaults take up memory too.
     if (value === undefined) this.counter.add()
     if (field.isRepeated) return this.convertList(type, (value ?? []) as unknown[], depth)
     if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
@@ -122,7 +139,7 @@ export class BodyDecoder {
   }
 
   private convertList(type: FieldType, list: unknown[], depth: number): unknown[] {
-    if (UNCHANGED.has(type.kind)) return list
+    if (UNCONVERTED_KINDS.has(type.kind)) return list
     if (type.kind === 'double' && list.every(Number.isFinite)) return list
     if (type.kind === 'float' && list.every(Number.isFinite)) return shortenFloats(list as number[])
     return list.map((item) => this.convertValue(type, item, depth))
@@ -162,6 +179,7 @@ export class BodyDecoder {
     if (number !== undefined && !Number.isFinite(number)) {
       throw new Error(`a ${type.name} is ${number}, which JSON does not have`)
     }
+    // 5 and 6 are the numbers of these two fields.
     if (values.struct_value) return this.convertField(getField(type, 5), values, depth)
     if (values.list_value) return this.convertField(getField(type, 6), values, depth)
     return number ?? values.string_value ?? values.bool_value ?? null
@@ -196,6 +214,7 @@ const toTime = ({seconds = 0, nanos = 0}: Values): ProtoTime => ({
  * default.
  */
 function isDefault(value: unknown): boolean {
+  // Lists and bytes have a length. A Map has none, but exists only once it has an entry.
   if (typeof value === 'object') return (value as {length?: number}).length === 0
   return value === '' || value === false || value === 0
 }

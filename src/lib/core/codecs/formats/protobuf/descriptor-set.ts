@@ -51,7 +51,7 @@ export function readDescriptorSet(bytes: Uint8Array): ProtoFile[] {
 
   const byName = new Map(files.map(({file}) => [file.name, file]))
   for (const {file, dependencies} of files) {
-    file.isNamed = !isBuiltIn(file.name)
+    file.isNamedByUser = !isBuiltIn(file.name)
     file.imports = dependencies.flatMap((name) => byName.get(name) ?? [])
     file.missingImports = dependencies.filter((name) => !byName.has(name) && !isBuiltIn(name))
   }

@@ -47,7 +47,9 @@ function listSources(folder: string): string[] {
 }
 
 function readSources(paths: string[], importPaths: string[]): ProtoFile[] {
-  const files = new Map(paths.map((path) => [resolve(path), {...createFile(path), isNamed: true}]))
+  const files = new Map(
+    paths.map((path) => [resolve(path), {...createFile(path), isNamedByUser: true}]),
+  )
   const findImport = createImportFinder([...files.keys()], importPaths)
 
   // The loop also visits the imports that it adds.

@@ -37,7 +37,8 @@ export function parseWholeNumber(value: unknown): bigint | undefined {
   if (Number.isSafeInteger(value)) return BigInt(value as number)
   const decimal = parseDecimal(value)
   if (!decimal || decimal.exponent < 0) return undefined
-  // No type has room for the result if the exponent is cut.
+  // A huge exponent would take long to compute, so it is cut. The result is then wrong, but still
+  // beyond the range of every type, which the caller checks.
   return (
     BigInt(decimal.sign + decimal.digits) * 10n ** BigInt(Math.min(decimal.exponent, MAX_EXPONENT))
   )
@@ -47,7 +48,7 @@ export function parseWholeNumber(value: unknown): bigint | undefined {
  * Reads a float or double. Few fractions are exact in binary, so one fits if the nearest value has
  * the same digits.
  *
- * @returns the value, or what is wrong with it
+ * @returns the number; a string is an error, as the end of a sentence about the value
  */
 export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): number | string {
   if (NOT_FINITE.includes(value as string)) return Number(value)
@@ -64,9 +65,11 @@ export function parseFloatingPoint(value: unknown, kind: 'float' | 'double'): nu
   const printed = kind === 'float' ? shortenFloat(nearest) : nearest
   if (printed === value) return nearest
 
+  // Programs print a float in three ways: with the fewest digits (0.1), as a double
+  // (0.10000000149011612), or with a fixed number of digits. `toPrecision` allows at most 100.
   const rounded = nearest.toPrecision(Math.min(decimal.digits.length, 100))
-  const isSame = (other?: Decimal) =>
+  const equalsGiven = (other?: Decimal) =>
     other?.digits === decimal.digits && other.exponent === decimal.exponent
-  if ([printed, nearest, rounded].map(parseDecimal).some(isSame)) return nearest
+  if ([printed, nearest, rounded].map(parseDecimal).some(equalsGiven)) return nearest
   return `does not fit a ${kind}; the nearest value is ${printed}`
 }

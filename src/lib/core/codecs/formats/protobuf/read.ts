@@ -1,3 +1,6 @@
+// Each field begins with a tag: its number times 8, plus its wire type. The order of calls to the
+// `Reader` matters, also among arguments: after a number is read, `reader.high` has its upper 32
+// bits, and after `advance`, `reader.position` is the end of the skipped bytes.
 import {isUtf8} from 'node:buffer'
 import {
   type FieldType,
@@ -56,14 +59,15 @@ export class MessageReader {
     checkDepth(depth)
     const {reader} = this
     const values = earlier ?? createValues()
-    let isEmpty = earlier === undefined
+    let isFirstField = earlier === undefined
 
     for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
       this.counter.add()
       const field = type.byNumber.get(tag >>> 3)
       if (field && this.readField(field, tag & 7, values, depth)) {
-        if (field.oneof && !isEmpty) clearOtherMembers(field, values)
-        isEmpty = false
+        // The first field has no other member of its oneof to replace, which saves the loop.
+        if (field.oneof && !isFirstField) clearOtherMembers(field, values)
+        isFirstField = false
         this.hasKnownField = true
         continue
       }
@@ -97,12 +101,12 @@ export class MessageReader {
 
   private readSingle(field: ProtoField, values: Values, depth: number): void {
     const value = this.readValue(field, depth, values[field.name])
-    if (this.isValid(field, value)) values[field.name] = value
+    if (this.acceptOrNote(field, value)) values[field.name] = value
   }
 
   private readItem(field: ProtoField, values: Values, depth: number): void {
     const value = this.readValue(field, depth)
-    if (!this.isValid(field, value)) return
+    if (!this.acceptOrNote(field, value)) return
 
     const list = values[field.name] as unknown[] | undefined
     if (list) list.push(value)
@@ -124,7 +128,7 @@ export class MessageReader {
     while (reader.position < reader.end) {
       this.counter.add()
       const value = this.readScalar(kind, field)
-      if (!isEnum || this.isValid(field, value)) list.push(value)
+      if (!isEnum || this.acceptOrNote(field, value)) list.push(value)
     }
     reader.leave(outerEnd)
   }
@@ -158,6 +162,7 @@ export class MessageReader {
     let key = createDefault(keyType)
     let value: unknown
     let parts = 0
+    // An entry is a message with the key as field 1, and the value as field 2.
     const keyTag = 8 + getWireType(keyType)
     const valueTag = 16 + getWireType(field.type)
 
@@ -177,21 +182,25 @@ export class MessageReader {
     reader.leave(outerEnd)
 
     value ??= createDefault(field.type)
-    if (!this.isValid(field, value)) return
+    if (!this.acceptOrNote(field, value)) return
 
     const map = (values[field.name] ?? new Map()) as Map<string, unknown>
-    const {size} = map
-    if (size === 0) values[field.name] = map
+    const {size: sizeBefore} = map
+    // Only a new map is empty.
+    if (sizeBefore === 0) values[field.name] = map
     map.set(String(key), value)
-    if (map.size === size) {
+    if (map.size === sizeBefore) {
       this.notes.add(
         `has a duplicate key in the map ${field.name}, and is shown with the last value`,
       )
     }
   }
 
-  /** A closed enum treats a number without a name like an unknown field. */
-  private isValid({type}: ProtoField, value: unknown): boolean {
+  /**
+   * Whether a value is kept. A closed enum drops a number without a name like an unknown field, and
+   * this adds a note about it.
+   */
+  private acceptOrNote({type}: ProtoField, value: unknown): boolean {
     if (type.kind !== 'enum' || !type.isClosed || type.names.has(value as number)) return true
     this.notes.add(`is shown without the value ${value}, which ${type.name} does not have`)
     return false
@@ -241,6 +250,7 @@ export class MessageReader {
       }
       case 'sint64': {
         const low = reader.readVarint()
+        // Zigzag over both halves: shift right, and invert if the lowest bit was set.
         const sign = -(low & 1)
         return joinHalves(((low >>> 1) | (reader.high << 31)) ^ sign, (reader.high >>> 1) ^ sign)
       }

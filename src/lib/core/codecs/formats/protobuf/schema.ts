@@ -13,8 +13,8 @@ export class ProtoSchema {
   private readonly linker: Linker
   /** The first file that cannot be read. It may have the type that is not found. */
   private readonly problem: Error | undefined
-  /** Only has names that exist, so that bodies and headers cannot fill it. */
-  private readonly found = new Map<string, MessageType | CliError>()
+  /** Caches only names that exist, so that bodies and headers cannot fill it. */
+  private readonly resultsByName = new Map<string, MessageType | CliError>()
 
   constructor(path: string, files: ProtoFile[]) {
     this.path = path
@@ -28,8 +28,8 @@ export class ProtoSchema {
    * ambiguous, or the message needs a missing import.
    */
   find(name: string): MessageType | CliError | undefined {
-    const result = this.found.get(name) ?? this.choose(name)
-    if (result) this.found.set(name, result)
+    const result = this.resultsByName.get(name) ?? this.lookUp(name)
+    if (result) this.resultsByName.set(name, result)
     return result
   }
 
@@ -42,7 +42,9 @@ export class ProtoSchema {
 
   /** The name of the only message that the user can mean without naming one. */
   findOnlyName(): string | undefined {
-    const topLevel = this.listMessages().filter(({file, isNested}) => file.isNamed && !isNested)
+    const topLevel = this.listMessages().filter(
+      ({file, isNested}) => file.isNamedByUser && !isNested,
+    )
     const names = new Set(prefer(topLevel, isOutsideGoogle).map(({name}) => name))
     return names.size === 1 ? [...names][0] : undefined
   }
@@ -52,23 +54,24 @@ export class ProtoSchema {
   }
 
   /** The error for a name that was not found, or for a missing name. */
-  explainChoice(name?: string): Error {
+  createChoiceError(name?: string): Error {
     const {path, problem} = this
+    // An unreadable file explains a message that is not found, but not a name that was left out.
     if (problem && (name !== undefined || !this.hasMessages())) return problem
     if (!this.hasMessages()) return new UsageError(`--schema: ${quote(path)} has no messages`)
 
-    const likely = prefer(prefer(this.listMessages(), isOutsideGoogle), isNamed)
+    const likely = prefer(prefer(this.listMessages(), isOutsideGoogle), isInUsersFile)
     return this.suggest(
       name === undefined ? 'needs the name of a message' : `has no message ${name}`,
       likely,
     )
   }
 
-  private choose(name: string): MessageType | CliError | undefined {
+  private lookUp(name: string): MessageType | CliError | undefined {
     const exact = this.names.findExact(name.replace(/^\./, '')).filter(isMessage)
     const matching = exact.length > 0 ? exact : this.names.findBySuffix(name)
     const likely = removeCopies(
-      prefer(prefer(matching.filter(isMessage), isOutsideGoogle), isNamed),
+      prefer(prefer(matching.filter(isMessage), isOutsideGoogle), isInUsersFile),
     ).filter(isMessage)
     const [first] = likely
     if (likely.length < 2) return first && this.linker.link(first)
@@ -102,7 +105,8 @@ function prefer(types: Declaration[], condition: (type: Declaration) => boolean)
   return preferred.length > 0 ? preferred : types
 }
 
-const isNamed = ({file}: Declaration): boolean => file.isNamed
+/** Whether --schema names the file of a type or its folder, so that it is not just an import. */
+const isInUsersFile = ({file}: Declaration): boolean => file.isNamedByUser
 
 /** Folders and descriptor sets often contain Google's types next to their own. */
 const isOutsideGoogle = ({name}: Declaration): boolean => !name.startsWith('google.')
