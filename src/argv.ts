@@ -141,7 +141,8 @@ export function interpret(argv: string[], index: Index): Request {
   // Help would not say what is wrong with `server check --format connection`.
   const hasTopicFlag = [...readTokens(leading, flagTable(node.flags ?? {}))].some(isFlagToken)
   if (hasTopicFlag) throw new UnknownCommand('', state)
-  if (argv.length > leading.length) return {kind: 'incomplete', id}
+  const hasMoreThanFlags = argv.length > leading.length
+  if (hasMoreThanFlags) return {kind: 'incomplete', id}
   return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
 }
 

@@ -168,7 +168,8 @@ async function findRequest(argv: string[], index: Index): Promise<Request> {
 
   try {
     const request = interpret(argv, index)
-    return (request.kind === 'incomplete' && (await findHiddenPlugin())) || request
+    if (request.kind !== 'incomplete') return request
+    return (await findHiddenPlugin()) ?? request
   } catch (error) {
     const request = await findHiddenPlugin()
     if (!request) throw error

@@ -122,7 +122,8 @@ export class Changes {
   async confirmReplacements(replacements: Replacement[], flags: {force?: boolean}): Promise<void> {
     let hasUnnamed = false
     for (const replacement of replacements) {
-      if (await this.showReplacement(replacement)) hasUnnamed = true
+      const replacesUnnamed = await this.showReplacement(replacement)
+      hasUnnamed ||= replacesUnnamed
     }
     if (hasUnnamed) await this.confirm('Replace these settings?', flags, {kind: 'timed'})
   }
@@ -164,7 +165,8 @@ export class Changes {
     flags: LossFlags,
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
-    if (await this.showReplacement(replacement)) plan.asks ??= 'timed'
+    const replacesUnnamed = await this.showReplacement(replacement)
+    if (replacesUnnamed) plan.asks ??= 'timed'
     const {Announcement} = await import('#core/jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),
