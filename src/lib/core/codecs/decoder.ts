@@ -101,8 +101,9 @@ export class Decoder {
     const selfDescribing = await loadCodecs((name) => !decoding || decoding.format === name)
 
     // If the flag names no compression, headers can.
+    const named = decoding?.compression
     const compressions = await loadCompressions(
-      (name) => !isOnlyHinting && (decoding?.compression ?? name) === name,
+      (name) => !isOnlyHinting && (named === undefined || named === name),
     )
     return new Decoder(options, decoding, {selfDescribing, compressions, schemas, schemaFallbacks})
   }

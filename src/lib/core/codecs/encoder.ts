@@ -5,7 +5,7 @@ import type {BodyEncoder} from '#core/message/encoding.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import type {Codec, Compression} from './codec.ts'
 import {encodeJson} from './formats/json-input.ts'
-import {type BodyKind, createKindHeaders, parseKind} from './kind.ts'
+import {type BodyKind, createKindHeaders, type FormatName, parseKind} from './kind.ts'
 import {MAX_BYTES} from './limits.ts'
 import {loadCodecs, loadCompressions} from './load.ts'
 import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
@@ -110,7 +110,11 @@ export class Encoder implements BodyEncoder {
   }
 }
 
-function findCodec(schemas: Schemas, ...[message, format]: Parameters<Schemas['find']>): Codec {
+function findCodec(
+  schemas: Schemas,
+  message: {subject: string; headers?: HeaderList},
+  format: FormatName | undefined,
+): Codec {
   let codec: Codec | undefined
   try {
     codec = schemas.find(message, format)

@@ -53,7 +53,8 @@ function parseBody(data: Uint8Array): unknown {
 /** Follows a path through both values at once. `printed` is undefined where it lacks a field. */
 function findValues(inspected: unknown, printed: unknown, [step, ...rest]: PathStep[]): unknown[] {
   if (step === undefined) {
-    return [printed, inspected].filter((value) => value !== undefined).slice(0, 1)
+    if (printed !== undefined) return [printed]
+    return inspected === undefined ? [] : [inspected]
   }
   if (!isContainer(inspected)) return []
 

@@ -192,7 +192,8 @@ export class MessageFilter {
     // The expression may have had its result without the body. Decoding it only for the observer is
     // slow, but a strict filter would fail in the end for a field that was never seen.
     if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
-    observer.observe(scope, scope.body !== undefined)
+    const hasBody = scope.body !== undefined
+    observer.observe(scope, hasBody)
     return isMatch
   }
 

@@ -8,6 +8,12 @@ import type {PlainObject} from './plain.ts'
 const ESCAPE_LENGTH = 6
 
 /**
+ * The last value of `countJsonKeys`. It is usually printed next, so `measureAndCheckJson` takes its
+ * size from here instead of walking it again.
+ */
+let lastCounted: {value: unknown; size: JsonSize} | undefined
+
+/**
  * Formats a decoded value as JSON of a limited size. It is on one line if it would be too large
  * with indentation.
  *
@@ -42,12 +48,6 @@ export function measureAndCheckJson(value: unknown): JsonSize {
   }
   return size
 }
-
-/**
- * The last value of `countJsonKeys`. It is usually printed next, so `measureAndCheckJson` takes its
- * size from here instead of walking it again.
- */
-let lastCounted: {value: unknown; size: JsonSize} | undefined
 
 /** The number of keys in all maps of a value. */
 export function countJsonKeys(value: unknown): number {

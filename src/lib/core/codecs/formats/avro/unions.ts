@@ -117,7 +117,8 @@ export function unwrapUnion(
 export function listCandidateBranches({branches}: UnionType, value: unknown): AvroType[] {
   const branchesByRank: AvroType[][] = [[], [], []]
   for (const branch of branches) {
-    branchesByRank[rankBranch(branch, value) ?? branchesByRank.length]?.push(branch)
+    const rank = rankBranch(branch, value)
+    if (rank !== undefined) branchesByRank[rank]!.push(branch)
   }
   return branchesByRank.flat()
 }

@@ -64,7 +64,8 @@ export class MessageReader {
     for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
       this.counter.add()
       const field = type.byNumber.get(tag >>> 3)
-      if (field && this.readField(field, tag & 7, values, depth)) {
+      const wasRead = field !== undefined && this.readField(field, tag & 7, values, depth)
+      if (wasRead) {
         // The first field has no other member of its oneof to replace, which saves the loop.
         if (field.oneof && !isFirstField) clearOtherMembers(field, values)
         isFirstField = false

@@ -60,7 +60,7 @@ export class ProtoSchema {
     if (problem && (name !== undefined || !this.hasMessages())) return problem
     if (!this.hasMessages()) return new UsageError(`--schema: ${quote(path)} has no messages`)
 
-    const likely = prefer(prefer(this.listMessages(), isOutsideGoogle), isInUsersFile)
+    const likely = preferLikely(this.listMessages())
     return this.suggest(
       name === undefined ? 'needs the name of a message' : `has no message ${name}`,
       likely,
@@ -70,9 +70,9 @@ export class ProtoSchema {
   private lookUp(name: string): MessageType | CliError | undefined {
     const exact = this.names.findExact(name.replace(/^\./, '')).filter(isMessage)
     const matching = exact.length > 0 ? exact : this.names.findBySuffix(name)
-    const likely = removeCopies(
-      prefer(prefer(matching.filter(isMessage), isOutsideGoogle), isInUsersFile),
-    ).filter(isMessage)
+    const messages = matching.filter(isMessage)
+    // The last filter only narrows the type for `link`.
+    const likely = removeCopies(preferLikely(messages)).filter(isMessage)
     const [first] = likely
     if (likely.length < 2) return first && this.linker.link(first)
     if (likely.some((type) => type.name !== first?.name)) {
@@ -98,6 +98,10 @@ export class ProtoSchema {
     return this.names.types.filter(isMessage)
   }
 }
+
+/** The types that the user probably means: not Google's, and of these not the imported ones. */
+const preferLikely = (types: Declaration[]): Declaration[] =>
+  prefer(prefer(types, isOutsideGoogle), isInUsersFile)
 
 /** The types that fulfill a condition, or all if none does. */
 function prefer(types: Declaration[], condition: (type: Declaration) => boolean): Declaration[] {
