@@ -102,7 +102,7 @@ async function perform(
       const {translateOldForm} = await load('old-form')
       const {argv: line, notes} = translateOldForm(request.leading, request.argv, index.globalFlags)
       for (const note of notes) await printOnStderr(`nats: ${note}\n`)
-      return runLine(line)
+      return runLine(line, session)
     }
     case 'plugin': {
       const {runPlugin} = await load('plugins')

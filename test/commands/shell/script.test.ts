@@ -98,6 +98,18 @@ describe('a script', () => {
     expect({end: stdout.slice(-4), code}).toEqual({end: 'dark', code: 0})
   })
 
+  // The executable ignores NODE_OPTIONS.
+  test.skipIf(process.env.NATS_PROGRAM)(
+    'runs the old form of bench in its own process',
+    async () => {
+      const preload = join(temporaryFolder(), 'preload.cjs')
+      writeFileSync(preload, "if (process.argv.includes('bench')) console.error('own process')")
+      const env = {NODE_OPTIONS: `--require=${JSON.stringify(preload)}`}
+      const {stderr, code} = await script('bench b --pub 1 --msgs 10', '', env)
+      expect({stderr, code}).toEqual({stderr: expect.stringContaining('own process'), code: 0})
+    },
+  )
+
   test('uses contexts and flags that were set', async () => {
     const home = temporaryFolder()
     const other = await startServer()
