@@ -218,6 +218,11 @@ describe('without a schema', () => {
     )
   })
 
+  test('text is shown also if each of its characters could begin a group', () => {
+    const text = '3'.repeat(2 * MAX_DEPTH)
+    expect(rawProtobuf.decode(wrap('0a', Buffer.from(text)))).toEqual({1: text})
+  })
+
   test('other bodies and encoding are refused', () => {
     expect(() => rawProtobuf.decode(Buffer.from('text'))).toThrow('invalid wire type 4')
     expect(() => rawProtobuf.encode({})).toThrow('it needs a schema')

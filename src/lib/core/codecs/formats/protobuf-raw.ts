@@ -45,6 +45,11 @@ class MessageProbe extends Reader {
     this.position = this.end
     return 0
   }
+
+  /** Characters such as `3` and `{` begin a group, so a text can look deeply nested. */
+  protected override failTooDeep(): void {
+    this.fail()
+  }
 }
 
 class RawDecoder {

@@ -131,8 +131,12 @@ export class Reader {
   }
 
   skipMessage(group: number, depth: number): void {
-    checkDepth(depth)
+    if (depth > MAX_DEPTH) this.failTooDeep()
     for (let tag = this.nextTag(group); tag !== 0; tag = this.nextTag(group)) this.skip(tag, depth)
+  }
+
+  protected failTooDeep(): void {
+    throw tooDeep()
   }
 
   protected fail(problem: string): number {
