@@ -1,15 +1,21 @@
+// An account has either one set of JetStream limits, or tiers: one set for each number of replicas
+// (`R1`, `R3`). Without tiers, the storage limit is for all replicas of the streams together. The
+// limit of a tier is for one replica.
+
 import type {AccountInfo} from './requirements.ts'
 import type {StreamConfig} from './streams.ts'
 
+/** The part of a stream's configuration that counts against the limits of the account. */
 export type Placed = Partial<Pick<StreamConfig, 'name' | 'storage' | 'num_replicas' | 'max_bytes'>>
 
 /** The size limit of a stream if the account requires one, and has room for it. */
 export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024
 
+/** The usage and limits that apply to a stream. Without such a tier, this is the account itself. */
 export const findTier = (account: AccountInfo, {num_replicas: replicas}: Placed) =>
   account.tiers?.[`R${replicas || 1}`] ?? account
 
-/** An account with tiers has no limits of its own: servers report them as 0. */
+/** Whether the account has tiers, but none for this stream. Servers report its own limits as 0. */
 export const lacksTier = (account: AccountInfo, config: Placed): boolean =>
   Boolean(account.tiers) && findTier(account, config) === account
 
@@ -22,10 +28,10 @@ export function findStorageLimit(account: AccountInfo, config: Placed): number {
   return limit < 0 ? Infinity : limit
 }
 
-/** The bytes that stored messages leave of that limit, for all replicas together. */
+/** The bytes of the storage limit that no messages use, for all replicas together. */
 export function findUnused(account: AccountInfo, config: Placed): number {
   const tier = findTier(account, config)
-  // The usage includes all replicas, and so does the limit of an account without tiers.
+  // The usage includes all replicas, so the limit of a tier has to be multiplied.
   const copies = tier === account ? 1 : config.num_replicas || 1
   return findStorageLimit(account, config) * copies - Number(tier[findStorageKind(config)] ?? 0)
 }

@@ -1,3 +1,8 @@
+// A request can be sent again in two ways, both within its timeout. It is repeated if no response
+// arrives (`repeat.ts`), and retried if the response is a temporary error, as during an election.
+// Work that a command can do without runs in `optional`, `safetyCheck` or `ifPermitted`. These pass
+// it a copy of the API with a lower `Need`, by which `Permissions` may omit its requests.
+
 import type {Msg, NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {
   CliError,
@@ -22,25 +27,25 @@ import {type Need, Permissions} from './permissions.ts'
 import {sendRepeatedly} from './repeat.ts'
 
 /**
- * Requests that are sent again if no response arrives: a stream without a leader never responds,
- * and a cluster that has just started can lose the response about a new stream or consumer.
- * Creating one again leaves it unchanged.
+ * Requests that are repeated if no response arrives: a stream without a leader never responds, and
+ * a cluster that has just started can lose the response about a new stream or consumer. Creating
+ * one again leaves it unchanged.
  */
-const IDEMPOTENT =
+const REPEATED_IF_UNANSWERED =
   /^(INFO|STREAM\.(INFO|NAMES|CREATE|MSG\.GET)|CONSUMER\.(INFO|NAMES|CREATE)|DIRECT\.GET)(\.|$)/
 /**
- * Requests that have the same result when they are repeated. They are repeated after a temporary
- * error, also if they are not sent again for lack of a response.
+ * Requests that are retried after a temporary error, besides those that may be repeated. They have
+ * the same result when they are sent twice.
  */
-const REPEATABLE =
+const RETRIED_AFTER_ERROR =
   /^(STREAM\.(UPDATE|DELETE|PURGE|LIST|INFO|MSG\.GET)|CONSUMER\.(DURABLE\.CREATE|DELETE|PAUSE|LIST))(\.|$)/
 /** All other requests change something. */
-const READING = /^(INFO|(STREAM|CONSUMER|DIRECT)\.(INFO|NAMES|LIST|SNAPSHOT|(MSG\.)?GET))(\.|$)/
+const READ_ONLY = /^(INFO|(STREAM|CONSUMER|DIRECT)\.(INFO|NAMES|LIST|SNAPSHOT|(MSG\.)?GET))(\.|$)/
 const DELETION = /^(STREAM|CONSUMER)\.DELETE\./
 /** The part of a subject before the names of streams and consumers. */
-const KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/
+const REQUEST_KIND = /^\w+(\.(MSG|DURABLE|LEADER|PEER))?(\.\w+)?/
 /** Time between two requests if the server reports a temporary error. */
-const PAUSE_MS = 100
+const RETRY_PAUSE_MS = 100
 /**
  * How long a stream may be without a leader: a cluster elects one within 9 s after it last heard
  * from the old one.
@@ -61,30 +66,33 @@ export type FailedRequest = {
   /** The hint that the error had at first. */
   hint?: string
 }
-const failed = new WeakMap<CliError, FailedRequest>()
+const failedRequests = new WeakMap<CliError, FailedRequest>()
 
 /** Remembers the request that caused an error, so that `explainApiError` can look for the cause. */
 export function withRequest<T>(error: T, request: FailedRequest): T {
-  if (error instanceof CliError) failed.set(error, {...request, hint: error.hint})
+  if (error instanceof CliError) failedRequests.set(error, {...request, hint: error.hint})
   return error
 }
 
-export const findFailedRequest = (error: CliError): FailedRequest | undefined => failed.get(error)
+export const findFailedRequest = (error: CliError): FailedRequest | undefined =>
+  failedRequests.get(error)
 
-/** Whether to send a request again if no response arrives. A function is asked each time. */
+/** Whether to repeat a request if no response arrives. A function is asked each time. */
 type CanRepeat = boolean | (() => Promise<boolean>)
 
 type ApiOptions = {
   domain?: string
+  /** Takes precedence over the domain. */
   prefix?: string
   timeout: number
+  /** Once one of them is aborted, requests throw its reason. */
   signals?: AbortSignal[]
   permissions?: Permissions
   need?: Need
-  /** Its changes only serve a reader, so they are of no concern to the user. */
-  isReading?: boolean
-  /** Asked after error 10008, before the request is repeated. */
-  givesUp?: (subject: string) => Promise<boolean>
+  /** It only manages temporary consumers, so an error does not warn of a pending change. */
+  hasOnlyInternalChanges?: boolean
+  /** Is asked after each error 10008 (no leader). If it returns true, that error is thrown. */
+  shouldStopRetrying?: (subject: string) => Promise<boolean>
 }
 
 /** The JetStream API. JSON is passed on unchanged, so that fields of newer servers are kept. */
@@ -99,7 +107,6 @@ export class JetStreamApi {
   private readonly need: Need
   private readonly options: ApiOptions
 
-  /** @param options.prefix takes precedence over the domain */
   constructor(connection: NatsConnection, options: ApiOptions) {
     const {domain, prefix, timeout, signals = []} = options
     this.connection = connection
@@ -191,6 +198,7 @@ export class JetStreamApi {
    * @returns undefined if a request was refused
    */
   ifPermitted<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+    // Inside `optional` or `safetyCheck`, the lower need stays.
     const api = this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
     return undefinedIf(this.isDeniedOrNotImported)(work(api))
   }
@@ -207,55 +215,58 @@ export class JetStreamApi {
   }
 
   /**
-   * Sends a request and returns the response. During an election, the request is repeated if that
+   * Sends a request and parses the response. During an election, the request is sent again if that
    * is safe.
    *
    * @param subject without the prefix: `STREAM.INFO.ORDERS`
-   * @throws ApiError if the server refuses; CliError if the request is not permitted (4), if there
-   *   is no response (6, 7), or if the response is not a JSON object
+   * @throws ApiError if the server refuses; CliError if the request is not permitted, if there is
+   *   no response, or if the response is not a JSON object
    */
   async request<T extends object = Json>(
     subject: string,
     payload?: object,
     timeout = this.timeout,
-    canRepeat: CanRepeat = IDEMPOTENT.test(subject),
+    canRepeat: CanRepeat = REPEATED_IF_UNANSWERED.test(subject),
   ): Promise<T> {
-    const end = performance.now() + timeout
-    const mayTryAgain = () =>
-      (canRepeat || REPEATABLE.test(subject)) && performance.now() + PAUSE_MS < end
+    const deadline = performance.now() + timeout
+    const mayRetry = () =>
+      (canRepeat || RETRIED_AFTER_ERROR.test(subject)) &&
+      performance.now() + RETRY_PAUSE_MS < deadline
 
-    const isChange = !READING.test(subject) && !this.options.isReading
-    const fail = (error: unknown, shown = error) => {
+    const isChange = !READ_ONLY.test(subject) && !this.options.hasOnlyInternalChanges
+    const noteIfPending = (error: unknown, shown = error) => {
       // A server that is cut off reports 10008, but the request can still reach the leader.
-      const isOpen = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
-      return isChange && isOpen ? toPendingChange(shown) : shown
+      const isOutcomeUnknown = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
+      return isChange && isOutcomeUnknown ? toPendingChange(shown) : shown
     }
 
-    let temporary: unknown
-    for (let left = timeout; ; left = end - performance.now()) {
+    let lastTemporaryError: unknown
+    for (let timeLeft = timeout; ; timeLeft = deadline - performance.now()) {
       try {
-        const reply = await this.ask(subject, payload, left, canRepeat)
-        return read(reply, `${this.prefix}.${subject}`) as T
+        const reply = await this.ask(subject, payload, timeLeft, canRepeat)
+        return parseResponse(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
         // The temporary error says more than the timeout of the last attempt.
-        if (!(error instanceof ApiError)) throw fail(error, temporary)
+        if (!(error instanceof ApiError)) throw noteIfPending(error, lastTemporaryError)
 
         withRequest(error, {api: this, subject, payload})
         // An earlier attempt may have succeeded: a server without contact to the leader can report
         // an error although the leader deletes the stream or consumer.
-        if (temporary && isNotFound(error) && DELETION.test(subject)) return {success: true} as T
-        if (!isTemporary(error) || !mayTryAgain()) throw fail(error)
+        if (lastTemporaryError && isNotFound(error) && DELETION.test(subject)) {
+          return {success: true} as T
+        }
+        if (!isTemporary(error) || !mayRetry()) throw noteIfPending(error)
         const isLeaderless = hasErrorCode(error, ErrorCode.ClusterNotAvail)
-        if (isLeaderless && (await this.options.givesUp?.(subject))) throw error
+        if (isLeaderless && (await this.options.shouldStopRetrying?.(subject))) throw error
 
-        temporary = error
-        await delay(PAUSE_MS)
+        lastTemporaryError = error
+        await delay(RETRY_PAUSE_MS)
       }
     }
   }
 
   /**
-   * Sends a request and returns the response, whatever it contains.
+   * Sends a request and returns the response unparsed. It may be repeated, but is not retried.
    *
    * @throws as `request` if there is no response
    */
@@ -263,10 +274,10 @@ export class JetStreamApi {
     subject: string,
     payload?: object,
     timeout = this.timeout,
-    canRepeat: CanRepeat = IDEMPOTENT.test(subject),
+    canRepeat: CanRepeat = REPEATED_IF_UNANSWERED.test(subject),
   ): Promise<Msg> {
-    const full = `${this.prefix}.${subject}`
-    if (Buffer.byteLength(full) > MAX_SUBJECT_LENGTH) {
+    const fullSubject = `${this.prefix}.${subject}`
+    if (Buffer.byteLength(fullSubject) > MAX_SUBJECT_LENGTH) {
       throw new UsageError(
         `a name or subject is too long: ${quote(subject)} is longer than ${MAX_SUBJECT_LENGTH} bytes`,
       )
@@ -277,20 +288,25 @@ export class JetStreamApi {
       this.throwIfAborted()
       // nats.js refuses a timeout below 1 ms.
       const options = {timeout: Math.max(1, remaining)}
-      return this.connection.request(full, body, options).finally(() => this.throwIfAborted())
+      return this.connection
+        .request(fullSubject, body, options)
+        .finally(() => this.throwIfAborted())
     }
     const {need, isDeniedOrNotImported} = this
-    const kind = `${this.prefix}.${KIND.exec(subject)?.[0]}`
-    return this.permissions.send({subject: full, kind, need, isDeniedOrNotImported}, async () => {
-      const started = performance.now()
-      try {
-        if (!canRepeat) return await send(timeout)
-        const isLost = canRepeat === true ? undefined : canRepeat
-        return await sendRepeatedly(this.connection, send, timeout, isLost)
-      } catch (error) {
-        throw this.explain(error as Error, subject, formatWaitedTime(timeout, started))
-      }
-    })
+    const kind = `${this.prefix}.${REQUEST_KIND.exec(subject)?.[0]}`
+    return this.permissions.sendUnlessOmitted(
+      {subject: fullSubject, kind, need, isDeniedOrNotImported},
+      async () => {
+        const started = performance.now()
+        try {
+          if (!canRepeat) return await send(timeout)
+          const isRequestLost = canRepeat === true ? undefined : canRepeat
+          return await sendRepeatedly(this.connection, send, timeout, isRequestLost)
+        } catch (error) {
+          throw this.explainNoResponse(error as Error, subject, formatWaitedTime(timeout, started))
+        }
+      },
+    )
   }
 
   /**
@@ -306,7 +322,8 @@ export class JetStreamApi {
     for (const signal of this.signals) signal.throwIfAborted()
   }
 
-  private explain(error: Error, subject: string, waited: string): Error {
+  /** Converts an error of nats.js into one with a message and a hint about JetStream. */
+  private explainNoResponse(error: Error, subject: string, waited: string): Error {
     const cause = (error.cause as Error | undefined) ?? error
     const names = [error.name, cause.name]
     if (isDenied(error)) return toCliError(error)
@@ -359,10 +376,10 @@ export function createApi(connection: NatsConnection, settings: Settings): JetSt
 }
 
 /**
- * @throws CliError that describes a response other than a JSON object, which can come from a wrong
- *   import or a proxy
+ * @throws ApiError if the response is an error; CliError if it is not a JSON object, which can come
+ *   from a wrong import or a proxy
  */
-function read(reply: Msg, subject: string): Json {
+function parseResponse(reply: Msg, subject: string): Json {
   const status = reply.headers?.code
   const answer = tryJson(reply.string())
   if (answer === undefined) {
@@ -482,9 +499,11 @@ export const isUnreachable = (error: unknown): boolean =>
 export const hasErrorCode = (error: unknown, ...codes: number[]): boolean =>
   error instanceof ApiError && codes.includes(error.errCode)
 
+/** Whether the server has answered that a stream, consumer or message does not exist. */
 export const isNotFound = (error: unknown): boolean =>
   error instanceof ApiError && error.code === 404
 
+/** An ApiError has the same exit code if JetStream is disabled, but that is a response. */
 const hasNoResponders = (error: unknown): boolean =>
   error instanceof CliError &&
   !(error instanceof ApiError) &&

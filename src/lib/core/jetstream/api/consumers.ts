@@ -25,18 +25,21 @@ export async function pickBoth(
 /**
  * Like `pickBoth`, with information about the consumer.
  *
- * @param request gets that, unless it is already known
+ * @param requestInfo is called unless the check of the name has already returned the information
  */
 export async function pickConsumerInfo(
   api: JetStreamApi,
   args: {stream?: string; consumer?: string},
   options: PickOptions,
-  request: typeof consumerInfo = consumerInfo,
+  requestInfo: typeof consumerInfo = consumerInfo,
 ) {
   const stream = await pickStream(api, args.stream, options)
-  const {name: consumer, answer} = await findConsumer(api, stream, args.consumer, options)
-  const known = answer && readConsumer(answer)
-  const info = known && !isPlaceholder(api, known) ? known : await request(api, stream, consumer)
+  const {name: consumer, infoResponse} = await findConsumer(api, stream, args.consumer, options)
+  const knownInfo = infoResponse && readConsumer(infoResponse)
+  const info =
+    knownInfo && !isPlaceholder(api, knownInfo)
+      ? knownInfo
+      : await requestInfo(api, stream, consumer)
   return {stream, consumer, info}
 }
 
@@ -59,8 +62,8 @@ export async function consumerInfo(
 }
 
 /**
- * In most versions, a server that is adding or removing its replica responds too. It sends no
- * leader, counts of 0, and a configuration that can be outdated.
+ * Whether a response may be from a server that is adding or removing its replica, which most
+ * versions send too. It has no leader, counts of 0, and a configuration that can be outdated.
  */
 function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
   const isEmpty = !info.num_pending && !info.delivered?.stream_seq
@@ -97,7 +100,8 @@ export const describeMissingConsumers = (stream: string, listing: Listing<unknow
   describeMissing(listing, (name) => `${stream} > ${name}`)
 
 /**
- * Like `listConsumers`, for callers that report the consumers that cannot be reached themselves.
+ * Like `listConsumers`, but does not fail if the listing is incomplete: the caller reports that.
+ * The items include offline consumers, whose state is not known (`isOnline`).
  */
 export async function listReachableConsumers(
   api: JetStreamApi,
@@ -107,16 +111,24 @@ export async function listReachableConsumers(
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
 
-  // Servers omit the names of offline consumers. Those that have none in their configuration are
-  // the other names in `missing`, unless that also has consumers whose server has crashed.
+  // An offline consumer is listed with an empty `name`, which its configuration may lack too. Its
+  // name is in `missing`, but so are those of consumers whose server has crashed. So the names are
+  // only assigned, in their order, if there are as many as nameless consumers.
   const infos = listing.items.filter(isObject).map(readConsumer)
   const getName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
-  const named = new Set(infos.map(getName))
-  const others = listing.missing.filter((name) => !named.has(name))
-  const spare = others.length === infos.filter((info) => !getName(info)).length ? others : []
+  const knownNames = new Set(infos.map(getName))
+  const otherMissingNames = listing.missing.filter((name) => !knownNames.has(name))
+  const namesToAssign =
+    otherMissingNames.length === infos.filter((info) => !getName(info)).length
+      ? otherMissingNames
+      : []
 
   const items = infos.map((info) => {
-    const item = {...info, stream_name: stream, name: getName(info) || spare.shift() || '(unnamed)'}
+    const item = {
+      ...info,
+      stream_name: stream,
+      name: getName(info) || namesToAssign.shift() || '(unnamed)',
+    }
     return info.name ? item : markOffline(item)
   })
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
@@ -128,7 +140,10 @@ export function listUnreachableDurables(listing: Listing<ListedConsumer>) {
   return listUnreachable(listing).filter(([name]) => !ephemeral.includes(name))
 }
 
-/** For listing the consumers of many streams. The size of a listing is its number of consumers. */
+/**
+ * Limits the concurrent listings for many streams. Pass the stream's number of consumers as the
+ * size of each listing, because their sum is limited too.
+ */
 export const createListingLimiter = (): Limiter =>
   createLimiter(CONCURRENCY.requests, MAX_LISTED_CONSUMERS)
 
@@ -141,7 +156,7 @@ export const createListingLimiter = (): Limiter =>
 export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamInfo[]) {
   const denied: string[] = []
   let failure: Error | undefined
-  const used = streams.filter(({state}) => state.consumer_count > 0)
+  const withConsumers = streams.filter(({state}) => state.consumer_count > 0)
   const list = async (stream: string) => {
     if (failure) return undefined
     try {
@@ -155,7 +170,7 @@ export async function listConsumersOfStreams(api: JetStreamApi, streams: StreamI
 
   const limit = createListingLimiter()
   const found = await Promise.all(
-    used.map(({config, state}) => limit(() => list(config.name), state.consumer_count)),
+    withConsumers.map(({config, state}) => limit(() => list(config.name), state.consumer_count)),
   )
   return {listings: found.filter((listing) => listing !== undefined), denied, failure}
 }
@@ -185,9 +200,11 @@ export type ConsumerInfo = {
   ts?: string
 }
 
-/** All counts of `ConsumerInfo` are optional: `delivered` keeps an offline one from having that type. */
+// All counts of `ConsumerInfo` are optional, so an offline consumer would match that type too.
+// `delivered?: unknown` prevents this, so that code has to call `isOnline` before it reads a count.
 export type ListedConsumer = ConsumerInfo | (Offline<ConsumerInfo> & {delivered?: unknown})
 
+/** Converts a response of the server, without its field `type`. */
 export const readConsumer = ({type: _, ...info}: Json): ConsumerInfo =>
   ({...info, config: isObject(info.config) ? info.config : {}}) as ConsumerInfo
 

@@ -1,3 +1,7 @@
+// A listing of streams or consumers comes in pages, and lacks the items that cannot be reached.
+// `listStreams` and `listConsumers` then fail. A command that can show the rest uses
+// `listReachableStreams` or `listReachableConsumers`, and ends with `checkComplete`.
+
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'

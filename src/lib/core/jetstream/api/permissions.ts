@@ -2,7 +2,15 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 
-/** How much a command needs a request: see the methods of `JetStreamApi` with these names. */
+/**
+ * How much a command needs a request, which decides when it is omitted:
+ * - `required`: never
+ * - `ifPermitted`: after the same subject was refused
+ * - `safetyCheck`: also with --minimal-requests
+ * - `optional`: also after a request of the same kind was refused for any stream
+ *
+ * A subject that has had a response is never omitted.
+ */
 export type Need = 'required' | 'ifPermitted' | 'safetyCheck' | 'optional'
 
 export type ApiRequest = {
@@ -37,14 +45,18 @@ const hasLogin = (settings: Settings): boolean =>
 export class Permissions {
   /** Whether --minimal-requests is set. */
   readonly isMinimal: boolean
-  /** Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. */
+  /**
+   * Without a login, restrictions are rare, and no round trip is spent to avoid a refusal. If the
+   * settings are not known, a login is assumed.
+   */
   readonly hasLogin: boolean
+  /** Whether the login is a user JWT, for the hints of errors. */
   readonly hasJwt: boolean
-  private readonly answered = new Set<string>()
+  private readonly answeredSubjects = new Set<string>()
   /** By subject, and by kind. */
-  private readonly refused = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
-  /** The first optional request of each kind. */
-  private readonly first = new Map<string, Promise<unknown>>()
+  private readonly refusals = new Map<string, Pick<CliError, 'message' | 'hint' | 'exitCode'>>()
+  /** By kind: resolves when the first optional request has ended. */
+  private readonly firstOptionalRequests = new Map<string, Promise<unknown>>()
 
   constructor(settings?: Settings) {
     this.isMinimal = settings?.['minimal-requests']?.value ?? false
@@ -53,30 +65,37 @@ export class Permissions {
   }
 
   /** @throws CliError (4), or the error of the earlier refusal, if the request is not sent */
-  async send<T>(request: ApiRequest, send: () => Promise<T>): Promise<T> {
+  async sendUnlessOmitted<T>(request: ApiRequest, send: () => Promise<T>): Promise<T> {
     const {subject, kind, need} = request
-    if (need === 'required' || this.answered.has(subject)) return this.record(request, send())
+    if (need === 'required' || this.answeredSubjects.has(subject)) {
+      return this.recordOutcome(request, send())
+    }
 
-    // Concurrent requests for many streams would all be sent before the first one is refused.
-    const first = this.first.get(kind)
-    if (need === 'optional' && first && this.hasLogin) await waitAtMost(FIRST_RESPONSE_MS, first)
-    this.check(request)
+    // Concurrent requests for many streams would all be sent before the first one is refused, so
+    // the others wait for it.
+    const firstOfKind = this.firstOptionalRequests.get(kind)
+    if (need === 'optional' && firstOfKind && this.hasLogin) {
+      await waitAtMost(FIRST_RESPONSE_MS, firstOfKind)
+    }
+    this.throwIfOmitted(request)
 
-    const response = this.record(request, send())
-    if (need === 'optional' && !first) this.first.set(kind, Promise.allSettled([response]))
+    const response = this.recordOutcome(request, send())
+    if (need === 'optional' && !firstOfKind) {
+      this.firstOptionalRequests.set(kind, Promise.allSettled([response]))
+    }
     return response
   }
 
   /** Whether there was a response on this subject, or on one that begins with it. */
   hasAnswered(prefix: string): boolean {
-    return [...this.answered].some((subject) => `${subject}.`.startsWith(`${prefix}.`))
+    return [...this.answeredSubjects].some((subject) => `${subject}.`.startsWith(`${prefix}.`))
   }
 
-  private check({subject, kind, need}: ApiRequest): void {
-    const refusal = this.refused.get(subject)
+  private throwIfOmitted({subject, kind, need}: ApiRequest): void {
+    const refusal = this.refusals.get(subject)
     if (refusal) throw new CliError(refusal.message, refusal)
 
-    const similar = need === 'optional' && this.refused.get(kind)
+    const similar = need === 'optional' && this.refusals.get(kind)
     if (similar) throw new CliError(`a similar request was refused: ${similar.message}`, similar)
 
     if (need !== 'ifPermitted' && this.isMinimal) {
@@ -87,23 +106,24 @@ export class Permissions {
     }
   }
 
-  private async record<T>(
+  /** Waits for the response, and remembers whether the subject was answered or refused. */
+  private async recordOutcome<T>(
     {subject, kind, isDeniedOrNotImported}: ApiRequest,
     sent: Promise<T>,
   ): Promise<T> {
     try {
       const response = await sent
-      this.answered.add(subject)
+      this.answeredSubjects.add(subject)
       return response
     } catch (error) {
       if (!isDeniedOrNotImported(error)) throw error
 
       const {message, hint, exitCode} = error as CliError
       // An import that has worked is not missing: JetStream is unavailable for the moment.
-      if (exitCode === ExitCode.NoResponders && this.answered.has(subject)) throw error
+      if (exitCode === ExitCode.NoResponders && this.answeredSubjects.has(subject)) throw error
 
-      this.answered.delete(subject)
-      for (const key of [subject, kind]) this.refused.set(key, {message, hint, exitCode})
+      this.answeredSubjects.delete(subject)
+      for (const key of [subject, kind]) this.refusals.set(key, {message, hint, exitCode})
       throw error
     }
   }

@@ -23,8 +23,9 @@ export const pickFromAllFlag = Flags.boolean({
 })
 
 /**
- * Options for commands that ask for confirmation, or report what they would do. A missing stream is
- * reported first.
+ * Options for commands that ask for confirmation. A name is looked up first, so that the user is
+ * not asked about something that does not exist. --force asks nothing, and leaves that error to the
+ * request for the change, unless this is a dry run.
  */
 export const pickOptions = (flags: {
   all?: boolean
@@ -58,21 +59,23 @@ export const pickConsumer = async (
 
 type Found = {
   name: string
-  /** The response to the request for information, if that was necessary to find it. */
-  answer?: Json
+  /** Set if `mustExist` has caused a request for information, and that was answered. */
+  infoResponse?: Json
 }
 
+/** Like `pickStream`, but also returns the information if that was requested. */
 export function findStream(
   api: JetStreamApi,
   name?: string,
   options: PickOptions = {},
 ): Promise<Found> {
-  return find('stream', name, options, `STREAM.INFO`, api, async () => {
+  return checkOrPromptForName('stream', name, options, `STREAM.INFO`, api, async () => {
     const {items} = await api.list<string>('STREAM.NAMES', 'streams')
     return options.all ? items : items.filter((item) => !isSystemStream(item))
   })
 }
 
+/** Like `findStream`, for a consumer of a stream. */
 export function findConsumer(
   api: JetStreamApi,
   stream: string,
@@ -80,25 +83,29 @@ export function findConsumer(
   options: PickOptions = {},
 ) {
   const list = async () => (await api.list<string>(`CONSUMER.NAMES.${stream}`, 'consumers')).items
-  return find('consumer', name, options, `CONSUMER.INFO.${stream}`, api, list)
+  return checkOrPromptForName('consumer', name, options, `CONSUMER.INFO.${stream}`, api, list)
 }
 
-async function find(
+/** @param infoSubject the subject of the request for information, without the name */
+async function checkOrPromptForName(
   kind: 'stream' | 'consumer',
   name: string | undefined,
   {select = true, mustExist}: PickOptions,
   infoSubject: string,
   api: JetStreamApi,
-  list: () => Promise<string[]>,
+  listNames: () => Promise<string[]>,
 ): Promise<Found> {
   if (name) {
     checkName(kind, name)
     if (!mustExist) return {name}
     // Offline streams and consumers can be deleted.
-    const answer = await api.ifPermitted((api) => ifOnline(api.request(`${infoSubject}.${name}`)))
-    return {name, answer}
+    const infoResponse = await api.ifPermitted((api) =>
+      ifOnline(api.request(`${infoSubject}.${name}`)),
+    )
+    return {name, infoResponse}
   }
 
+  // A `required` question needs only a terminal, and is also asked if CI is set.
   if (!select || !shouldAsk('required')) {
     throw new MissingArgument(
       `missing argument ${kind.toUpperCase()}`,
@@ -106,7 +113,7 @@ async function find(
     )
   }
 
-  const names = (await list()).sort()
+  const names = (await listNames()).sort()
   if (names.length === 0) throw new NotFoundError(`there are no ${kind}s`)
   const {pickName} = await import('#core/output/prompt/ask.ts')
   return {name: await pickName(`Select a ${kind === 'stream' ? 'Stream' : 'Consumer'}`, names)}
@@ -115,12 +122,12 @@ async function find(
 /**
  * Prompts for the sequence of a message.
  *
- * @param answer the flag or argument that replaces the prompt
+ * @param flagOrArgument what a script has to pass instead
  */
-export async function askSequence(question: string, answer: string): Promise<Integer> {
+export async function askSequence(question: string, flagOrArgument: string): Promise<Integer> {
   const {askText} = await import('#core/output/prompt/ask.ts')
   const check = (text: string) => (parseCount(text) ? undefined : 'enter a sequence, starting at 1')
-  return parseCount(await askText(question, answer, '', check))!
+  return parseCount(await askText(question, flagOrArgument, '', check))!
 }
 
 export const allStreamsFlag = Flags.boolean({
@@ -137,7 +144,7 @@ export const consumerArgs = {
   consumer: Args.string({description: 'Consumer name; prompts in a terminal if omitted'}),
 }
 
-/** Undefined if it is not known: the item is then left out, also with --invert. */
+/** Whether an item matches. Undefined if that is not known: it is then left out, also inverted. */
 type Test<T, V> = (item: T, value: V) => boolean | undefined
 
 /** The filters of a find command, which must all match. With `invert`, each filter is inverted. */
@@ -152,7 +159,7 @@ export class Criteria<T> {
   /**
    * @param flag the value of the flag; undefined and false add no filter
    * @param test gets an item and the value of the flag
-   * @param inverted if it is not the opposite of `test`
+   * @param inverted the test for --invert. By default, it matches if `test` returns false.
    */
   add<V>(
     flag: V | undefined | false,
@@ -164,7 +171,7 @@ export class Criteria<T> {
     this.tests.push((item) => chosen(item, flag) === true)
   }
 
-  /** At most `limit`; inverted, at least `limit`. */
+  /** Adds a filter for at most `limit`. Inverted, it is for at least `limit`. */
   atMost(limit: number | undefined, count: (item: T) => number): void {
     this.add(
       limit,
@@ -173,8 +180,9 @@ export class Criteria<T> {
     )
   }
 
-  /** More than 0 but less than `limit`; inverted, more than `limit`. 0 adds no filter. */
+  /** Adds a filter for a count between 0 and `limit`, exclusive. Inverted, it is above `limit`. */
   someBelow(limit: number | undefined, count: (item: T) => Integer): void {
+    // A limit of 0 adds no filter.
     this.add(
       limit || undefined,
       (item, limit) => count(item) > 0 && count(item) < limit,
@@ -186,5 +194,6 @@ export class Criteria<T> {
     return this.tests.length === 0
   }
 
+  /** Whether an item matches all filters. */
   readonly hold = (item: T): boolean => this.tests.every((test) => test(item))
 }

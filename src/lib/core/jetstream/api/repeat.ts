@@ -4,7 +4,7 @@ import {ResponseWait} from '#core/wire/wait.ts'
 
 export const REPEAT_MS = 1500
 /** How often to look at the connection. A listener would cost every request more time. */
-const CHECK_MS = 100
+const CONNECTION_CHECK_MS = 100
 
 /** The present connection to a server; undefined while there is none. */
 const findTransport = (nc: NatsConnection) => (isConnected(nc) ? getTransport(nc) : undefined)
@@ -15,13 +15,13 @@ const findTransport = (nc: NatsConnection) => (isConnected(nc) ? getTransport(nc
  * transfers may fill a slow link for longer than the timeout.
  *
  * @param send sends it with a timeout in milliseconds
- * @param isLost decides whether an expensive request is repeated on the same connection
+ * @param isRequestLost decides whether an expensive request is repeated on the same connection
  */
 export async function sendRepeatedly(
   connection: NatsConnection,
   send: (timeout: number) => Promise<Msg>,
   timeout: number,
-  isLost?: () => Promise<boolean>,
+  isRequestLost?: () => Promise<boolean>,
 ): Promise<Msg> {
   let sentAt = performance.now()
   let end = sentAt + timeout
@@ -50,7 +50,7 @@ export async function sendRepeatedly(
         cancelRepeat()
         cancelRepeat = new ResponseWait(connection).after(pause, async () => {
           const nextCheck = performance.now() + REPEAT_MS
-          const repeats = !isLost || (await isLost())
+          const repeats = !isRequestLost || (await isRequestLost())
           const left = end - performance.now()
           if (isOver || used !== changes || left <= 0) return
           if (repeats) attempt(left)
@@ -72,7 +72,7 @@ export async function sendRepeatedly(
         attempt(end - now)
       }
 
-      timer = setInterval(checkConnection, CHECK_MS)
+      timer = setInterval(checkConnection, CONNECTION_CHECK_MS)
       // The first request is sent even without time left, because only its timeout ends the wait.
       attempt(timeout)
     })

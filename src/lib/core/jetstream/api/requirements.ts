@@ -1,3 +1,8 @@
+// Refuses what the JetStream servers are too old for. A `Behaviour` is a name in the table of
+// server versions, and a `Requirement` is a flag or setting with the version that it needs.
+// A server tells its version only to its own clients. For other servers, the account information
+// has their API level (ADR-44), which rises with each series (2.11, 2.12) and sometimes within one.
+
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
@@ -22,7 +27,8 @@ export type {Requirement}
  * mixed cluster it can differ from that of the connected server. If both have the same series and
  * API level, this is the version of the connected server, otherwise the first one with that level.
  *
- * @param need `ifPermitted` if a wrong version would delete messages
+ * @param need pass `ifPermitted` if a wrong version would delete messages, so that the request is
+ *   also sent with --minimal-requests
  * @throws as accountInfo; without access to the account information the connected server's version
  *   counts
  */
@@ -35,6 +41,7 @@ export async function jetstreamVersion(
 
   try {
     const info = await accountInfo(api.with({need}))
+    // Servers before 2.11 report no level, and only 2.10 reports `reserved_memory`.
     const version =
       findLevelVersion(info.api?.level ?? 0) ?? inferOldVersion(info.reserved_memory !== undefined)
     return isSameLevel(version, connected) ? connected : version

@@ -1,3 +1,7 @@
+// A stream with `max_bytes` reserves that size in the storage limit of its account, once for each
+// copy that counts. Servers from 2.10 until `countsOwnReplicas` count wrongly: they count the new
+// size of a stream only once, whatever its replicas are.
+
 import {serverHas} from '#core/base/server-versions.ts'
 import {findStorageKind, findStorageLimit, findTier, type Placed} from './account-limits.ts'
 import type {AccountInfo} from './requirements.ts'
@@ -28,24 +32,29 @@ export function findReservable(
 
   // Since 2.10, the limit of a tier is for one replica.
   const countsReplicas = tier === account || !serverHas(version, 'limitsPerReplica')
-  const count = (one?: Placed) => (countsReplicas ? readReplicas(one) : 1)
+  const countCopies = (one?: Placed) => (countsReplicas ? readReplicas(one) : 1)
   const others = streams.filter(
     (one) =>
       one.name !== config.name && findTier(account, one) === tier && findStorageKind(one) === kind,
   )
-  const findFree = (countCopies: (one: Placed) => number) =>
-    limit - others.reduce((sum, one) => sum + readSize(one) * countCopies(one), 0)
+  const findLeftByOthers = (copiesOf: (one: Placed) => number) =>
+    limit - others.reduce((sum, one) => sum + readSize(one) * copiesOf(one), 0)
 
-  const strict = Math.floor(findFree(count) / count(config))
+  // The size with which all copies fit.
+  const exact = Math.floor(findLeftByOthers(countCopies) / countCopies(config))
   if (!serverHas(version, 'limitsPerReplica') || serverHas(version, 'countsOwnReplicas')) {
-    return Math.max(0, strict)
+    return Math.max(0, exact)
   }
 
-  // Server 2.10 multiplies the sizes of all other streams by the replicas of this stream. It counts
-  // the growth of this stream only once.
-  const before = streams.find(({name}) => name === config.name)
-  const old = findFree(() => count(config)) - readSize(before) * (count(before) - 1)
-  const later = serverHas(version, 'mayCountOtherReplicas') ? findFree(count) : old
-  if (rule === 'mild') return Math.max(0, old, later)
-  return Math.max(0, Math.min(old, later, rule === 'strict' ? strict : Infinity))
+  // Server 2.10 multiplies the sizes of all other streams by the replicas of this stream. If this
+  // stream exists, its further copies count with their present size.
+  const existing = streams.find(({name}) => name === config.name)
+  const byRuleOf210 =
+    findLeftByOthers(() => countCopies(config)) - readSize(existing) * (countCopies(existing) - 1)
+  // Later versions may count each stream with its own replicas. Which of them do is not known.
+  const byNewerRule = serverHas(version, 'mayCountOtherReplicas')
+    ? findLeftByOthers(countCopies)
+    : byRuleOf210
+  if (rule === 'mild') return Math.max(0, byRuleOf210, byNewerRule)
+  return Math.max(0, Math.min(byRuleOf210, byNewerRule, rule === 'strict' ? exact : Infinity))
 }

@@ -1,3 +1,9 @@
+// Since 2.11.16 and 2.12.7, a server closes a leaf node connection that carries a message above
+// `max_payload`, even a response of JetStream. All clients of that leaf node then lose messages.
+// So list subjects only with `subject-list.ts` and `read/subjects.ts`, and get messages with
+// `read/get.ts`: they choose a request whose response fits. If a message does not arrive,
+// `read/oversized.ts` decides from its headers whether another attempt can help.
+
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -5,9 +11,6 @@ import {bytes} from '#core/output/human.ts'
 import {type JetStreamApi, readDomain} from './api.ts'
 import {getOwnDomain} from './domains.ts'
 import type {StreamSummary} from './stream-state.ts'
-
-// Since 2.11.16 and 2.12.7, a server closes a leaf node connection that carries a message above
-// `max_payload`, even a response of JetStream. All clients of that leaf node then lose messages.
 
 const DEFAULT_MAX_PAYLOAD = 1024 * 1024
 /** For the other parts of a response, such as the configuration of a stream, or headers. */

@@ -1,3 +1,8 @@
+// The state of a stream for readers, as a `StreamSummary`. A replica without a leader answers
+// STREAM.INFO too, with a state that may be old, and `streamInfo` returns any answer. So take the
+// end of a stream only from here: `stateFromLeader` fails for such an answer, and `currentState`
+// and `waitForLeader` wait for a leader for up to a minute.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, integerOrZero, minus, plus} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
@@ -26,7 +31,7 @@ export type StreamSummary = {
   created: string
   /** The time of this state by the clock of the server, or a lower bound of it. */
   time: number
-  /** For `serverClock`: the same time as the server writes it. Server 2.9 does not. */
+  /** `time` as the server writes it, for `serverClock`. Server 2.9 does not send it. */
   ts?: string
   retention: string
   replicas: number
@@ -50,15 +55,16 @@ export const hasNoGaps = ({messages, firstSequence, lastSequence}: StreamSummary
   messages === minus(plus(lastSequence, 1), firstSequence)
 
 /**
- * Whether the server of a stream certainly has this version or a newer one. Server 2.10 keeps the
- * version in a configuration that was copied from a newer one, so our own server must agree.
+ * Whether the server of a stream certainly has a behaviour. The version in the metadata can be too
+ * new, because server 2.10 keeps it in a configuration that was copied from a newer server. So the
+ * connected server must have the behaviour too.
  */
 export const streamServerHas = (
   api: JetStreamApi,
   state: StreamSummary,
   behaviour: Behaviour,
 ): boolean =>
-  [state, getServerInfo(api.connection)].every((own) => serverHas(own.version, behaviour))
+  [state, getServerInfo(api.connection)].every((server) => serverHas(server.version, behaviour))
 
 /** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
 export const isAfterLast = (time: number, {lastTime}: StreamSummary): boolean =>
@@ -86,7 +92,7 @@ export function requireLeader(info: StreamInfo): StreamInfo {
 }
 
 /**
- * The given information if it is from a leader. Otherwise, waits for one like a reader.
+ * The given information if it is from a leader. Otherwise, waits for one for up to a minute.
  *
  * @throws as Outage.report; as streamInfo
  */
@@ -127,7 +133,7 @@ export const stateFromLeader = async (api: JetStreamApi, stream: string): Promis
 export const availableState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
   toStreamSummary(await streamInfo(api, stream))
 
-/** Like `stateFromLeader`, but waits for a leader. */
+/** Like `stateFromLeader`, but waits for a leader for up to a minute. */
 export const currentState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
   toStreamSummary(await waitForLeader(api, await streamInfo(api, stream)))
 
@@ -153,6 +159,7 @@ export function toStreamSummary({config, state, cluster, created, ts}: Json): St
     replicas: Number(num_replicas),
     isSingle: Number(num_replicas) === 1 && !followers,
     leader: leader ? String(leader) : undefined,
+    // Servers before 2.11 put no version into the metadata, and only 2.10 sends `ts`.
     version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
     isClustered: Boolean(name),
     cluster: name ? String(name) : undefined,
@@ -162,8 +169,8 @@ export function toStreamSummary({config, state, cluster, created, ts}: Json): St
 }
 
 /**
- * The end of the messages that a stream has now, as `Slice.end`. Warns if this user may not ask for
- * the last sequence.
+ * The state of a stream and its last sequence, as the `end` of a read. If this user may not ask for
+ * the state, it warns, and the end is `pending`: when the consumer has no more pending messages.
  */
 export async function currentEnd(api: JetStreamApi, stream: string, reporter: Reporter) {
   try {

@@ -187,8 +187,8 @@ export async function pickStreamInfo(
   given: string | undefined,
   options: PickOptions,
 ): Promise<StreamInfo> {
-  const {name, answer} = await findStream(api, given, options)
-  return answer ? readStreamInfo(answer) : streamInfo(api, name)
+  const {name, infoResponse} = await findStream(api, given, options)
+  return infoResponse ? readStreamInfo(infoResponse) : streamInfo(api, name)
 }
 
 /**

@@ -1,3 +1,10 @@
+// The server lists up to 100,000 subjects in a response. A request cannot limit them, but only skip
+// the first ones. So a list of unknown size is read from its end, in growing samples, and each
+// sample shows whether the whole list would fit into a response.
+// For each request the server sorts all matching subjects, while the API requests of all accounts
+// may wait. So pages are requested one at a time, and again only if they were lost: after a
+// reconnect or a leader change, and in a cluster also once if a page is overdue.
+
 import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {hasWildcard, MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
@@ -8,9 +15,6 @@ import {REPEAT_MS} from './repeat.ts'
 import {fitsResponse, getResponseLimit, mayCrossLeaf, requestLarge} from './response-size.ts'
 import {toStreamSummary} from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
-
-// The server lists up to 100,000 subjects in a response, and a request can only skip the first ones.
-// For each request it sorts all matching subjects, while the API requests of all accounts may wait.
 
 /** With this offset, the server counts the subjects and lists none. */
 const AFTER_LAST = 2 ** 31 - 1
@@ -34,6 +38,7 @@ export type SubjectList = {
   subjects?: Subject[]
 }
 
+/** A response: `subjects` has those from the offset on, and `total` counts all. */
 type Page = Required<SubjectList>
 
 export const sumMessages = (subjects: Subject[]): Integer =>
@@ -48,24 +53,26 @@ export async function requestSubjects(
   stream: StreamNameOrInfo,
   filter = '>',
 ): Promise<SubjectList> {
-  const listAll = () => readPages((offset) => requestPage(api, stream, filter, offset))
+  const listAll = () => requestAllPages((offset) => requestPage(api, stream, filter, offset))
   if (!hasWildcard(filter)) return listAll()
-  if (typeof stream !== 'string' && isSmall(api, stream)) return listAll()
+  if (typeof stream !== 'string' && isListCertainToFit(api, stream)) return listAll()
 
-  let page = readPage(await requestPage(api, stream, filter, AFTER_LAST))
+  let page = parsePage(await requestPage(api, stream, filter, AFTER_LAST))
+  // The count is enough if no subject matches, or if the server has listed them despite the offset.
   if (page.total <= page.subjects.length) return page
-  if (isSmall(api, page.info)) return listAll()
+  if (isListCertainToFit(api, page.info)) return listAll()
 
   // No matching subject is shorter than the filter.
   const minSize = page.total * `"${filter}":1,`.length
   if (!fitsResponse(api, minSize)) return {info: page.info, total: page.total}
 
   // The first sample fits whatever the length of its subjects is.
-  const first = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
-  for (let count = first; ; count *= SAMPLE_GROWTH) {
-    const offset = Math.max(0, page.total - count)
-    page = readPage(await requestUnknownSize(api, page.info, filter, offset))
+  const firstSampleSize = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
+  for (let sampleSize = firstSampleSize; ; sampleSize *= SAMPLE_GROWTH) {
+    const offset = Math.max(0, page.total - sampleSize)
+    page = parsePage(await requestPageOfUnknownSize(api, page.info, filter, offset))
     if (offset === 0 && page.subjects.length >= page.total) return page
+    // A sample from offset 0 that lacks subjects is only the first of several pages.
     if (offset === 0 || !fitsResponse(api, estimateSize(page))) {
       return {info: page.info, total: page.total}
     }
@@ -74,7 +81,7 @@ export async function requestSubjects(
 
 /** The information about a stream, and the number of its subjects that match a filter. */
 export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
-  const {info, total} = readPage(await requestPage(api, stream, filter, AFTER_LAST))
+  const {info, total} = parsePage(await requestPage(api, stream, filter, AFTER_LAST))
   return {info, total}
 }
 
@@ -88,14 +95,16 @@ export async function requestAllSubjects(
   info: StreamInfo,
   filter: string,
 ): Promise<Subject[]> {
-  return (await readPages((offset) => requestUnknownSize(api, info, filter, offset))).subjects
+  return (await requestAllPages((offset) => requestPageOfUnknownSize(api, info, filter, offset)))
+    .subjects
 }
 
-async function readPages(request: (offset: number) => Promise<Json>): Promise<Page> {
+/** The information in the result is that of the first page. */
+async function requestAllPages(request: (offset: number) => Promise<Json>): Promise<Page> {
   let info!: StreamInfo
   const fetch = async (offset: number) => {
     const answer = await request(offset)
-    const page = readPage(answer)
+    const page = parsePage(answer)
     if (offset === 0) info = page.info
     return {total: page.total, limit: answer.limit, offset, subjects: page.subjects}
   }
@@ -103,7 +112,8 @@ async function readPages(request: (offset: number) => Promise<Json>): Promise<Pa
   return {info, total: items.length, subjects: items}
 }
 
-function requestUnknownSize(
+/** Through a leaf node the request is not repeated, because each response could disconnect it. */
+function requestPageOfUnknownSize(
   api: JetStreamApi,
   info: StreamInfo,
   filter: string,
@@ -116,8 +126,8 @@ function requestUnknownSize(
     : requestPage(api, info, filter, offset)
 }
 
-/** The size of a stream includes the subject of each message. */
-const isSmall = (api: JetStreamApi, {state}: StreamInfo): boolean =>
+/** `bytes` includes the subject of each message, so the list is no larger than that. */
+const isListCertainToFit = (api: JetStreamApi, {state}: StreamInfo): boolean =>
   fitsResponse(api, state.bytes) ||
   fitsResponse(api, Number(state.num_subjects) * MAX_SUBJECT_LENGTH)
 
@@ -134,7 +144,7 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
   checkName('stream', name)
   const subject = `STREAM.INFO.${name}`
   const known = typeof stream === 'string' ? undefined : stream
-  const canRepeat = hasWildcard(filter) ? createLossCheck(api, subject, known) : true
+  const canRepeat = hasWildcard(filter) ? createLostResponseCheck(api, subject, known) : true
   return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
 }
 
@@ -143,31 +153,34 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
  * leader than before, or answers again. A quick restart of its server shows neither, so a list that
  * is overdue counts as lost too, but only once.
  */
-function createLossCheck(api: JetStreamApi, subject: string, known?: StreamInfo) {
-  const identify = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
+function createLostResponseCheck(api: JetStreamApi, subject: string, known?: StreamInfo) {
+  const identifyLeader = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
   const start = performance.now()
-  let leader = known && identify(known)
+  /** Undefined if it is not known, or the last check got no response. Any leader is then new. */
+  let lastLeader = known && identifyLeader(known)
   let wasLost = false
 
   return async (): Promise<boolean> => {
+    // Without a cluster or a leaf node, a response is only lost together with the connection.
     if (!api.connection.info?.cluster && !mayCrossLeaf(api)) return false
 
-    const before = leader
+    const leaderBefore = lastLeader
     const info = await api
       .request(subject, undefined, REPEAT_MS, false)
       .then(readStreamInfo)
       .catch(() => undefined)
-    leader = info && identify(info)
+    lastLeader = info && identifyLeader(info)
     if (!info) return false
 
     const expectedMs = Number(info.state.num_subjects ?? 0) * LIST_MS_PER_SUBJECT
-    const isLost = leader !== before || (!wasLost && performance.now() - start > expectedMs)
+    const isLost =
+      lastLeader !== leaderBefore || (!wasLost && performance.now() - start > expectedMs)
     wasLost ||= isLost
     return isLost
   }
 }
 
-function readPage(answer: Json): Page {
+function parsePage(answer: Json): Page {
   const info = readStreamInfo(answer)
   const subjects = Object.entries(info.state.subjects ?? {}).map(([name, messages]) => ({
     name,

@@ -1,7 +1,9 @@
-// An attempt reads with one consumer. It can end before or after it has opened: the consumer, the
-// timer, the connection and the signal can all call `end`, and the first outcome counts.
-// The plan and the session outlast it. Only `message` advances the position, and never backwards.
-// After the end, its requests fail and its consumer passes on nothing, so it changes neither.
+// An attempt reads a slice with one temporary consumer, until the slice ends or the consumer is
+// lost. The plan and the session outlast it. Only `message` advances their position.
+// The consumer, the timer, the connection and the signal can all call `end`, also before the
+// attempt has opened, and the first outcome counts. After the end, its requests fail and its
+// consumer passes on nothing, so an abandoned attempt cannot change the session.
+// A stream check (`checkAndRefreshState`) makes sure that the stream was not replaced meanwhile.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
@@ -13,7 +15,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {isOutage} from '../api/outage.ts'
 import {isBucket, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
-import {countEachSubject, isFilteredHere, mayEndWithGap} from './last.ts'
+import {countEachSubject, isFilteredByClient, mayEndWithGap} from './last.ts'
 import type {ModeChoice} from './mode-choice.ts'
 import {OrderedConsumer, type OrderedReader} from './ordered.ts'
 import type {Start} from './position.ts'
@@ -28,33 +30,40 @@ import {type CreatedConsumer, HEARTBEAT_MS} from './temporary.ts'
  */
 const MISSED_HEARTBEATS = 2
 const MAX_MISSED_HEARTBEATS = 60
-/** How often the leader may have messages that an idle consumer lacks. */
-const MAX_DISAGREEMENTS = 10
-/** How long the first messages wait for the check of the stream, whose response is behind them. */
+/** How often the leader may report unread messages while the consumer stays idle. */
+const MAX_FAILED_END_CHECKS = 10
+/** How long the first messages wait for the stream check, whose response may arrive after them. */
 const FIRST_CHECK_MS = 1000
-/** On a slow link, the messages of a pull request can take longer than the usual 5 s. */
+/**
+ * The inactive threshold of a pull consumer on a slow link, where the messages of one request can
+ * take longer than the default of 5 s.
+ */
 const SLOW_INACTIVE_MS = 120_000
 const DISCARD: Receiver = {message() {}}
 
 /** What one attempt passes on to the next. */
 export type Plan = {
   mode: ModeChoice
+  /** False for a message on another subject, if the client has to apply the filters. */
   isWanted: (frame: Frame) => boolean
   /** Maximum messages of a pull request. */
   batch: number
   /** Where to start, unless a message was read. */
   start: Start
-  /** Number of messages until the end, if that is `pending`. */
-  left: number
+  /** For a slice that ends at `pending`: how many of the first consumer's messages are left. */
+  leftUntilEnd: number
   /** Number of consecutive consumers that were lost before their first message. */
-  lostEarly: number
-  /** Whether the consumer decides where the end is, because the leader may not be asked. */
+  lostWithoutMessage: number
+  /**
+   * Whether the consumer's counts decide where the end is: with --minimal-requests, or because the
+   * user may not ask the leader.
+   */
   trustsConsumer: boolean
 }
 
 type Outcome =
   | {kind: 'done'}
-  /** The plan has changed. */
+  /** The next consumer has to be pulled instead of pushed. */
   | {kind: 'again'}
   /** The consumer does not start at the last message, or the stream has none on the subjects. */
   | {kind: 'no last'; state: StreamSummary}
@@ -63,36 +72,40 @@ type Outcome =
   | {kind: 'failed'; error: unknown}
 
 /**
- * A consumer without the filters counts other subjects as pending. Counting each filter also lets
- * the server refuse an invalid one. Server 2.9 can do neither.
+ * Whether the wanted messages are counted separately, because a consumer without the filters counts
+ * other subjects as pending. Counting each filter also lets the server refuse an invalid one.
+ * Server 2.9 can do neither.
  */
 const needsOwnCount = ({api, state}: ReadSession, slice: Slice): boolean =>
-  isFilteredHere(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
+  isFilteredByClient(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
 
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
-export function isCountRight({api, state, position}: ReadSession, start: Start): boolean {
+export function isPendingCountReliable({api, state, position}: ReadSession, start: Start): boolean {
   if ('lastPerSubject' in start || (position === 0 && !('time' in start))) return true
   return state !== undefined && streamServerHas(api, state, 'countsPendingFromMiddle')
 }
 
-/** Whether the state of the stream shows that a slice has more messages. */
-function hasUnread({stream, state, position}: ReadSession, {subjects, start}: Slice): boolean {
+/** Whether the state shows that a slice has more messages. It cannot if they are filtered. */
+function hasUnreadMessages(
+  {stream, state, position}: ReadSession,
+  {subjects, start}: Slice,
+): boolean {
   if (!state || state.messages === 0 || 'time' in start) return false
-  const isAll = (subject: string) => isBucket(stream) && /^\$\w+\.[^.]+\.(M\.)?>$/.test(subject)
-  return subjects.every(isAll) && position < state.lastSequence
+  // `$KV.CONFIG.>` or `$O.FILES.M.>`: the last message of a bucket normally matches these.
+  const isWholeBucket = (subject: string) =>
+    isBucket(stream) && /^\$\w+\.[^.]+\.(M\.)?>$/.test(subject)
+  return subjects.every(isWholeBucket) && position < state.lastSequence
 }
 
 /**
- * A read is done at the end of its slice, or when the receiver wants no more. That last message may
- * have been deleted, so `checkEnd` also runs when a count reaches 0:
+ * A read is done at the last sequence of its slice, or when the receiver wants no more. But the
+ * message with that sequence may be deleted, or on another subject. So `checkEnd` runs whenever the
+ * consumer seems to have no more messages, and the first rule that applies ends the read:
  *
- * - `pending` is the server's current count. It ends a read alone only with `plan.trustsConsumer`.
- * - `plan.left` counts down from the first consumer's count, for a slice that ends at `pending`. It
- *   ends a read with `plan.trustsConsumer`, also if new messages keep `pending` above 0.
- * - `outstanding` counts down from this consumer's first count, if the leader gave that. If it is 0
- *   together with `pending`, nothing was missed.
- *
- * In all other cases, the leader is asked.
+ * 1. With `plan.trustsConsumer`: the consumer has no pending messages, or `plan.leftUntilEnd` is 0.
+ *    The latter ends a read although new messages keep arriving.
+ * 2. The consumer has no pending messages, and `leftOnLeader` is 0, so none was missed.
+ * 3. A get shows that the leader has no more messages of the slice.
  */
 export class Attempt implements OrderedReader {
   private readonly session: ReadSession
@@ -105,15 +118,19 @@ export class Attempt implements OrderedReader {
   private readonly ended = new AbortController()
   private resolve: (outcome: Outcome) => void = () => {}
   /** Whether the consumer was created and started. It stays true after the end. */
-  isOpen = false
+  hasOpened = false
   private isCheckingEnd = false
   /** Whether the user may not check the end with gets. */
-  private wasRefused = false
-  private disagreements = 0
-  /** How many of the messages that a consumer on the leader had at first have not arrived. */
-  private outstanding = Infinity
-  /** The same for the messages that match, if the consumer delivers all subjects. */
-  private matching: number | undefined
+  private isGetDenied = false
+  /** Consecutive checks in which the leader had more messages, and none arrived. */
+  private failedEndChecks = 0
+  /**
+   * How many of the messages that the consumer had at first have not arrived. Infinity unless that
+   * count is reliable and comes from the leader.
+   */
+  private leftOnLeader = Infinity
+  /** The same for the wanted messages, with `needsOwnCount`. It only corrects their `pending`. */
+  private leftMatching: number | undefined
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
     this.session = session
@@ -127,11 +144,11 @@ export class Attempt implements OrderedReader {
     const continues = session.position > 0 && !('lastPerSubject' in plan.start)
     const start = continues ? {sequence: plus(session.position, 1)} : plan.start
     this.start = start
-    const mayStay = !plan.mode.isPush && session.state?.limitsInactivity === false
+    const mayRaiseThreshold = !plan.mode.isPush && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
-    const inactiveThreshold = mayStay && isSlow ? SLOW_INACTIVE_MS : undefined
-    const isUnfiltered = isFilteredHere(this.api, slice, session.state)
-    const filters = isUnfiltered ? {subjects: [], isList: true} : {}
+    const inactiveThreshold = mayRaiseThreshold && isSlow ? SLOW_INACTIVE_MS : undefined
+    const readsAllSubjects = isFilteredByClient(this.api, slice, session.state)
+    const filters = readsAllSubjects ? {subjects: [], usesFilterList: true} : {}
     const options = {...slice, ...filters, start, batch: plan.batch, inactiveThreshold}
     this.consumer = new OrderedConsumer(this.api, options, plan.mode.current, this)
     session.consumers.add(this.consumer)
@@ -143,19 +160,20 @@ export class Attempt implements OrderedReader {
       this.resolve = resolve
     })
 
-    const disconnected = () => this.lost('the connection was lost', ExitCode.Unreachable)
+    const disconnected = () => this.onLost('the connection was lost', ExitCode.Unreachable)
     const stopWatching = watchConnection(api.connection, {
       lost: disconnected,
       renewed: disconnected,
     })
     const stopMeasuring = getLink(api.connection).watchSpeed()
-    const timer = setInterval(() => this.beat(), HEARTBEAT_MS)
-    const abort = () => this.error(session.signal.reason)
+    const timer = setInterval(() => this.checkHeartbeat(), HEARTBEAT_MS)
+    const abort = () => this.onError(session.signal.reason)
     session.signal.addEventListener('abort', abort)
 
     this.open().catch((error) => {
-      const needsGets = session.usesGets && api.isDeniedOrNotImported(error)
-      const isTemporary = (session.hasBegun && !needsGets) || isOutage(error)
+      // The consumer was to take over from gets, which can continue if it is not permitted.
+      const isDeniedAfterGets = session.usesGets && api.isDeniedOrNotImported(error)
+      const isTemporary = (session.hasBegun && !isDeniedAfterGets) || isOutage(error)
       this.end({kind: isTemporary ? 'lost' : 'failed', error})
     })
 
@@ -172,65 +190,76 @@ export class Attempt implements OrderedReader {
   private async open(): Promise<void> {
     const {api, session, slice, plan, consumer} = this
     if (needsOwnCount(session, slice)) {
-      this.matching = await countEachSubject(api, slice, this.start)
+      this.leftMatching = await countEachSubject(api, slice, this.start)
     }
 
     const creating = consumer.create()
-    const firstCheck = session.isFollowing && !session.hasBegun && session.checkStream(api)
-    // An error of the consumer comes first.
+    // A reader without an end checks the stream while its first consumer is created.
+    const firstCheck = session.isFollowing && !session.hasBegun && session.checkAndRefreshState(api)
+    // An error of the consumer is reported first. `finishFirstCheck` handles that of the check.
     if (firstCheck) firstCheck.catch(() => {})
     const created = await creating
     const {pending, isUnused} = created
     const {state} = session
+    // A consumer that starts at the last message has exactly one pending message.
     const missesLast = 'last' in plan.start && session.position === 0 && isUnused && pending !== 1
     if (missesLast && state && mayEndWithGap(state)) {
       return this.end({kind: 'no last', state})
     }
 
-    // The last message of another stream could be behind the end, and nothing would be read.
+    // A position or an end that was found earlier means nothing in a stream that has replaced this
+    // one. Its last message could be after the end, and nothing would be read.
     const needsSameStream = session.hasBegun || ('last' in plan.start && !session.isFollowing)
     // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
-    if (needsSameStream) await session.checkStream(api)
+    if (needsSameStream) await session.checkAndRefreshState(api)
     else if (firstCheck) await this.finishFirstCheck(firstCheck)
     this.ended.signal.throwIfAborted()
 
-    // Our subscription cannot reach the server of the consumer, or has not reached it yet.
+    // Without `isPushBound`, our subscription has not reached the server of the consumer, and may
+    // never do so. With --minimal-requests, we wait for it, except in another account or domain.
     const mayPull = !plan.mode.isPullDenied && (!api.isMinimal || api.isForeign)
-    if (plan.mode.isPush && !created.bound && mayPull) {
+    if (plan.mode.isPush && !created.isPushBound && mayPull) {
       plan.mode.fallBackToPull()
       return this.end({kind: 'again'})
     }
 
     this.noteStart(created)
     session.hasBegun = true
-    this.isOpen = true
+    this.hasOpened = true
     this.receiver.ready?.()
     consumer.start()
-    if (consumer.pending() === 0) this.idle()
+    if (consumer.pending() === 0) this.onIdle()
   }
 
   /** Notes where the new consumer starts, and how far its count of messages can be trusted. */
-  private noteStart({pending, after, isUnused, leader}: CreatedConsumer): void {
+  private noteStart({pending, startsAfter, isUnused, leader}: CreatedConsumer): void {
     const {session, slice, plan} = this
     // Remember the position: for a later consumer, "new" and "last" would mean another message.
     if ('new' in plan.start || ('last' in plan.start && isUnused)) {
-      plan.start = {sequence: plus(after, 1)}
+      plan.start = {sequence: plus(startsAfter, 1)}
     }
-    if (slice.end === 'pending' && isUnused) plan.left = Math.min(plan.left, pending)
+    if (slice.end === 'pending' && isUnused) {
+      plan.leftUntilEnd = Math.min(plan.leftUntilEnd, pending)
+    }
     const isOnLeader = session.state?.isSingle || (leader && leader === session.state?.leader)
-    if (isOnLeader && isUnused && isCountRight(session, plan.start)) this.outstanding = pending
+    if (isOnLeader && isUnused && isPendingCountReliable(session, plan.start)) {
+      this.leftOnLeader = pending
+    }
     // A follower that is catching up reports too few pending messages.
-    if (!isOnLeader && hasUnread(session, slice)) plan.trustsConsumer = false
+    if (!isOnLeader && hasUnreadMessages(session, slice)) plan.trustsConsumer = false
   }
 
   /**
-   * The server can respond to the first check before it creates the consumer, so another one
-   * follows. No message of another stream was read before, so a late result is early enough.
+   * Waits briefly for the first stream check, and lets it finish in the background: nothing was
+   * read before, so messages of two streams cannot be mixed yet. The server can respond to that
+   * check before it creates the consumer, so another one follows.
    */
   private async finishFirstCheck(check: Promise<void>): Promise<void> {
     const {api, session} = this
     await waitAtMost(FIRST_CHECK_MS + getLink(api.connection).roundTrip, check)
-    check.then(() => session.checkStream(api)).catch((error) => this.end({kind: 'lost', error}))
+    check
+      .then(() => session.checkAndRefreshState(api))
+      .catch((error) => this.end({kind: 'lost', error}))
   }
 
   private end(outcome: Outcome): void {
@@ -242,32 +271,33 @@ export class Attempt implements OrderedReader {
   message(frame: Frame, delivery: Delivery): void {
     const {session, slice, plan} = this
     const {sequence, pending} = delivery
-    plan.lostEarly = 0
-    this.outstanding--
+    plan.lostWithoutMessage = 0
+    this.leftOnLeader--
 
     const isWanted = plan.isWanted(frame)
-    if (isWanted && this.matching !== undefined) {
-      this.matching = Math.max(0, this.matching - 1)
-      delivery.pending = Math.min(pending, this.matching)
+    if (isWanted && this.leftMatching !== undefined) {
+      this.leftMatching = Math.max(0, this.leftMatching - 1)
+      delivery.pending = Math.min(pending, this.leftMatching)
     }
 
     let isDone = isAfterEnd(slice, delivery)
     if (!isDone && sequence > session.position) {
-      plan.left--
+      plan.leftUntilEnd--
       isDone = session.deliver(isWanted ? this.receiver : DISCARD, frame, delivery)
     }
 
     if (isDone || sequence === slice.end) this.end({kind: 'done'})
-    else if ((pending === 0 && !this.expectsMore) || plan.left <= 0) this.idle()
+    else if ((pending === 0 && !this.expectsMore) || plan.leftUntilEnd <= 0) this.onIdle()
   }
 
   /**
-   * A consumer for the last message of each subject also lowers its pending count when an older
-   * revision is deleted. If no more messages come, its next heartbeat leads to the end.
+   * Whether a pending count of 0 is doubtful. A consumer for the last message of each subject also
+   * lowers it when an older revision is deleted. If no more messages come, its next heartbeat leads
+   * to the end.
    */
   private get expectsMore(): boolean {
-    const {plan, outstanding} = this
-    const isCounted = outstanding > 0 && outstanding < Infinity
+    const {plan, leftOnLeader} = this
+    const isCounted = leftOnLeader > 0 && leftOnLeader < Infinity
     return 'lastPerSubject' in plan.start && plan.mode.isPush && isCounted
   }
 
@@ -279,13 +309,13 @@ export class Attempt implements OrderedReader {
     return this.receiver.busy
   }
 
-  idle(): void {
+  onIdle(): void {
     if (this.ended.signal.aborted) return
     if (this.slice.end === undefined) this.session.noteProgress()
     else this.checkEnd().catch((error) => this.end({kind: 'lost', error}))
   }
 
-  lost(reason: string, exitCode: number = ExitCode.Timeout): void {
+  onLost(reason: string, exitCode: number = ExitCode.Timeout): void {
     this.end({kind: 'lost', error: new CliError(reason, {exitCode})})
   }
 
@@ -293,23 +323,23 @@ export class Attempt implements OrderedReader {
     return this.plan.mode.mayFallBack
   }
 
-  slowed(): void {
+  onPushEnded(): void {
     this.end({kind: 'again'})
   }
 
-  flowRefused(error: Error): void {
+  onFlowControlDenied(error: Error): void {
     const {mode} = this.plan
     if (mode.isPullDenied) {
-      this.error(error)
+      this.onError(error)
       return
     }
 
     mode.noteFlowControlDenied()
     // An interest stream has deleted the messages that are on their way, so they must arrive first.
-    if (this.session.state?.retention !== 'interest') this.slowed()
+    if (this.session.state?.retention !== 'interest') this.onPushEnded()
   }
 
-  error = (error: unknown): void => this.end({kind: 'failed', error})
+  onError = (error: unknown): void => this.end({kind: 'failed', error})
 
   /**
    * The consumer has no more messages. Its server may be behind the leader, and its count can be
@@ -318,11 +348,12 @@ export class Attempt implements OrderedReader {
   private async checkEnd(): Promise<void> {
     const {api, session, slice, plan} = this
     if (plan.trustsConsumer) {
-      if (plan.left <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
-      // Server 2.9 counts deleted messages as pending, so only a get shows the end.
-      if (!api.isMinimal || this.wasRefused) return
+      if (plan.leftUntilEnd <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
+      // The consumer is idle, but has pending messages. Server 2.9 counts deleted ones, so only a
+      // get shows the end. It is tried if the reason for the trust is --minimal-requests.
+      if (!api.isMinimal || this.isGetDenied) return
     }
-    if (this.outstanding === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
+    if (this.leftOnLeader === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
     if (this.isCheckingEnd) return
 
     const {position} = session
@@ -334,11 +365,11 @@ export class Attempt implements OrderedReader {
         position,
       )
       if (position !== session.position) {
-        this.disagreements = 0
+        this.failedEndChecks = 0
       } else if (isEnd) {
         this.end({kind: 'done'})
-      } else if (++this.disagreements > MAX_DISAGREEMENTS) {
-        this.lost('the consumer has not delivered all messages')
+      } else if (++this.failedEndChecks > MAX_FAILED_END_CHECKS) {
+        this.onLost('the consumer has not delivered all messages')
       }
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error
@@ -346,28 +377,32 @@ export class Attempt implements OrderedReader {
         `${(error as Error).message}: reading until the consumer has no pending messages`,
       )
       plan.trustsConsumer = true
-      this.wasRefused = true
-      this.idle()
+      this.isGetDenied = true
+      this.onIdle()
     } finally {
       this.isCheckingEnd = false
     }
   }
 
-  private beat(): void {
+  /** Runs once for each heartbeat interval. */
+  private checkHeartbeat(): void {
     const {api, session, plan, consumer} = this
-    if (!this.isOpen) return
+    if (!this.hasOpened) return
 
     // A cluster restores the consumers of a server that restarts, also if their stream is now empty.
     const {isClustered, replicas} = session.state ?? {}
     if (isClustered && replicas === 1 && session.isCheckDue) {
-      session.checkStream(api).catch((error) => this.end({kind: 'lost', error}))
+      session.checkAndRefreshState(api).catch((error) => this.end({kind: 'lost', error}))
     }
 
-    const allowed = Math.min(MISSED_HEARTBEATS * 2 ** plan.lostEarly, MAX_MISSED_HEARTBEATS)
-    if (!consumer.beat(allowed)) return
+    const allowedMisses = Math.min(
+      MISSED_HEARTBEATS * 2 ** plan.lostWithoutMessage,
+      MAX_MISSED_HEARTBEATS,
+    )
+    if (!consumer.beat(allowedMisses)) return
 
-    plan.lostEarly++
+    plan.lostWithoutMessage++
     plan.mode.noteSilence(consumer)
-    this.lost('the consumer has stopped responding')
+    this.onLost('the consumer has stopped responding')
   }
 }

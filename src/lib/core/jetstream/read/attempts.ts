@@ -1,11 +1,14 @@
+// Reads a slice with one temporary consumer after the other. Each is an `Attempt`, with its own
+// inbox and abort signal. The `Plan` has what one passes on to the next, such as push or pull.
+
 import {CliError, isDenied} from '#core/base/errors.ts'
 import {covers} from '#core/message/subject.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {isBucket, type StreamSummary} from '../api/stream-state.ts'
-import {Attempt, isCountRight, type Plan} from './attempt.ts'
-import {isFilteredHere, searchNewestSequence} from './last.ts'
+import {Attempt, isPendingCountReliable, type Plan} from './attempt.ts'
+import {isFilteredByClient, searchNewestSequence} from './last.ts'
 import {ModeChoice} from './mode-choice.ts'
 import {BATCH} from './ordered.ts'
 import {OversizedMessageError, refuseOversized} from './oversized.ts'
@@ -21,25 +24,30 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
   const plan = createPlan(session, slice)
 
   const startAtNewest = async (state: StreamSummary) => {
-    plan.start = {sequence: await session.begin(() => searchNewestSequence(api, slice, state))}
+    plan.start = {
+      sequence: await session.retryIfBegun(() => searchNewestSequence(api, slice, state)),
+    }
     // The sequence means nothing in a stream that replaces this one, so that must be checked.
     session.hasBegun = true
   }
-  if ('last' in plan.start && isFilteredHere(api, slice, session.state)) {
+  // A consumer without the filters would start at the last message of any subject.
+  if ('last' in plan.start && isFilteredByClient(api, slice, session.state)) {
     await startAtNewest(session.state!)
   }
 
-  for (let keepsInterest = false; ; ) {
-    // The stream may limit the number of its consumers.
-    if (!keepsInterest) await session.removeConsumers()
+  for (let keepsOldConsumer = false; ; ) {
+    // The stream may limit the number of its consumers. But when an interest stream changes from
+    // push to pull, it keeps the unread messages only as long as the old consumer exists.
+    if (!keepsOldConsumer) await session.removeConsumers()
     session.signal.throwIfAborted()
     plan.mode.reconsider()
 
     const {position} = session
     const attempt = new Attempt(session, slice, receiver, plan)
     const outcome = await attempt.run()
-    keepsInterest = isInterest && outcome.kind === 'again'
+    keepsOldConsumer = isInterest && outcome.kind === 'again'
 
+    // After `again`, the loop just continues with the changed plan.
     switch (outcome.kind) {
       case 'done':
         return session.noteProgress()
@@ -49,9 +57,9 @@ export async function readWithConsumers(session: ReadSession, slice: Slice, rece
         break
       case 'lost': {
         reduceBatch(plan)
-        await session.recover(outcome.error)
-        const isStuck = attempt.isOpen && session.position === position
-        if (isStuck) await checkNextMessage(session, {...slice, start: plan.start})
+        await session.waitToRetry(outcome.error)
+        const isStuck = attempt.hasOpened && session.position === position
+        if (isStuck) await checkNextMessageSize(session, {...slice, start: plan.start})
         break
       }
       case 'failed':
@@ -66,13 +74,17 @@ const createPlan = (session: ReadSession, slice: Slice): Plan => ({
   isWanted: createFilter(session, slice),
   batch: slice.batch ?? BATCH,
   start: slice.start,
-  left: Infinity,
-  lostEarly: 0,
+  leftUntilEnd: Infinity,
+  lostWithoutMessage: 0,
   trustsConsumer:
-    slice.end === 'pending' || (session.api.isMinimal && isCountRight(session, slice.start)),
+    slice.end === 'pending' ||
+    (session.api.isMinimal && isPendingCountReliable(session, slice.start)),
 })
 
-/** A CliError is about a request of the API, which pushing needs too. */
+/**
+ * A refused request of the API is a CliError, and would also fail for a push consumer. A refused
+ * pull request is an error of nats.js.
+ */
 const isPullRefusal = (error: unknown): boolean => isDenied(error) && !(error instanceof CliError)
 
 /**
@@ -90,7 +102,7 @@ function reduceBatch(plan: Plan): void {
  *
  * @throws OversizedMessageError
  */
-export async function checkNextMessage(session: ReadSession, slice: Slice): Promise<void> {
+export async function checkNextMessageSize(session: ReadSession, slice: Slice): Promise<void> {
   const {api, stream, state, position, signal: interrupt} = session
   // With other retention policies, a consumer can delete messages.
   const allowsConsumer = state ? state.retention === 'limits' : isBucket(stream)
@@ -98,15 +110,16 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
 
   const message: Receiver['message'] = (frame, {sequence}) => {
     refuseOversized(api, stream, frame, sequence)
+    // One message is enough.
     return true
   }
-  const headers = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
+  const headersSlice = {...slice, headersOnly: true, end: slice.end ?? ('pending' as const)}
   const options = {stream, state, interrupt, isFollowing: false, reporter: SILENT}
   try {
     await session.removeConsumers()
-    await ReadSession.run(api, options, (other) => {
-      other.position = position
-      return readWithConsumers(other, headers, {message})
+    await ReadSession.run(api, options, (probe) => {
+      probe.position = position
+      return readWithConsumers(probe, headersSlice, {message})
     })
   } catch (error) {
     // The reader itself deals with all other problems.
@@ -114,10 +127,13 @@ export async function checkNextMessage(session: ReadSession, slice: Slice): Prom
   }
 }
 
-/** Without the state of the stream, it is not known whether the server ignores several filters. */
+/**
+ * Tests the subject of each message, unless the server certainly applies the filters. Without the
+ * state of the stream, it is not known whether it ignores several filters.
+ */
 function createFilter({api, state}: ReadSession, slice: Slice): Plan['isWanted'] {
   const {subjects} = slice
-  if (subjects.length <= 1 || (state && !isFilteredHere(api, slice, state))) {
+  if (subjects.length <= 1 || (state && !isFilteredByClient(api, slice, state))) {
     return () => true
   }
   return ({subject}) => subjects.some((filter) => covers(filter, subject))

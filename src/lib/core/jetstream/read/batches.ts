@@ -1,3 +1,9 @@
+// Reads a range of sequences with gets. A get returns the next message of one subject from a
+// sequence on, so each request depends on the response before it. To send several at a time, the
+// sequences ahead are divided into sections, which are read concurrently and make up a batch.
+// Each subject has a `Cursor`, which plans the number and length of its sections from its last
+// batch. `getBatches` merges the batches of all cursors in the order of the stream.
+
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {compareValues, type Integer, minInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY, MAX_REQUESTED_BYTES} from '#core/base/limits.ts'
@@ -5,17 +11,17 @@ import type {Fetched, Getter} from './getter.ts'
 import {BASE64_GROWTH} from './stored-message.ts'
 
 /** Each batch has this many times the sections of the one before, because many readers stop early. */
-const GROWTH = 4
+const SECTION_GROWTH = 4
 /** A section is as long as this many messages need, going by the batch before. */
 const SECTION_MESSAGES = 4
 /** A section with more messages ends its batch, because the other sections would wait for it. */
 const MAX_SECTION_MESSAGES = 16
 /** Up to this average distance between messages, few requests are wasted if each sequence gets one. */
-const DENSE = 1.25
+const MAX_DENSE_DISTANCE = 1.25
 /** The most bytes that a stream counts for a message besides its subject, headers and body. */
 const STORAGE_OVERHEAD = 34
 
-type Gets = Pick<Getter, 'get' | 'window'>
+type Gets = Pick<Getter, 'get' | 'receiveWindow'>
 
 /** Sequences from `first` to `last`, on some subjects (wildcards allowed; all if empty). */
 export type Range = {
@@ -59,14 +65,13 @@ export async function* getBatches(
   }
 }
 
-/** The messages of consecutive sequences. No other message comes before `next`. */
+/**
+ * The messages of consecutive sequences. No other message comes before `next`. An incomplete
+ * section has stopped at a limit, so the sections after it are discarded.
+ */
 type Section = {messages: Fetched[]; next: Integer; isComplete: boolean}
 
-/**
- * Reads the messages of one subject. A get returns the next message from a sequence on, so each
- * request depends on the response before it. To send several at a time, the sequences ahead are
- * divided into sections.
- */
+/** Reads the messages of one subject. */
 class Cursor {
   /** The first sequence that was not read. */
   next: Integer
@@ -74,13 +79,14 @@ class Cursor {
   private readonly subject: string
   private readonly last: Integer
   private readonly stream: Range['stream']
+  /** Messages that were read, but not taken yet. */
   private messages: Fetched[] = []
-  /** Sections of the next batch, if the limits allow that. */
-  private concurrency = GROWTH
+  /** Sections of the next batch, if the limits allow that. It is rounded up. */
+  private wantedSections = SECTION_GROWTH
   /** Average distance between the sequences of the last batch. */
-  private distance = 1
+  private averageDistance = 1
   /** Average bytes of the responses for the last batch. */
-  private size = 0
+  private averageBytes = 0
 
   constructor(getter: Gets, subject: string, {first, last, stream}: Range) {
     this.getter = getter
@@ -104,13 +110,14 @@ class Cursor {
     const {next: first, last} = this
     if (this.messages.length > 0) return
 
-    // A batch waits in memory. One message of each section is in flight at a time, in base64.
-    const fitsLink = (SECTION_MESSAGES * this.getter.window()) / BASE64_GROWTH
-    const maxBytes = share * Math.min(MAX_REQUESTED_BYTES, fitsLink)
+    // A batch waits in memory. And one message of each section is in flight at a time, in base64,
+    // which together must not exceed the receive window of the link.
+    const maxBytesForLink = (SECTION_MESSAGES * this.getter.receiveWindow()) / BASE64_GROWTH
+    const maxBytes = share * Math.min(MAX_REQUESTED_BYTES, maxBytesForLink)
     const {concurrency, length} = this.planBatch(share, maxBytes)
 
     // If this attempt fails, the next one asks for less.
-    this.concurrency = 1
+    this.wantedSections = 1
 
     const cost = {requests: 0, bytes: 0, maxBytes}
     const starts = Array.from({length: concurrency}, (_, i) => plus(first, i * length)).filter(
@@ -129,21 +136,24 @@ class Cursor {
     const found = this.messages.length
     const newest = this.messages.at(-1)
     if (!newest) {
-      // Only a section of several sequences shows how far the next messages are apart.
-      this.distance = Math.max(this.distance, 2)
+      // The whole batch was in a gap. The next one needs sections of several sequences to find out
+      // how far the messages are apart.
+      this.averageDistance = Math.max(this.averageDistance, 2)
       return
     }
 
-    // One gap after many messages says little about those behind it.
-    const end = found > MAX_SECTION_MESSAGES ? plus(newest.delivered.sequence, 1) : this.next
-    this.distance = Number(minus(end, first)) / found
-    this.size = cost.bytes / cost.requests
+    // `next` is after the gap that follows the newest message. One gap after many messages says
+    // little about the next ones, so it is then left out of the average.
+    const measuredEnd =
+      found > MAX_SECTION_MESSAGES ? plus(newest.delivered.sequence, 1) : this.next
+    this.averageDistance = Number(minus(measuredEnd, first)) / found
+    this.averageBytes = cost.bytes / cost.requests
     // Requests are wasted where the distances between messages vary a lot.
-    this.concurrency =
-      cost.requests > 2 * found ? Math.min(concurrency / 2, found) : concurrency * GROWTH
+    this.wantedSections =
+      cost.requests > 2 * found ? Math.min(concurrency / 2, found) : concurrency * SECTION_GROWTH
   }
 
-  /** The number of sections, and the sequences of each. */
+  /** The number of sections (`concurrency`), and the number of sequences in each (`length`). */
   private planBatch(share: number, maxBytes: number): {concurrency: number; length: number} {
     const messages = Number(this.stream?.messages ?? 0)
     const bytes = Number(this.stream?.bytes ?? 0)
@@ -151,20 +161,30 @@ class Cursor {
     // A get cannot limit the size of its response, and a server disconnects a client that has
     // requested too much. If the stream is about as large as the last batch suggests, it cannot
     // have many large messages.
-    const unexplained = bytes - messages * (this.size + STORAGE_OVERHEAD)
-    const isPredictable = messages > 0 && unexplained <= MAX_REQUESTED_BYTES
-    const limit = share * (isPredictable ? CONCURRENCY.messages : CONCURRENCY.requests)
-    const size = Math.max(this.size, messages > 0 ? bytes / messages : 0)
-    const fitting = maxBytes / (SECTION_MESSAGES * size)
-    const concurrency = Math.ceil(Math.min(this.concurrency, fitting, limit))
+    const unexplainedBytes = bytes - messages * (this.averageBytes + STORAGE_OVERHEAD)
+    const isPredictable = messages > 0 && unexplainedBytes <= MAX_REQUESTED_BYTES
+    // The limit for small messages is the higher one.
+    const maxRequests = share * (isPredictable ? CONCURRENCY.messages : CONCURRENCY.requests)
+    const messageBytes = Math.max(this.averageBytes, messages > 0 ? bytes / messages : 0)
+    const sectionsInMaxBytes = maxBytes / (SECTION_MESSAGES * messageBytes)
+    const concurrency = Math.ceil(Math.min(this.wantedSections, sectionsInMaxBytes, maxRequests))
 
-    // Sections of one sequence need only one round trip, but request a run of large messages at once.
+    // Sections of one sequence need only one round trip, but request a run of large messages at
+    // once. That is safe if there is no such run, or with few sections.
     const isSafe = isPredictable || concurrency <= CONCURRENCY.tasks
-    if (this.distance <= DENSE && isSafe) return {concurrency, length: 1}
-    return {concurrency, length: Math.min(Math.ceil(SECTION_MESSAGES * this.distance), 2 ** 32)}
+    if (this.averageDistance <= MAX_DENSE_DISTANCE && isSafe) return {concurrency, length: 1}
+    // The upper limit keeps the offsets of the sections exact numbers.
+    return {
+      concurrency,
+      length: Math.min(Math.ceil(SECTION_MESSAGES * this.averageDistance), 2 ** 32),
+    }
   }
 
-  /** Reads the messages from `start` on and before `end`. */
+  /**
+   * Reads the messages from `start` on and before `end`.
+   *
+   * @param cost is shared by the sections of a batch, which stop when it exceeds `maxBytes`
+   */
   private async readSection(
     start: Integer,
     end: Integer,

@@ -10,8 +10,11 @@ import type {MessageQuery} from './stored-message.ts'
 import {createConsumer, removeConsumer} from './temporary.ts'
 
 /**
- * Gets a message with a temporary consumer, which adds nothing to its size. Only for the retention
- * policy `limits`.
+ * Gets a message with a temporary consumer. Unlike a get, that adds nothing to its size, so even a
+ * message of `max_payload` can pass a leaf node connection. Use it only for the retention policy
+ * `limits`: in other streams, a consumer can delete messages.
+ *
+ * @returns undefined if there is no such message
  */
 export async function consumeOne(
   api: JetStreamApi,
@@ -30,15 +33,16 @@ export async function consumeOne(
 
   try {
     const message = pending > 0 ? await pullUntilReceived(api, stream, name) : undefined
-    const isOther = !isLast && !subject && message?.delivered.sequence !== query.seq
-    return isOther ? undefined : message
+    // If the message with a requested sequence is deleted, the consumer delivers a later one.
+    const isOtherSequence = !isLast && !subject && message?.delivered.sequence !== query.seq
+    return isOtherSequence ? undefined : message
   } finally {
     await removeConsumer(api, stream, name)
   }
 }
 
 /** After this time without a message, the consumer is asked whether it has got the request. */
-const CHECK_MS = 1000
+const LOST_PULL_CHECK_MS = 1000
 
 /**
  * In a cluster, a request that follows the creation at once can be lost. It is repeated only if the
@@ -51,7 +55,7 @@ async function pullUntilReceived(api: JetStreamApi, stream: string, consumer: st
     const isLost = info?.delivered?.consumer_seq === 0 && info.num_waiting === 0
     return isLost ? pull(api, stream, consumer) : first
   }
-  return (await waitAtMost(CHECK_MS, first)) ?? Promise.race([first, repeatIfLost()])
+  return (await waitAtMost(LOST_PULL_CHECK_MS, first)) ?? Promise.race([first, repeatIfLost()])
 }
 
 async function pull(
@@ -72,6 +76,7 @@ async function pull(
   const [sequence = '', , nanoseconds = ''] = tokens.slice(tokens.length === SHORT_TOKENS ? 5 : 7)
   const time = formatTime(nanoseconds)
   const headers = Buffer.from(headerBlock(message) ?? [])
+  // `pending` and `previous` are 0, as for a direct get of a single message.
   return {
     frame: createFrame(message.subject, headers, Buffer.from(message.data)),
     delivered: {sequence: parseInteger(sequence) ?? 0, pending: 0, ...parseStoredTime(time)},

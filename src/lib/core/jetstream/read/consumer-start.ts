@@ -21,19 +21,21 @@ export async function findFirstUnfinished(
   if (unacknowledged === 0) return plus(delivered?.stream_seq ?? 0, 1)
   if (floor?.stream_seq) return maxInteger(plus(floor.stream_seq, 1), config.opt_start_seq ?? 1)
 
-  // On these servers, `created` can also be the time of a restore.
+  // If a server reports the start as the ack floor, a floor of 0 means sequence 1. A search for
+  // `created` could be wrong there, because that can also be the time of a restore.
   const startsAtCreation = config.deliver_policy === 'new' || config.deliver_policy === 'last'
   if (startsAtCreation && (await jetstreamHas(api, 'reportsStartAsFloor'))) return 1
 
-  const find = (time = '') =>
+  // Without a valid time, the search finds the first message.
+  const findSequenceAt = (time = '') =>
     findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, reporter)
   switch (config.deliver_policy) {
     case 'by_start_time':
-      return find(config.opt_start_time)
+      return findSequenceAt(config.opt_start_time)
     case 'new':
-      return find(info.created)
+      return findSequenceAt(info.created)
     case 'last':
-      return findLastBefore(api, info, await find(info.created))
+      return findLastBefore(api, info, await findSequenceAt(info.created))
     default:
       return config.opt_start_seq ?? 1
   }
@@ -49,7 +51,8 @@ async function findLastBefore(
   if (next <= state.firstSequence) return next
 
   const subjects = listFilters(config).filter((filter) => filter !== '>')
-  // The number of messages before `next` is not known.
+  // Searches the part of the stream before `next`. The number of its messages is not known, and
+  // with 0, `startOfLast` does not assume that it has no gaps.
   return startOfLast(api, stream, subjects, 1, {
     ...state,
     lastSequence: minus(next, 1),

@@ -28,24 +28,32 @@ export class DirectCheck {
     state: StreamSummary,
   ): Promise<boolean> {
     if (message) return message.stream === this.source.stream
-    if ('last_by_subj' in query) return this.hasNoneOn(query.last_by_subj)
+    if ('last_by_subj' in query) return this.isSubjectEmpty(query.last_by_subj)
 
     const {seq, next_by_subj: subject} = query
+    // "Not found" was right when the state was read, which is recent enough.
     if (seq > state.lastSequence) return true
-    return subject ? this.hasNoneFrom(seq, subject, state) : this.hasNoneAt(seq, state)
+    return subject ? this.hasNoMessageFrom(seq, subject, state) : this.isSequenceMissing(seq, state)
   }
 
-  private async hasNoneAt(seq: Integer, state: StreamSummary): Promise<boolean> {
+  /** It is certain if the stream itself responds that its next message has a higher sequence. */
+  private async isSequenceMissing(seq: Integer, state: StreamSummary): Promise<boolean> {
     const next = await this.getNeighbour({seq, next_by_subj: '>'})
-    if (!next) return this.hasNoneFrom(seq, '>', state)
+    if (!next) return this.hasNoMessageFrom(seq, '>', state)
     return next.stream === this.source.stream && next.delivered.sequence > seq
   }
 
-  private async hasNoneFrom(seq: Integer, subject: string, state: StreamSummary): Promise<boolean> {
-    // Servers find no last message on `>` if the last sequence is deleted.
+  /** It is certain if the last message of the stream on the subject is before `seq`. */
+  private async hasNoMessageFrom(
+    seq: Integer,
+    subject: string,
+    state: StreamSummary,
+  ): Promise<boolean> {
+    // Servers find no last message on `>` if the last sequence is deleted. The list of deleted
+    // sequences shows it instead, if that fits into a response.
     const {firstSequence, lastSequence, messages} = state
-    const deleted = minus(minus(lastSequence, firstSequence), messages)
-    if (subject === '>' && canListDeleted(this.source.api, deleted, lastSequence)) {
+    const roughlyDeleted = minus(minus(lastSequence, firstSequence), messages)
+    if (subject === '>' && canListDeleted(this.source.api, roughlyDeleted, lastSequence)) {
       this.findingNewest ??= findNewest(this.source, lastSequence).finally(() => {
         this.findingNewest = undefined
       })
@@ -53,16 +61,18 @@ export class DirectCheck {
     }
 
     const last = await this.getNeighbour({last_by_subj: subject})
-    if (!last) return this.hasNoneOn(subject)
+    if (!last) return this.isSubjectEmpty(subject)
     return last.stream === this.source.stream && last.delivered.sequence < seq
   }
 
-  private async hasNoneOn(subject: string): Promise<boolean> {
+  /** False if the user may not ask for the state of the stream. */
+  private async isSubjectEmpty(subject: string): Promise<boolean> {
     const {api, stream} = this.source
     const counted = await api.ifPermitted((api) => countSubjects(api, stream, subject))
     return counted?.total === 0
   }
 
+  /** Undefined if no message is found, and also if the direct get is not possible. */
   private getNeighbour(query: MessageQuery) {
     return sendDirect(this.source, query).catch(ignoreUnavailable)
   }

@@ -6,8 +6,9 @@ import {Frame} from '#core/wire/scanner.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {MessageQuery, StoredMessage} from './stored-message.ts'
 
-const ORIGIN = '\r\nNats-Stream: '
-const END = Buffer.from('\r\n\r\n')
+/** The server appends its headers to those of the stored message, beginning with this one. */
+const FIRST_ADDED_HEADER = '\r\nNats-Stream: '
+const END_OF_HEADERS = Buffer.from('\r\n\r\n')
 const NOTHING = Buffer.alloc(0)
 const BUCKET_SUBJECT = /^\$(KV|O)\./
 
@@ -19,7 +20,7 @@ export type DirectMessage = {
   time: string
   /** The stream that has responded, which can be a mirror. */
   stream: string
-  /** The sequence of the message before it in the same batch. */
+  /** The sequence of the message before it in the same batch; 0 for the first or only one. */
   previous: Integer
 }
 
@@ -31,21 +32,26 @@ export function readDirectMessage(
   answer: Pick<Frame, 'headers' | 'body'>,
 ): DirectMessage | undefined {
   const {headers} = answer
-  const cut = headers.lastIndexOf(ORIGIN)
-  if (cut < 0) return undefined
+  const addedStart = headers.lastIndexOf(FIRST_ADDED_HEADER)
+  if (addedStart < 0) return undefined
 
   const fields = new Map<string, string>()
-  for (const line of headers.toString('utf8', cut + 2).split('\r\n')) {
+  for (const line of headers.toString('utf8', addedStart + 2).split('\r\n')) {
     const colon = line.indexOf(': ')
     if (colon > 0) fields.set(line.slice(0, colon), line.slice(colon + 2))
   }
 
   const field = (name: string) => fields.get(`Nats-${name}`) ?? ''
-  const own = cut > 'NATS/1.0'.length ? Buffer.concat([headers.subarray(0, cut), END]) : NOTHING
+  // If only the status line comes before the added headers, the stored message has none.
+  const storedHeaders =
+    addedStart > 'NATS/1.0'.length
+      ? Buffer.concat([headers.subarray(0, addedStart), END_OF_HEADERS])
+      : NOTHING
   return {
-    frame: createFrame(field('Subject'), own, answer.body),
+    frame: createFrame(field('Subject'), storedHeaders, answer.body),
     delivered: {
       sequence: parseInteger(field('Sequence')) ?? 0,
+      // Only batches have this header. Without it, the number is 0.
       pending: Number(field('Num-Pending')),
       ...parseStoredTime(field('Time-Stamp')),
     },
@@ -85,7 +91,7 @@ function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, canRe
     : api.ask(subject, query, api.timeout, canRepeat)
 }
 
-/** Creates a frame, as if the message had been received by a subscription. */
+/** Creates a frame, as if a subscription had received the message. `start` is that of the body. */
 export function createFrame(subject: string, headers: Buffer, body: Buffer): Frame {
   const frame = new Frame()
   frame.chunk = Buffer.concat([Buffer.from(subject), headers, body])
@@ -117,7 +123,10 @@ export function toStored({frame, delivered, time}: DirectMessage): StoredMessage
   }
 }
 
-/** Keeps the fractions of a millisecond, unlike Date.parse. */
+/**
+ * Parses RFC 3339 without losing digits, unlike Date.parse. `time` is in milliseconds, with the
+ * microseconds as its fraction, and `nanoseconds` is the rest: 0 to 999.
+ */
 export function parseStoredTime(text: string): Pick<Delivered, 'time' | 'nanoseconds'> {
   const [fraction = '', digits = ''] = /\.(\d+)/.exec(text) ?? []
   const padded = digits.padEnd(9, '0')

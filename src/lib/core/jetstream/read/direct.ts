@@ -1,3 +1,6 @@
+// Reads a slice for --direct. Each request is a batched direct get (ADR-31): any replica responds
+// with many messages, and then with a status that says whether it has more.
+
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {type Integer, maxInteger, plus} from '#core/base/integers.ts'
@@ -14,7 +17,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
 import {stateFromLeader} from '../api/stream-state.ts'
-import {checkNextMessage} from './attempts.ts'
+import {checkNextMessageSize} from './attempts.ts'
 import {readDirectMessage} from './direct-message.ts'
 import {Getter} from './getter.ts'
 import {getNewestSequence} from './last.ts'
@@ -25,22 +28,25 @@ import {isAfterEnd, reachedEnd, type Slice} from './slice.ts'
 
 const BATCH = 1000
 /** Maximum bytes of a batch, because its messages may wait in memory. */
-const BYTES = 4 * 1024 * 1024
+const MAX_BATCH_BYTES = 4 * 1024 * 1024
 /** Time between requests when the stream has no new messages. */
 const POLL_MS = 250
 /** A request without a response is lost after this time. */
 const SILENCE_MS = 2000
 
 /**
- * How a batch ended: there are more messages, the replica has no more, reading is complete, or the
- * batch is incomplete.
+ * How a batch ended:
+ * - `more`: the replica has more messages
+ * - `all`: the replica has no more for now
+ * - `done`: the slice has ended, or the receiver wants no more
+ * - an error: the batch is incomplete, and another request may succeed
  */
 type Outcome = 'more' | 'all' | 'done' | CliError
 
 /**
- * A method for `readSlice` that uses batched direct gets (ADR-31) from any replica, for at most one
- * subject. Each batch starts after the last message, so there are no gaps or duplicates. It also
- * reads a stream without a quorum, which is the only way to save the data of its last replica.
+ * A method for `readSlice`, for at most one subject. Each batch starts after the last message, so
+ * there are no gaps or duplicates. It also reads a stream without a quorum, which is the only way
+ * to save the data of its last replica.
  *
  * @throws also CliError if the stream does not allow direct gets
  */
@@ -48,37 +54,37 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
   const {api, signal} = session
   session.usesGets = true
   session.allowReadingWithoutLeader()
-  const start = await session.begin(() => resolveStart(session, given))
+  const start = await session.retryIfBegun(() => resolveStart(session, given))
   const slice = {...given, start}
   /** Whether a request gets only one response, as through an import with the type singleton. */
-  let isSingle = false
+  let getsOneResponse = false
 
   receiver.ready?.()
   for (;;) {
     const {position} = session
-    const batch = new Batch(session, slice, receiver, isSingle)
+    const batch = new Batch(session, slice, receiver, getsOneResponse)
     const outcome = await batch.run()
     await receiver.busy
     signal.throwIfAborted()
 
     if (outcome instanceof CliError) {
-      isSingle ||= api.isForeign && batch.isCutShort
-      await recover(session, outcome)
-      if (session.position === position) await checkNextMessage(session, slice)
+      getsOneResponse ||= api.isForeign && batch.isCutShort
+      await waitForStream(session, outcome)
+      if (session.position === position) await checkNextMessageSize(session, slice)
       continue
     }
 
     session.noteProgress()
     if (outcome === 'done' || (outcome === 'all' && (await isEnd(session, slice)))) break
     // The response to a get does not show whether the stream was created again.
-    if (session.isCheckDue) await session.retry(() => session.checkStream())
+    if (session.isCheckDue) await session.retry(() => session.checkAndRefreshState())
     if (outcome === 'all') await delay(POLL_MS, signal)
   }
 
-  await session.retry(() => session.checkStream())
+  await session.retry(() => session.checkAndRefreshState())
 }
 
-/** Finds the last or next sequence. */
+/** Replaces a start at the last or the next new message with its sequence. */
 async function resolveStart(session: ReadSession, {start, subjects}: Slice): Promise<Start> {
   if (!('last' in start || 'new' in start)) return start
 
@@ -88,18 +94,18 @@ async function resolveStart(session: ReadSession, {start, subjects}: Slice): Pro
   return {sequence: newest ?? plus((state ?? (await stateFromLeader(api, stream))).lastSequence, 1)}
 }
 
-/** Resolves when the next request may be sent. */
-async function recover(session: ReadSession, cause: CliError): Promise<void> {
+/** Resolves when the stream answers again after a failed batch. */
+async function waitForStream(session: ReadSession, cause: CliError): Promise<void> {
   const {stream} = session
-  await session.recover(cause)
+  await session.waitToRetry(cause)
 
-  // Unlike `retry`, this does not end the outage.
+  // `session.retry` would report that reading resumes, although no batch has succeeded yet.
   for (let isChecked = false; !isChecked; ) {
     try {
-      await session.checkStream()
+      await session.checkAndRefreshState()
       isChecked = true
     } catch (error) {
-      await session.recover(error)
+      await session.waitToRetry(error)
     }
   }
 
@@ -110,7 +116,10 @@ async function recover(session: ReadSession, cause: CliError): Promise<void> {
   }
 }
 
-/** The replica may be behind the leader, so the leader decides, if there is one that this user may ask. */
+/**
+ * Whether the slice has ended when a replica has no more messages. The replica may be behind, so
+ * the leader decides, if there is one that this user may ask.
+ */
 async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
   const {api, position, reporter} = session
   const {end} = slice
@@ -135,25 +144,26 @@ class Batch implements Listener {
   private readonly session: ReadSession
   private readonly slice: Slice
   private readonly receiver: Receiver
-  private readonly isSingle: boolean
-  /** Whether the number of pending messages includes the one that carries it. */
-  private readonly countsOwn: boolean
+  private readonly getsOneResponse: boolean
+  /** Whether the server's number of pending messages includes the message that carries it. */
+  private readonly pendingIncludesOwn: boolean
   private readonly failure = deferredRejection()
   private resolve = () => {}
   private outcome: Outcome | undefined
-  /** Sequence of the last message. */
-  private previous: Integer = 0
+  /** Of the last message. Each response names the sequence before it, which shows a lost one. */
+  private previousSequence: Integer = 0
   private responses = 0
   private readonly silence: ResponseWait
-  private hasNews = false
+  private hasResponseInChunk = false
 
-  constructor(session: ReadSession, slice: Slice, receiver: Receiver, isSingle: boolean) {
+  constructor(session: ReadSession, slice: Slice, receiver: Receiver, getsOneResponse: boolean) {
     this.session = session
     this.slice = slice
     this.receiver = receiver
-    this.isSingle = isSingle
+    this.getsOneResponse = getsOneResponse
     const {version} = session.state ?? getServerInfo(session.api.connection)
-    this.countsOwn = !('lastPerSubject' in slice.start) && !serverHas(version, 'pendingExcludesOwn')
+    this.pendingIncludesOwn =
+      !('lastPerSubject' in slice.start) && !serverHas(version, 'pendingExcludesOwn')
     this.silence = new ResponseWait(session.api.connection)
   }
 
@@ -167,10 +177,11 @@ class Batch implements Listener {
       this.resolve = resolve
     })
 
-    const isSingle = this.isSingle && !('lastPerSubject' in this.slice.start)
+    // `multi_last` is always sent with a batch size, even if only its first response arrives.
+    const asksForOne = this.getsOneResponse && !('lastPerSubject' in this.slice.start)
     // The server sends the message that reaches the limit, however large it is.
-    const bytes = Math.min(BYTES, getLink(connection).receiveWindow)
-    const size = isSingle ? {} : {batch: BATCH, max_bytes: bytes}
+    const bytes = Math.min(MAX_BATCH_BYTES, getLink(connection).receiveWindow)
+    const size = asksForOne ? {} : {batch: BATCH, max_bytes: bytes}
     connection.publish(subject, toJson({...queryAfter(position, this.slice), ...size}), {reply})
 
     try {
@@ -181,6 +192,7 @@ class Batch implements Listener {
         refused: (error) => error.subject === subject && this.error(error),
       })
     } finally {
+      // After an interrupt or an error there is no outcome, and later messages must be ignored.
       this.outcome ??= 'done'
       if (!connection.isClosed()) subscription.unsubscribe()
     }
@@ -191,30 +203,31 @@ class Batch implements Listener {
     const {session, slice, receiver} = this
     if (this.outcome) return
 
-    this.hasNews = true
+    this.hasResponseInChunk = true
     this.responses++
     const answer = readDirectMessage(frame)
     if (!answer) {
       this.end(readOutcome(frame, session.stream))
       return
     }
-    if (answer.previous !== this.previous) {
+    if (answer.previous !== this.previousSequence) {
       this.lost('messages were lost in transit')
       return
     }
 
     const {delivered} = answer
-    if (this.countsOwn && delivered.pending > 0) delivered.pending--
-    this.previous = delivered.sequence
+    if (this.pendingIncludesOwn && delivered.pending > 0) delivered.pending--
+    this.previousSequence = delivered.sequence
     const isDone =
       isAfterEnd(slice, delivered) || session.deliver(receiver, answer.frame, delivered)
     if (isDone) this.end('done')
-    else if (this.isSingle) this.end('more')
+    else if (this.getsOneResponse) this.end('more')
   }
 
+  /** Is called after each read of the socket, so that the wait restarts once for many messages. */
   chunk(): void {
-    if (this.hasNews) this.silence.restart()
-    this.hasNews = false
+    if (this.hasResponseInChunk) this.silence.restart()
+    this.hasResponseInChunk = false
     this.receiver.chunk?.()
   }
 
@@ -252,7 +265,7 @@ function queryAfter(position: Integer, {start, subjects, end}: Slice): object {
 }
 
 /**
- * Reads the status at the end of a batch.
+ * Reads the status at the end of a batch. It returns an error if another request may succeed.
  *
  * @throws CliError if the stream refuses the request
  */

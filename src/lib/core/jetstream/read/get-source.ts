@@ -1,4 +1,5 @@
-// The requests of a `Getter`. Once one is refused, it is not sent again.
+// The requests of a `Getter`: those of `get.ts`, except that they are not sent again once the user
+// was refused the permission. They then throw the earlier refusal.
 
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -9,14 +10,19 @@ import type {MessageQuery} from './stored-message.ts'
 /** `state` is undefined if the user may not ask for it. */
 export type GetTarget = {api: JetStreamApi; stream: string; state?: StreamSummary}
 
+/** A direct get, to which any replica or mirror can respond. */
 export const sendDirect = ({api, stream, state}: GetTarget, query: MessageQuery) =>
   unlessRefused(api, (api) => getFromReplica(api, stream, query, state))
 
 export const askOnlyLeader = ({api, stream, state}: GetTarget, query: MessageQuery) =>
   unlessRefused(api, (api) => getMessage(api, stream, query, state))
 
-/** Asks the leader, or sends a direct get while the cluster has no meta leader. */
-export const askAvailable = (
+/**
+ * Asks the leader of the stream, or sends a direct get while the cluster has no meta leader.
+ *
+ * @param onDirect is called in that case, because the result may be old
+ */
+export const askLeaderOrReplica = (
   {api, stream, state}: GetTarget,
   query: MessageQuery,
   onDirect?: () => void,
@@ -29,7 +35,11 @@ async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => 
   return result.value
 }
 
-/** An import can have the prefix of a domain. If a domain is unreachable, the next request fails too. */
+/**
+ * Whether a request is not permitted, or another account or domain has no responders for it. Unlike
+ * `api.isDeniedOrNotImported`, this also holds for the prefix of a domain, which an import can have
+ * too. If the domain is unreachable instead, the caller's next request fails as well.
+ */
 export const isDeniedOrAbsent = (api: JetStreamApi, error: unknown): boolean =>
   isDenied(error) || (api.isForeign && (error as CliError).exitCode === ExitCode.NoResponders)
 

@@ -1,3 +1,7 @@
+// Gets single messages: from the leader of a stream with STREAM.MSG.GET, or from any replica with a
+// direct get. Through a leaf node, a response above `max_payload` closes the connection, so
+// `LeafGetter` then chooses a request whose response fits.
+
 import type {Integer} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isTemporary, type JetStreamApi} from '../api/api.ts'
@@ -10,7 +14,7 @@ import {type MessageQuery, requestMessage} from './stored-message.ts'
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
 
 /** Whether the response with a message could be too large for a leaf node connection. */
-export function mayCloseLeaf(
+export function mayDisconnectLeaf(
   api: JetStreamApi,
   query: MessageQuery,
   state?: StreamSummary,
@@ -30,15 +34,15 @@ export async function getMessage(
   query: MessageQuery,
   state?: StreamSummary,
 ) {
-  if (!mayCloseLeaf(api, query, state)) return requestMessage(api, stream, query)
+  if (!mayDisconnectLeaf(api, query, state)) return requestMessage(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
   return new LeafGetter(api, stream, state).fromLeader(query)
 }
 
 /**
- * Like `getMessage`, for callers that can use a message that is slightly old. Without a meta leader,
- * servers refuse STREAM.MSG.GET even if the stream works. A direct get is used then, with a
- * warning.
+ * Like `getMessage`, for callers that can use a message that is slightly old. While a cluster has
+ * no meta leader (the leader of its JetStream API), servers refuse STREAM.MSG.GET even if the
+ * stream works. A direct get is used then, with a warning.
  *
  * @param onDirect called if the result may be old
  */
@@ -51,7 +55,7 @@ export async function getAvailableMessage(
 ) {
   // The error is the same while the stream elects a leader, so it must come again after that.
   let isWorking = false
-  const givesUp = async (subject: string) => {
+  const shouldStopRetrying = async (subject: string) => {
     if (!subject.startsWith('STREAM.MSG.GET.')) return false
     if (isWorking) return true
     const now = await api.ifPermitted((api) => stateFromLeader(api, stream)).catch(() => undefined)
@@ -61,7 +65,7 @@ export async function getAvailableMessage(
 
   let refusal: Error
   try {
-    return await getMessage(api.with({givesUp}), stream, query, state)
+    return await getMessage(api.with({shouldStopRetrying}), stream, query, state)
   } catch (error) {
     if (!isWorking || !isTemporary(error)) throw error
     refusal = error as Error
@@ -104,7 +108,7 @@ export async function getFromReplica(
   query: MessageQuery,
   state?: StreamSummary,
 ) {
-  if (!mayCloseLeaf(api, query, state)) return getDirect(api, stream, query)
+  if (!mayDisconnectLeaf(api, query, state)) return getDirect(api, stream, query)
   const {LeafGetter} = await import('./leaf-getter.ts')
   return new LeafGetter(api, stream, state).fromReplica(query)
 }
@@ -133,12 +137,12 @@ export async function hasMessage(
   seq: Integer,
 ): Promise<boolean> {
   const {name} = info.config
-  const range = toStreamSummary(info)
+  const summary = toStreamSummary(info)
   if (
-    !mayCrossLeaf(api, range) ||
-    !canListDeleted(api, info.state.num_deleted ?? 0, range.lastSequence)
+    !mayCrossLeaf(api, summary) ||
+    !canListDeleted(api, info.state.num_deleted ?? 0, summary.lastSequence)
   ) {
-    return (await getMessage(api, name, {seq}, range)) !== undefined
+    return (await getMessage(api, name, {seq}, summary)) !== undefined
   }
 
   const {state} = readStreamInfo(await api.request(`STREAM.INFO.${name}`, {deleted_details: true}))

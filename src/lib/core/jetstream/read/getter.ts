@@ -3,7 +3,8 @@
 //
 // 1. If the stream has one replica, send a direct get, and use the response if it is current.
 //    With --minimal-requests, always begin like this, and use any response.
-// 2. Ask the leader. Once step 1 has failed, later gets begin here.
+// 2. Ask the leader. Once step 1 has failed, later gets begin here. While the cluster has no meta
+//    leader, servers refuse this, and a direct get replaces it with a warning.
 // 3. If the user may not ask the leader, use a direct get, even if the response may be old.
 
 import {getLink} from '#core/wire/link.ts'
@@ -12,7 +13,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {DirectCheck} from './direct-check.ts'
 import {type DirectMessage, storedToFrame} from './direct-message.ts'
 import {
-  askAvailable,
+  askLeaderOrReplica,
   askOnlyLeader,
   type GetTarget,
   ignoreUnavailable,
@@ -27,9 +28,10 @@ const DIRECT_ATTEMPTS = 8
 /** A message that was read with a get, in the form of a received one. `time` is RFC 3339. */
 export type Fetched = {frame: Frame; delivered: Delivered; time: string}
 
+/** `isCurrent` is true if it is certain that the stream's only server would respond the same. */
 type DirectAnswer = {message?: DirectMessage; isCurrent: boolean}
 
-/** Requests that `prepareGet` has sent in advance. Each replaces the first request of its kind. */
+/** Requests that `prepareGet` has sent in advance. Each replaces the first request of a step. */
 type SentGets = {
   direct?: Promise<DirectMessage | undefined>
   leader?: Promise<StoredMessage | undefined>
@@ -42,11 +44,13 @@ export class Getter {
   private readonly source: GetTarget
   private readonly needsCurrent: boolean
   private readonly acceptsAnyReplica: boolean
-  private readonly check: DirectCheck
+  private readonly directCheck: DirectCheck
   /** Direct gets have failed, or a mirror responds to them. */
   private prefersLeader = false
+  /** Whether a direct get has ever had a response, so that it is known to be permitted. */
   private hasDirectAnswer = false
-  private first: Promise<unknown> | undefined
+  /** Resolves when the first get has ended. */
+  private firstGet: Promise<unknown> | undefined
 
   /**
    * @param options.needsCurrent leave out step 3, and wait for a meta leader
@@ -56,11 +60,11 @@ export class Getter {
     this.acceptsAnyReplica = acceptsAnyReplica || source.api.isMinimal
     this.needsCurrent = needsCurrent
     this.source = source
-    this.check = new DirectCheck(source)
+    this.directCheck = new DirectCheck(source)
   }
 
-  /** How many bytes of responses suit the link now. */
-  window(): number {
+  /** How many bytes of responses may be in flight on the connection now. */
+  receiveWindow(): number {
     return getLink(this.source.api.connection).receiveWindow
   }
 
@@ -70,10 +74,10 @@ export class Getter {
    */
   get(query: MessageQuery, sent: SentGets = {}): Promise<Fetched | undefined> {
     // Concurrent requests would all be sent before the first one is refused.
-    if (this.first) return this.first.then(() => this.fetch(query, {}))
+    if (this.firstGet) return this.firstGet.then(() => this.fetch(query, {}))
 
     const message = this.fetch(query, sent)
-    this.first = Promise.allSettled([message])
+    this.firstGet = Promise.allSettled([message])
     return message
   }
 
@@ -101,7 +105,7 @@ export class Getter {
 
   private askLeader(query: MessageQuery) {
     if (this.needsCurrent) return askOnlyLeader(this.source, query)
-    return askAvailable(this.source, query, () => {
+    return askLeaderOrReplica(this.source, query, () => {
       this.mayBeBehind = true
     })
   }
@@ -111,12 +115,15 @@ export class Getter {
     const {api, state} = this.source
     let message = await (sent.direct ?? sendDirect(this.source, query))
     this.hasDirectAnswer = true
-    // A response does not say which replica has sent it.
+    // With several replicas, a response does not say which one has sent it. And once a result may
+    // be old, checking later ones gains nothing.
     if (!state?.isSingle || this.mayBeBehind) return {message, isCurrent: false}
 
     const asksLeaderNext = !this.prefersLeader && !api.isMinimal
     for (let attempt = 1; ; attempt++) {
-      const isCurrent = await this.check.isCurrent(query, message, state)
+      const isCurrent = await this.directCheck.isCurrent(query, message, state)
+      // A message that is not current comes from a mirror, so the leader is the better choice. "Not
+      // found" may just have been impossible to confirm, which is worth another attempt.
       if (isCurrent || (message && asksLeaderNext) || attempt === DIRECT_ATTEMPTS) {
         return {message, isCurrent}
       }

@@ -11,7 +11,7 @@ import {type StreamSummary, stateFromLeader} from '../api/stream-state.ts'
 import {Getter} from './getter.ts'
 
 /** How long a new leader may take to apply the messages that the old one has stored. */
-const CATCH_UP = {timeout: 3000, interval: 250}
+const LEADER_CATCH_UP = {timeout: 3000, interval: 250}
 
 /** The stream has other messages under the sequences that were read. */
 export class StreamReplacedError extends CliError {
@@ -54,7 +54,7 @@ export class StreamIdentity {
   async check(api: JetStreamApi, comparesMessages: boolean): Promise<void> {
     const {stream, newest, state: before} = this
     const state = await poll(() => stateFromLeader(api, stream), {
-      ...CATCH_UP,
+      ...LEADER_CATCH_UP,
       until: (now) =>
         now.lastSequence >= newest.sequence || now.replicas === 1 || isRecreated(before, now),
     })
@@ -90,11 +90,11 @@ export class StreamIdentity {
     const looksRight = state.lastSequence > sequence && !isLater(state.firstTime)
     if (looksRight && !comparesMessages) return false
 
-    const stored = await this.get(api, state, sequence)
+    const stored = await this.getIfPermitted(api, state, sequence)
     return isLater(stored ? Date.parse(stored.time) : state.firstTime)
   }
 
-  private async get(api: JetStreamApi, state: StreamSummary, seq: Integer) {
+  private async getIfPermitted(api: JetStreamApi, state: StreamSummary, seq: Integer) {
     try {
       return this.canGet
         ? await new Getter({api, stream: this.stream, state}).get({seq})

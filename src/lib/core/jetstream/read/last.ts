@@ -1,3 +1,7 @@
+// Finds the sequence from which a read gets the last N messages of some subjects. The server has no
+// request for that. Without gaps and filters it is a subtraction. Otherwise a search compares the
+// pending counts of temporary consumers or, where these are wrong or not safe, reads with gets.
+
 import {half, type Integer, maxInteger, minus, plus, times} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
 import {hasWildcard, overlap} from '#core/message/subject.ts'
@@ -6,37 +10,42 @@ import type {JetStreamApi} from '../api/api.ts'
 import {hasNoGaps, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
 import {getBatches} from './batches.ts'
 import {Getter} from './getter.ts'
-import {chooseGetter, replaceConsumer} from './method.ts'
+import {chooseGetter, fallBackToGetter} from './method.ts'
 import type {Start} from './position.ts'
 import {countPending} from './temporary.ts'
 
-/**
- * The sequence of the first of the newest `last` messages on the subjects; without subjects, of all
- * messages.
- */
+/** The sequence of the first of the newest `wanted` messages on the subjects (all if empty). */
 export async function startOfLast(
   api: JetStreamApi,
   stream: string,
   subjects: string[],
-  last: number,
+  wanted: number,
   state: StreamSummary,
 ): Promise<Integer> {
-  if (last === 0 || (hasNoGaps(state) && subjects.length === 0)) return before(state, last)
-
-  // The consumers of server 2.9 would count the messages on all subjects.
-  // Separate counts would have a message twice if two filters match it.
-  const isUncountable = !serverHas(state.version, 'severalFilters') || hasOverlap(subjects)
-  if (isFilteredHere(api, {stream, subjects}, state) && isUncountable) {
-    return walkBack(new Getter({api, stream, state}), subjects, last, state)
+  if (wanted === 0 || (hasNoGaps(state) && subjects.length === 0)) {
+    return countBackFromEnd(state, wanted)
   }
 
-  // Reading the messages afterwards prints the same warnings.
+  // If the client filters, it counts each filter with a consumer of its own. Those of server 2.9
+  // would count the messages on all subjects, and a message that two filters match counts twice.
+  const isUncountable = !serverHas(state.version, 'severalFilters') || hasOverlap(subjects)
+  if (isFilteredByClient(api, {stream, subjects}, state) && isUncountable) {
+    return searchWithGets(new Getter({api, stream, state}), subjects, wanted, state)
+  }
+
+  // A getter is returned if a consumer could delete messages. Its warnings are not needed, because
+  // reading the messages afterwards prints them too.
   const getter = await chooseGetter({api, stream, state}, state.retention, SILENT)
-  if (getter) return walkBack(getter, subjects, last, state)
+  if (getter) return searchWithGets(getter, subjects, wanted, state)
   try {
-    return await search(api, {stream, subjects}, last, state)
+    return await searchWithConsumers(api, {stream, subjects}, wanted, state)
   } catch (error) {
-    return walkBack(await replaceConsumer({api, stream, state}, error), subjects, last, state)
+    return searchWithGets(
+      await fallBackToGetter({api, stream, state}, error),
+      subjects,
+      wanted,
+      state,
+    )
   }
 }
 
@@ -54,7 +63,7 @@ export async function getNewestSequence(
   state: StreamSummary | undefined,
 ): Promise<Integer | undefined> {
   if (state && mayEndWithGap(state) && !(await getter.get({seq: state.lastSequence}))) {
-    return walkBack(getter, subjects, 1, state)
+    return searchWithGets(getter, subjects, 1, state)
   }
 
   const filters = subjects.length > 0 ? subjects : ['>']
@@ -62,25 +71,26 @@ export async function getNewestSequence(
   return newest.map((message) => message?.delivered.sequence ?? 0).reduce(maxInteger) || undefined
 }
 
-/** The same with consumers. Without such a message, this is the next sequence. */
+/** The same with consumers. If there is no such message, this is the next sequence. */
 export async function searchNewestSequence(
   api: JetStreamApi,
   {stream, subjects}: Source,
   state: StreamSummary,
 ): Promise<Integer> {
   const source = {stream, subjects}
-  const isEmpty = subjects.length > 0 && (await count(api, source, 1, state)) === 0
-  return isEmpty ? plus(state.lastSequence, 1) : search(api, source, 1, state)
+  const isEmpty = subjects.length > 0 && (await countMessagesFrom(api, source, 1, state)) === 0
+  return isEmpty ? plus(state.lastSequence, 1) : searchWithConsumers(api, source, 1, state)
 }
 
 type Source = {stream: string; subjects: string[]}
 
 /**
- * Whether the client applies several filters itself. Server 2.9 ignores them, and later ones may
- * omit messages. These are right for separate literals, but can need milliseconds for each match.
- * So they get only the keys of a bucket, which have few revisions.
+ * Whether the consumer gets no filters, and the client applies them instead. Server 2.9 ignores
+ * several filters, and those before `matchesSeveralFilters` may omit messages. The latter match
+ * separate literal subjects correctly, but can need milliseconds for each message. So only the keys
+ * of a bucket are left to them, which have few revisions.
  */
-export function isFilteredHere(
+export function isFilteredByClient(
   api: JetStreamApi,
   {stream, subjects}: Source,
   state?: StreamSummary,
@@ -102,8 +112,13 @@ const hasOverlap = (subjects: string[]): boolean =>
   subjects.some((one, i) => subjects.slice(0, i).some((other) => overlap(one, other)))
 
 /** The number of messages from a sequence on. */
-function count(api: JetStreamApi, source: Source, sequence: Integer, state: StreamSummary) {
-  return isFilteredHere(api, source, state)
+function countMessagesFrom(
+  api: JetStreamApi,
+  source: Source,
+  sequence: Integer,
+  state: StreamSummary,
+) {
+  return isFilteredByClient(api, source, state)
     ? countEachSubject(api, source, {sequence})
     : countPending(api, source, {sequence})
 }
@@ -116,46 +131,49 @@ export async function countEachSubject(
 ): Promise<number> {
   let sum = 0
   for (const subject of subjects) {
-    sum += await countPending(api, {stream, subjects: [subject], isList: true}, start)
+    sum += await countPending(api, {stream, subjects: [subject], usesFilterList: true}, start)
   }
   return sum
 }
 
 /** The sequence `distance` before the end, or the first one. */
-const before = ({firstSequence, lastSequence}: StreamSummary, distance: Integer) =>
+const countBackFromEnd = ({firstSequence, lastSequence}: StreamSummary, distance: Integer) =>
   maxInteger(firstSequence, minus(plus(lastSequence, 1), distance))
 
 /**
  * `startOfLast`, using the number of pending messages of consumers that start at different
  * sequences.
  */
-async function search(
+async function searchWithConsumers(
   api: JetStreamApi,
   source: Source,
-  last: number,
+  wanted: number,
   state: StreamSummary,
 ): Promise<Integer> {
   const end = plus(state.lastSequence, 1)
-  // The difference does not contain messages that are stored during the search.
+  // Messages that are stored during the search are pending too, so those from `end` on are
+  // subtracted.
   const countFrom = async (sequence: Integer) =>
-    (await count(api, source, sequence, state)) - (await count(api, source, end, state))
+    (await countMessagesFrom(api, source, sequence, state)) -
+    (await countMessagesFrom(api, source, end, state))
 
-  // The search goes back in growing steps, and then halves the last one.
+  // The search goes back in growing steps, and then halves the last one. From `tooFew` on there are
+  // fewer than `wanted` messages; from `enough` on there are enough, or it is the first sequence.
   let tooFew = end
   let enough = state.firstSequence
   for (
-    let distance: Integer = last;
-    before(state, distance) > enough;
+    let distance: Integer = wanted;
+    countBackFromEnd(state, distance) > enough;
     distance = times(distance, 4)
   ) {
-    const sequence = before(state, distance)
-    if ((await countFrom(sequence)) < last) tooFew = sequence
+    const sequence = countBackFromEnd(state, distance)
+    if ((await countFrom(sequence)) < wanted) tooFew = sequence
     else enough = sequence
   }
 
   while (minus(tooFew, enough) > 1) {
     const middle = plus(enough, half(minus(tooFew, enough)))
-    if ((await countFrom(middle)) < last) tooFew = middle
+    if ((await countFrom(middle)) < wanted) tooFew = middle
     else enough = middle
   }
 
@@ -163,17 +181,17 @@ async function search(
 }
 
 /** `startOfLast` with gets: reads the messages before the end, in growing steps. */
-async function walkBack(
+async function searchWithGets(
   getter: Getter,
   subjects: string[],
   wanted: number,
   state: StreamSummary,
 ): Promise<Integer> {
   let missing = wanted
-  let last = state.lastSequence
+  let rangeEnd = state.lastSequence
   for (let distance: Integer = wanted; ; distance = times(distance, 2)) {
-    const first = before(state, distance)
-    const range = {subjects, first: maxInteger(1, first), last, stream: state}
+    const first = countBackFromEnd(state, distance)
+    const range = {subjects, first: maxInteger(1, first), last: rangeEnd, stream: state}
     const sequences: Integer[] = []
     for await (const batch of getBatches(getter, range)) {
       sequences.push(...batch.map(({delivered}) => delivered.sequence))
@@ -183,6 +201,6 @@ async function walkBack(
     }
 
     missing -= sequences.length
-    last = minus(first, 1)
+    rangeEnd = minus(first, 1)
   }
 }

@@ -1,3 +1,10 @@
+// Gets messages through a leaf node, whose connection is closed by a response above `max_payload`.
+// There are three methods, with ever smaller responses: the leader sends a message in base64, a
+// direct get adds a few headers, and a temporary consumer adds nothing. Only the leader's response
+// is certain to be current. So a message that may be large is first read without base64, which
+// shows its size. The leader is then asked for it if it is small, or else asked to confirm it.
+// A request whose response may be too large is sent only once (`…Once`).
+
 import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
@@ -38,45 +45,46 @@ const SMALL_BYTES = 8 * 1024
 /** If this many average messages exceed `max_payload`, some are likely to be close to it. */
 const FEW_MESSAGES = 4
 
-/** What a command knows about a stream. */
-type Known = {
+/** What all getters of a command share for one stream. */
+type SharedState = {
   state?: Promise<StreamSummary | undefined>
+  /** Consumers whose message was small enough for the leader's response, or that found none. */
   needlessConsumers: number
   oneAtATime: Limiter
 }
-const knownStreams = new WeakMap<Permissions, Map<string, Known>>()
-
-/** `message` is undefined if there is none. */
-type Found = {message?: DirectMessage}
+/** Each command has its own `Permissions`. The inner key is the API prefix and the stream. */
+const sharedByCommand = new WeakMap<Permissions, Map<string, SharedState>>()
 
 /**
- * Gets messages through a leaf node, whose connection is closed by a response above `max_payload`.
- * The leader's response is base64, a direct get adds a few headers, and a consumer adds nothing.
+ * The result of a method that has worked: `message` is undefined if there is none. The `try…`
+ * functions return undefined instead of this if their method is not possible.
  */
+type Found = {message?: DirectMessage}
+
 export class LeafGetter {
   private readonly api: JetStreamApi
   private readonly stream: string
-  private readonly known: Known
+  private readonly shared: SharedState
   private state: StreamSummary | undefined
-  /** Otherwise, messages may have been stored since. */
-  private isStateNew = false
+  /** Whether this getter has requested the state itself. An older one can lack new messages. */
+  private isStateFresh = false
 
   constructor(api: JetStreamApi, stream: string, state?: StreamSummary) {
     this.api = api
     this.stream = stream
     this.state = state
 
-    const streams = knownStreams.get(api.permissions) ?? new Map<string, Known>()
+    const streams = sharedByCommand.get(api.permissions) ?? new Map<string, SharedState>()
     const key = `${api.prefix}.${stream}`
-    this.known = streams.get(key) ?? {needlessConsumers: 0, oneAtATime: createLimiter(1)}
-    knownStreams.set(api.permissions, streams.set(key, this.known))
+    this.shared = streams.get(key) ?? {needlessConsumers: 0, oneAtATime: createLimiter(1)}
+    sharedByCommand.set(api.permissions, streams.set(key, this.shared))
   }
 
   /** Like `getDirect`. */
   async fromReplica(query: MessageQuery): Promise<DirectMessage | undefined> {
     if (!this.mayBeLarge(query, 1)) return getDirect(this.api, this.stream, query)
-    const found = this.hasLargeMessages ? await this.consume(query) : undefined
-    return (found ?? (await this.getOnce(this.api, query))).message
+    const found = this.hasLargeMessages ? await this.tryConsumer(query) : undefined
+    return (found ?? (await this.getDirectOnce(this.api, query))).message
   }
 
   /** Like `requestMessage`. */
@@ -85,45 +93,49 @@ export class LeafGetter {
     this.state ??= await this.readState()
     if (!this.mayBeLarge(query, BASE64_GROWTH)) return requestMessage(api, stream, query)
 
-    // The leader may have a message that the replica lacks.
-    const message = (await this.readUnencoded(query))?.message
-    if (!message) return this.requestOnce(query)
+    // Without a message only the leader is left, which may have one that the replica lacks.
+    const message = (await this.tryWithoutBase64(query))?.message
+    if (!message) return this.askLeaderOnce(query)
 
     const size = message.frame.chunk.length
     const isFromMirror = message.stream !== stream
+    // The only server of a stream is its leader.
     if (!isFromMirror && this.state?.isSingle) return toStored(message)
     if (this.fitsBase64(size) && (size <= SMALL_BYTES || isFromMirror)) {
       return requestMessage(api, stream, query)
     }
 
-    const own = isFromMirror ? (await this.consume(query))?.message : message
-    return own ? this.confirm(query, own) : this.requestOnce(query)
+    // A mirror's message cannot be confirmed, so a consumer has to read that of the stream itself.
+    const fromStream = isFromMirror ? (await this.tryConsumer(query))?.message : message
+    return fromStream ? this.confirmWithLeader(query, fromStream) : this.askLeaderOnce(query)
   }
 
   /** Undefined if the user may not ask for it, or it is not imported. */
   private async readState(): Promise<StreamSummary | undefined> {
-    const {api, stream, known} = this
-    this.isStateNew = known.state === undefined
-    known.state ??= api.unaborted.safetyCheck((api) =>
+    const {api, stream, shared} = this
+    this.isStateFresh = shared.state === undefined
+    // Other getters wait for the same request, so the signal of this one must not abort it.
+    shared.state ??= api.unaborted.safetyCheck((api) =>
       streamInfo(api, stream).then(toStreamSummary),
     )
     try {
-      return await known.state
+      return await shared.state
     } catch (error) {
       if (describeError(error).exitCode === ExitCode.NoResponders) return undefined
-      known.state = undefined
+      shared.state = undefined
       throw error
     }
   }
 
+  /** @param growth by how much the method enlarges a message */
   private mayBeLarge(query: MessageQuery, growth: number): boolean {
     const {api, state} = this
     if (!state) return true
     if (!mayCrossLeaf(api, state)) return false
 
-    const isNewer = !this.isStateNew && 'seq' in query && query.seq > state.lastSequence
+    const isAfterState = !this.isStateFresh && 'seq' in query && query.seq > state.lastSequence
     // `max_msg_size` proves nothing, because it may have been lowered.
-    return isNewer || !fitsResponse(api, Number(state.bytes) * growth)
+    return isAfterState || !fitsResponse(api, Number(state.bytes) * growth)
   }
 
   /**
@@ -144,58 +156,69 @@ export class LeafGetter {
     return this.state ? this.state.retention === 'limits' : isBucket(this.stream)
   }
 
-  /** Undefined if neither a direct get nor a consumer is possible. */
-  private async readUnencoded(query: MessageQuery): Promise<Found | undefined> {
-    const consumed = this.hasLargeMessages ? await this.consume(query) : undefined
+  /** Tries a direct get and a consumer. The consumer comes first if messages are large. */
+  private async tryWithoutBase64(query: MessageQuery): Promise<Found | undefined> {
+    const consumed = this.hasLargeMessages ? await this.tryConsumer(query) : undefined
     if (consumed) return consumed
 
     const allowsDirect = this.state?.allowsDirect !== false
-    const found = allowsDirect ? await this.attempt((api) => this.getOnce(api, query)) : undefined
-    return found ?? this.consume(query)
+    const found = allowsDirect
+      ? await this.tryMethod((api) => this.getDirectOnce(api, query))
+      : undefined
+    return found ?? this.tryConsumer(query)
   }
 
   /**
    * A direct get that is not repeated. If the response is lost, perhaps because its added headers
    * exceeded `max_payload`, a consumer gets the message.
    */
-  private async getOnce(api: JetStreamApi, query: MessageQuery): Promise<Found> {
+  private async getDirectOnce(api: JetStreamApi, query: MessageQuery): Promise<Found> {
     try {
       return {message: await getDirect(api, this.stream, query, {canRepeat: false})}
     } catch (error) {
-      const explained = await this.explainLoss(query, error)
-      const found = explained instanceof LargeResponseError && (await this.consume(query))
+      const explained = await this.explainTimeout(query, error)
+      const found = explained instanceof LargeResponseError && (await this.tryConsumer(query))
       if (!found) throw explained
       return found
     }
   }
 
-  private consume(query: MessageQuery): Promise<Found | undefined> {
-    const {stream, known} = this
-    return known.oneAtATime(async () => {
-      if (!this.allowsConsumer || known.needlessConsumers >= MAX_NEEDLESS_CONSUMERS) {
+  private tryConsumer(query: MessageQuery): Promise<Found | undefined> {
+    const {stream, shared} = this
+    return shared.oneAtATime(async () => {
+      if (!this.allowsConsumer || shared.needlessConsumers >= MAX_NEEDLESS_CONSUMERS) {
         return undefined
       }
 
-      const found = await this.attempt(async (api) => ({
+      const found = await this.tryMethod(async (api) => ({
         message: await consumeOne(api, stream, query).catch(async (error) => {
-          throw await this.explainLoss(query, error)
+          throw await this.explainTimeout(query, error)
         }),
       }))
-      if (!found) known.needlessConsumers = MAX_NEEDLESS_CONSUMERS
-      else if (this.fitsBase64(found.message?.frame.chunk.length ?? 0)) known.needlessConsumers++
+      // If a consumer has failed, the limit keeps further ones from being tried.
+      if (!found) shared.needlessConsumers = MAX_NEEDLESS_CONSUMERS
+      else if (this.fitsBase64(found.message?.frame.chunk.length ?? 0)) shared.needlessConsumers++
       return found
     })
   }
 
-  /** A replica can be behind: the leader may have deleted its message, or have a newer one. */
-  private async confirm(query: MessageQuery, message: DirectMessage) {
+  /**
+   * Corrects the message of a replica, which can be behind, without making the leader send it. The
+   * leader has deleted it if its subject is empty, or the stream starts after it. For the last
+   * message of a subject, newer ones are searched too.
+   */
+  private async confirmWithLeader(query: MessageQuery, message: DirectMessage) {
     let newest = toStored(message)
-    const now = await this.api.ifPermitted((api) => countSubjects(api, this.stream, newest.subject))
-    const isDeleted = now && (now.total === 0 || newest.seq < now.info.state.first_seq)
-    if (!('last_by_subj' in query)) return isDeleted ? this.requestOnce(query) : newest
+    const counted = await this.api.ifPermitted((api) =>
+      countSubjects(api, this.stream, newest.subject),
+    )
+    const isDeleted = counted && (counted.total === 0 || newest.seq < counted.info.state.first_seq)
+    if (!('last_by_subj' in query)) return isDeleted ? this.askLeaderOnce(query) : newest
 
-    const last: Integer = now?.info.state.last_seq ?? plus(newest.seq, 1)
-    while (newest.seq < last) {
+    // Each step is a query by sequence, whose confirmation does not get here. If the user may not
+    // ask for the last sequence, there is only one step.
+    const searchEnd: Integer = counted?.info.state.last_seq ?? plus(newest.seq, 1)
+    while (newest.seq < searchEnd) {
       const next = await this.fromLeader({
         seq: plus(newest.seq, 1),
         next_by_subj: query.last_by_subj,
@@ -206,12 +229,12 @@ export class LeafGetter {
     return isDeleted && newest.seq === message.delivered.sequence ? undefined : newest
   }
 
-  private async requestOnce(query: MessageQuery): Promise<StoredMessage | undefined> {
+  private async askLeaderOnce(query: MessageQuery): Promise<StoredMessage | undefined> {
     const {api, stream} = this
     try {
       return await requestMessage(api, stream, query, {canRepeat: false})
     } catch (error) {
-      throw await this.explainLoss(
+      throw await this.explainTimeout(
         query,
         error,
         'enable --allow-direct on the stream, and give the user permission for direct gets',
@@ -222,17 +245,18 @@ export class LeafGetter {
   /**
    * Finds out whether a response is missing because of its size.
    *
+   * @param remedy for the hint, after it has named `max_payload` and the leaf node
    * @returns a LargeResponseError if that is possible, otherwise the error itself
-   * @throws OversizedMessageError if the message is too large for any way to get it
+   * @throws OversizedMessageError if the message is too large for every method
    */
-  private async explainLoss(query: MessageQuery, error: unknown, remedy = 'raise it there') {
+  private async explainTimeout(query: MessageQuery, error: unknown, remedy = 'raise it there') {
     const {api, stream} = this
     if (describeError(error).exitCode !== ExitCode.Timeout || (await this.isLeaderless())) {
       return error
     }
 
     const readHeaders = (api: JetStreamApi) => consumeOne(api, stream, query, {headersOnly: true})
-    const headers = this.allowsConsumer ? await this.attempt(readHeaders) : undefined
+    const headers = this.allowsConsumer ? await this.tryMethod(readHeaders) : undefined
     if (headers) refuseOversized(api, stream, headers.frame, headers.delivered.sequence)
     return toLargeResponseError(api, error, describeQuery(query), remedy)
   }
@@ -246,8 +270,11 @@ export class LeafGetter {
     }
   }
 
-  /** If one way fails, the next one is tried, unless it would close the connection again. */
-  private async attempt<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
+  /**
+   * Returns undefined if a method fails, so that the next one is tried. It throws if that would
+   * close the connection again, and for a bug: only these errors are described with a stack.
+   */
+  private async tryMethod<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
     try {
       return await this.api.safetyCheck(work)
     } catch (error) {

@@ -1,3 +1,8 @@
+// Chooses how a stream is read. A temporary consumer is the fastest method. Gets are used for work
+// queues, for interest streams, and for users who may not create a consumer.
+// A dead message is one that a consumer gave up on after its maximum number of deliveries. The
+// output calls it a failed message.
+
 import {CliError, ExitCode, PERMISSION_HINT} from '#core/base/errors.ts'
 import {getSeries, serverHas} from '#core/base/server-versions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -15,8 +20,12 @@ export const stateIfPermitted = (
   stream: string,
 ): Promise<StreamSummary | undefined> => api.ifPermitted((api) => currentState(api, stream))
 
-/** Without a getter, a consumer is used. With `untilDrained`, it takes over from the getter. */
-type Method = {getter?: Getter; untilDrained?: boolean}
+type Method = {
+  /** Undefined if a consumer is used. */
+  getter?: Getter
+  /** A consumer takes over once the stream has deleted all messages that it had at the start. */
+  untilOldMessagesGone?: boolean
+}
 
 export async function chooseMethod(
   source: GetTarget,
@@ -29,11 +38,14 @@ export async function chooseMethod(
   const getter = await chooseGetter(source, retention, reporter)
 
   // Only a consumer sees new messages that others acknowledge at once. It is harmless when the old
-  // messages are gone, because a new one is only stored for consumers that wait for it.
-  const isFollowing = getter !== undefined && retention === 'interest' && end === undefined
+  // messages are gone, because a new one is only stored for consumers that wait for it. But on
+  // older servers, it would still delete those that become dead messages later.
+  const followsInterestStream =
+    getter !== undefined && retention === 'interest' && end === undefined
   return {
     getter,
-    untilDrained: isFollowing && !api.isMinimal && (await keepsDeadMessages(api, state)),
+    untilOldMessagesGone:
+      followsInterestStream && !api.isMinimal && (await keepsDeadMessages(api, state)),
   }
 }
 
@@ -61,9 +73,9 @@ export async function chooseGetter(
 
   const {api, stream, state} = source
   const denial = `not permitted to publish to "${api.prefix}.STREAM.MSG.GET.${stream}"`
-  const isRecent = retention !== 'workqueue' && (await keepsDeadMessages(api, state))
+  const sparesDeadMessages = retention !== 'workqueue' && (await keepsDeadMessages(api, state))
   if (retention === 'unknown') {
-    if (!isRecent) {
+    if (!sparesDeadMessages) {
       reporter.warn(
         `${denial}: if ${stream} is an interest stream, reading deletes its failed messages`,
       )
@@ -71,7 +83,7 @@ export async function chooseGetter(
     return undefined
   }
 
-  if (isRecent) {
+  if (sparesDeadMessages) {
     reporter.warn(
       `${denial}: ${stream} has interest retention, so reading deletes messages that no consumer needs`,
     )
@@ -94,7 +106,7 @@ export async function chooseGetter(
  * @param error why the consumer failed
  * @throws that error, if it has another cause or the user may not get messages either
  */
-export async function replaceConsumer(source: GetTarget, error: unknown): Promise<Getter> {
+export async function fallBackToGetter(source: GetTarget, error: unknown): Promise<Getter> {
   const isRefused = allowsNoConsumer(error) || source.api.isDeniedOrNotImported(error)
   const getter = isRefused ? await openGetter(source) : undefined
   if (!getter) throw error

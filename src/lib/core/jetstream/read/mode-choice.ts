@@ -6,7 +6,14 @@ import type {Mode, OrderedConsumer} from './ordered.ts'
 import type {ReadSession} from './session.ts'
 import type {Slice} from './slice.ts'
 
-/** Whether a pull consumer can replace a push consumer, or why not. */
+/**
+ * Whether a push consumer may be replaced with a pull consumer because of a slow link or a
+ * preference. Only `possible` allows that. The others say why not:
+ * - `never`: an interest stream deletes messages between two consumers
+ * - `taken`: it has happened, and is undone if pull requests turn out to be refused
+ * - `pull denied`: it was undone
+ * - `flow control denied`: it has happened, and pushing would not work either
+ */
 type Fallback = 'never' | 'possible' | 'taken' | 'pull denied' | 'flow control denied'
 
 /** Connections on which an answer to flow control was refused. */
@@ -26,7 +33,6 @@ export class ModeChoice {
     this.session = session
     const isReached = !session.api.isForeign || hasSharedInbox(session)
     this.mode = isReached && !slice.batch ? 'push' : 'pull'
-    // An interest stream deletes messages between two consumers.
     this.fallback = session.state?.retention === 'interest' ? 'never' : 'possible'
   }
 
@@ -71,7 +77,12 @@ export class ModeChoice {
     this.fallback = 'flow control denied'
   }
 
-  /** After missed heartbeats, the next consumer uses a mode that needs less from the network. */
+  /**
+   * After missed heartbeats, the next consumer uses a mode that needs less from the network:
+   * - Pushed messages may not reach us at all, so it is pulled, whatever `fallback` says.
+   * - An import of the type `singleton` passes on only one response for each pull request.
+   * - If only push consumers are shared, pull requests are not refused, but get no response.
+   */
   noteSilence(consumer: OrderedConsumer): void {
     if (this.isPush) this.mode = 'pull'
     else if (consumer.isCutShort()) this.mode = 'single'
@@ -79,7 +90,10 @@ export class ModeChoice {
   }
 }
 
-/** The Go client shares a bucket with this inbox for push consumers, and without pull requests. */
+/**
+ * Whether the inbox is the one that an account exports to share a bucket in the way of the Go
+ * client. Push consumers then reach us from that account, but pull requests may not be imported.
+ */
 const hasSharedInbox = ({api, stream}: ReadSession): boolean =>
   inboxPrefix(api.connection) === `_INBOX.${stream}`
 

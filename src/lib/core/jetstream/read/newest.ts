@@ -12,9 +12,10 @@ import {listSubjectsIfSafe} from './subjects.ts'
 /** How often to read newly stored messages before missing subjects are fetched one by one. */
 const ROUNDS = 3
 /** Concurrent requests for single messages. */
-const FETCHES = 100
+const CONCURRENT_GETS = 100
 const MAY_BE_MISSING = 'values that are constantly overwritten may be missing'
 
+/** `subjects` must not be empty: use `>` for all. */
 type Source = Pick<Slice, 'stream' | 'subjects' | 'headersOnly' | 'state'>
 
 /** A receiver that passes everything on, except that `message` receives the messages. */
@@ -33,7 +34,8 @@ export const intercept = (receiver: Receiver, message: Receiver['message']): Rec
  * A consumer alone does not guarantee this: a message that is overwritten before its delivery is
  * gone, and the new one is stored after the end. So the messages that were stored meanwhile are
  * read, too. Each round takes less time than the one before. If writers are still ahead after the
- * last round, the subjects that `isKnown` does not know are fetched one by one.
+ * last round, the subjects that `isKnown` does not know are fetched one by one. The receiver cannot
+ * stop this early.
  *
  * @throws as readSlice
  */
@@ -60,7 +62,12 @@ export async function readNewest(
   })
 }
 
-/** Returns false if writers are still ahead. */
+/**
+ * Reads the last message of each subject, and then in rounds what was stored meanwhile. If the user
+ * may not ask for the state, each read ends at `pending`: when its consumer has no more messages.
+ *
+ * @returns false if writers are still ahead, and the missing subjects have to be fetched
+ */
 async function readRounds(session: ReadSession, source: Source, receiver: Receiver) {
   const read = (start: Start, end: Slice['end']) =>
     readInSession(session, {...source, start, end}, receiver)
@@ -73,9 +80,13 @@ async function readRounds(session: ReadSession, source: Source, receiver: Receiv
   for (let round = 0; ; round++) {
     const {position} = session
     const sequence = plus(maxInteger(position, end === 'pending' ? 0 : end), 1)
-    await Promise.all([session.retry(() => session.checkStream()), session.removeConsumers()])
+    await Promise.all([
+      session.retry(() => session.checkAndRefreshState()),
+      session.removeConsumers(),
+    ])
     end = getEnd()
     if (getLastSequence(end) < sequence) return true
+    // A user who may not ask for the state cannot list the subjects either.
     if (round === ROUNDS) return end === 'pending'
 
     await read({sequence}, end)
@@ -104,7 +115,7 @@ async function fetchMissing(
 
   const missing = subjects.map(({name}) => name).filter((subject) => !isKnown(subject))
   while (missing.length > 0) {
-    await Promise.all(missing.splice(0, FETCHES).map(fetch))
+    await Promise.all(missing.splice(0, CONCURRENT_GETS).map(fetch))
     receiver.chunk?.()
     await receiver.busy
   }

@@ -1,3 +1,8 @@
+// A temporary consumer whose consumer sequence shows lost messages (ADR-17). The order of the calls
+// is `create`, `start`, `stop` and `remove`. Its modes slow down for a slow reader in different
+// ways, none of which pauses the connection: a push consumer delays its answer to flow control
+// (ADR-9), and a pull consumer delays its next request.
+
 import {
   createInbox,
   deferred,
@@ -26,7 +31,7 @@ import {
   createConsumer,
   deliverPolicy,
   HEARTBEAT_MS,
-  isAnswer,
+  isServerResponse,
   REMOVE_MS,
   type ReadOptions,
   removeConsumer,
@@ -34,7 +39,7 @@ import {
 
 /**
  * How messages are delivered: without requests, with requests for many, or with requests for one
- * message each.
+ * message each. `single` is for imports that pass on only one response for each request.
  */
 export type Mode = 'push' | 'pull' | 'single'
 
@@ -44,43 +49,39 @@ export type Mode = 'push' | 'pull' | 'single'
  */
 export const BATCH = 4000
 /** Maximum bytes of a pull request, because its messages may wait in memory for a slow reader. */
-const BYTES = 8 * 1024 * 1024
+const MAX_REQUEST_BYTES = 8 * 1024 * 1024
 const EXPIRES_MS = 30_000
 /** Maximum number of concurrent requests for one message. */
-const SINGLES = 100
+const MAX_SINGLE_REQUESTS = 100
 /**
  * An idle consumer gets a request after this many heartbeats, because servers delete it after 5
  * seconds without one.
  */
-const KEEP_BEATS = 2
+const KEEP_ALIVE_BEATS = 2
 /** How long to wait for the creation of a consumer before removing it. */
-const RELEASE_MS = 300
+const CREATION_WAIT_MS = 300
 /**
  * How long the first message is held back for the response to the creation, which has more details
  * about the consumer.
  */
-const RESPONSE_MS = 100
+const FIRST_MESSAGE_HOLD_MS = 100
 const NO_RESPONDERS = 503
 
 /** Receives messages in the order of the stream. */
 export interface OrderedReader extends Receiver<Delivery> {
   /** The consumer has no more messages for now. */
-  idle(): void
+  onIdle(): void
   /** Messages are missing: another consumer has to continue. */
-  lost(reason: string): void
+  onLost(reason: string): void
   /** Whether a pull consumer can continue, if the link is too slow for a push consumer. */
   readonly canPull: boolean
   /** All pushed messages have arrived, and no more will: a pull consumer has to continue. */
-  slowed(): void
-  /** This user may not answer flow control. `slowed` follows, unless the consumer is stopped. */
-  flowRefused(error: Error): void
-  error(thrown: unknown): void
+  onPushEnded(): void
+  /** This user may not answer flow control. `onPushEnded` follows, unless `stop` is called. */
+  onFlowControlDenied(error: Error): void
+  onError(thrown: unknown): void
 }
 
-/**
- * A consumer whose sequence shows gaps (ADR-17). Flow control (ADR-9) or the size of requests
- * adapts it to a slow reader, without pausing the connection.
- */
 export class OrderedConsumer {
   private readonly api: JetStreamApi
   private readonly options: ReadOptions
@@ -91,42 +92,49 @@ export class OrderedConsumer {
 
   private readonly name = nuid.next()
   private readonly inbox: string
+  /** Is reused for each message. */
   private readonly delivery = new Delivery()
   private readonly subscription: Subscription
   private readonly stopWatching: () => void
-  /** What has arrived before `start`. */
-  private early: Frame[] | undefined = []
-  private created: Promise<CreatedConsumer> | undefined
+  /** What has arrived before `start`; undefined after it. */
+  private heldFrames: Frame[] | undefined = []
+  private creation: Promise<CreatedConsumer> | undefined
   /**
    * Resolves if messages arrive long before the response to the creation. The consumer's details
    * are then taken from the first message.
    */
-  private readonly overtaken = deferred<CreatedConsumer>()
+  private readonly inferredFromMessage = deferred<CreatedConsumer>()
+  /** Only in the modes `pull` and `single`, after `create`. */
   private requests: PullRequests | undefined
 
   /** Messages of a pull request. */
   private batch = 0
-  /** Messages after the newest one. */
+  /** Messages after the newest one that has arrived. */
   private remaining = 0
-  private delivered = 0
+  private deliveredCount = 0
 
   /** Messages and statuses. */
-  private responses = 0
-  private hasNews = false
-  /** Until this time, "no responders" to the first request does not mean that the consumer is lost. */
-  private interestDeadline = 0
+  private responseCount = 0
+  private hasResponseInChunk = false
+  /**
+   * Until this time, "no responders" to the first request does not mean that the consumer is lost:
+   * in a cluster, its subscription may not have reached our server yet.
+   */
+  private noRespondersDeadline = 0
 
   /** Number of heartbeat intervals since the last response. */
-  private silent = 0
-  private readonly silence: ResponseWait
+  private silentBeats = 0
+  /** Unlike `silentBeats`, this leaves out the time in which other data delays a response. */
+  private readonly sinceLastResponse: ResponseWait
   /** Number of heartbeats since the last message, while the consumer has more. */
-  private stalled = 0
+  private stalledBeats = 0
 
   /** Flow control to answer when the reader has caught up. */
   private unanswered: string | undefined
   private answered: string | undefined
   /** Flow control that is not answered: that is not permitted, or would push more into a slow link. */
   private withheld: string | undefined
+  /** Whether the reader is busy. */
   private isPaused = false
   private isStopped = false
 
@@ -139,15 +147,15 @@ export class OrderedConsumer {
     const {connection} = api
     this.link = getLink(connection)
     this.limitsBytes = allowsByteLimit(deliverPolicy(options.start))
-    this.silence = new ResponseWait(connection)
+    this.sinceLastResponse = new ResponseWait(connection)
     this.inbox = createInbox(inboxPrefix(connection))
 
     // Each request has its own reply subject.
     const subject = mode === 'push' ? this.inbox : `${this.inbox}.*`
     this.subscription = tapSubscription(connection, subject, {
       message: (frame) => this.message(frame),
-      chunk: () => this.chunk(),
-      error: reader.error,
+      chunk: () => this.afterChunk(),
+      error: reader.onError,
     })
 
     this.stopWatching = watchConnection(connection, {
@@ -162,37 +170,40 @@ export class OrderedConsumer {
 
   /** Whether only one response arrives for each request. */
   isCutShort(): boolean {
-    return this.mode === 'pull' && this.responses === 1
+    return this.mode === 'pull' && this.responseCount === 1
   }
 
   /** Creates the consumer. The reader gets nothing before `start`. */
   async create(): Promise<CreatedConsumer> {
     const {api, options, mode, name, inbox} = this
     const deliver = mode === 'push' ? inbox : undefined
-    this.created = createConsumer(api, {...options, name, deliver})
-    const consumer = await Promise.race([this.created, this.overtaken])
+    this.creation = createConsumer(api, {...options, name, deliver})
+    const consumer = await Promise.race([this.creation, this.inferredFromMessage])
 
-    // Messages that it has delivered already are not pending.
+    // Messages that it has delivered already are not pending, but the reader still has to get them.
+    // So the count must not be 0 then.
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
     this.batch = Math.min(options.batch, consumer.maxBatch)
     if (mode !== 'push') {
       this.requests = new PullRequests(api, consumer.stream, consumer.name, inbox)
+      // `handleRefusal` reports a refusal, so the connection need not warn of it.
       expectRefusal(api.connection, this.requests.subject)
     }
     return consumer
   }
 
+  /** Passes on what has arrived so far, and begins to request messages. */
   start(): void {
-    const {early = []} = this
-    this.early = undefined
-    this.silence.restart()
-    this.interestDeadline = performance.now() + INTEREST.timeout
+    const {heldFrames = []} = this
+    this.heldFrames = undefined
+    this.sinceLastResponse.restart()
+    this.noRespondersDeadline = performance.now() + INTEREST.timeout
     try {
-      for (const frame of early) this.message(frame)
-      this.chunk()
+      for (const frame of heldFrames) this.message(frame)
+      this.afterChunk()
       this.refill()
     } catch (thrown) {
-      this.reader.error(thrown)
+      this.reader.onError(thrown)
     }
   }
 
@@ -206,14 +217,14 @@ export class OrderedConsumer {
 
   /** Returns false if the consumer may still exist. */
   async remove(): Promise<boolean> {
-    const {api, options, name, created} = this
-    if (!created || api.connection.isClosed()) return true
+    const {api, options, name, creation} = this
+    if (!creation || api.connection.isClosed()) return true
     if (!isConnected(api.connection)) return false
 
     // The response to the creation may be late, or lost.
-    const response = await waitAtMost(RELEASE_MS, Promise.allSettled([created]))
+    const response = await waitAtMost(CREATION_WAIT_MS, Promise.allSettled([creation]))
     const [outcome] = response ?? []
-    if (outcome?.status === 'rejected' && isAnswer(outcome.reason)) return true
+    if (outcome?.status === 'rejected' && isServerResponse(outcome.reason)) return true
     const {stream} = outcome?.status === 'fulfilled' ? outcome.value : options
     // Its messages that are still on their way are no reason to wait.
     const limit = REMOVE_MS + this.link.roundTrip
@@ -221,47 +232,55 @@ export class OrderedConsumer {
   }
 
   /**
-   * To be called once per heartbeat interval. Returns whether the expected response is missing for
-   * more than `allowed` intervals.
+   * To be called once per heartbeat interval. Sends a request if that is needed to keep a paused
+   * pull consumer alive.
+   *
+   * @returns whether the consumer is lost: for more than `allowed` intervals, it has sent nothing,
+   *   or only heartbeats although it has more messages
    */
   beat(allowed: number): boolean {
-    this.silent++
+    this.silentBeats++
     if (this.requests?.expected === 0) {
       // No messages are wanted, but without requests the server deletes the consumer.
-      if (this.silent % KEEP_BEATS === 0) this.request({batch: 1})
+      if (this.silentBeats % KEEP_ALIVE_BEATS === 0) this.request({batch: 1})
       return false
     }
 
-    const isSilent = this.silent > allowed && this.silence.exceeds(allowed * HEARTBEAT_MS)
-    return isSilent || this.stalled > allowed
+    const isSilent =
+      this.silentBeats > allowed && this.sinceLastResponse.exceeds(allowed * HEARTBEAT_MS)
+    return isSilent || this.stalledBeats > allowed
   }
 
   private message(frame: Frame) {
     if (this.isStopped) return
-    if (this.early) {
-      if (this.early.length === 0) this.noteFirstMessage(frame)
-      this.early.push(frame.copy())
+    if (this.heldFrames) {
+      if (this.heldFrames.length === 0) this.inferFromFirstMessage(frame)
+      this.heldFrames.push(frame.copy())
       return
     }
-    if (this.responses === 0 && this.repeatEarlyRequest(frame)) return
+    if (this.responseCount === 0 && this.repeatEarlyRequest(frame)) return
 
-    this.responses++
-    this.hasNews = true
-    this.silent = 0
+    this.responseCount++
+    this.hasResponseInChunk = true
+    this.silentBeats = 0
+    // Only a message has a reply subject with delivery data.
     if (!this.delivery.read(frame)) return this.handleStatus(frame)
-    if (this.delivery.consumerSequence !== this.delivered + 1) {
-      return this.reader.lost('messages were lost in transit')
+    if (this.delivery.consumerSequence !== this.deliveredCount + 1) {
+      return this.reader.onLost('messages were lost in transit')
     }
 
-    this.delivered++
-    this.stalled = 0
+    this.deliveredCount++
+    this.stalledBeats = 0
     this.remaining = this.delivery.pending
     this.requests?.took(frame)
     this.reader.message(frame, this.delivery)
   }
 
-  /** A busy server can push up to 2 MiB before it responds, which takes long on a slow link. */
-  private noteFirstMessage(frame: Frame): void {
+  /**
+   * Lets `create` return without the response, if that is late. A busy server can push up to 2 MiB
+   * before it responds, which takes long on a slow link.
+   */
+  private inferFromFirstMessage(frame: Frame): void {
     const {delivery, name} = this
     if (!delivery.read(frame) || delivery.consumerSequence !== 1) return
 
@@ -269,20 +288,22 @@ export class OrderedConsumer {
       name,
       stream: this.options.stream,
       pending: delivery.pending + 1,
-      after: minus(delivery.sequence, 1),
+      startsAfter: minus(delivery.sequence, 1),
       isUnused: true,
-      bound: true,
+      isPushBound: true,
       maxBatch: Infinity,
     }
-    setTimeout(this.overtaken.resolve, RESPONSE_MS, consumer).unref()
+    setTimeout(this.inferredFromMessage.resolve, FIRST_MESSAGE_HOLD_MS, consumer).unref()
   }
 
   /** Returns whether the frame says that our server does not know the new consumer yet. */
   private repeatEarlyRequest(frame: Frame): boolean {
     const status = this.delivery.read(frame) ? undefined : readStatus(frame)
-    if (status?.code !== NO_RESPONDERS || performance.now() > this.interestDeadline) return false
+    if (status?.code !== NO_RESPONDERS || performance.now() > this.noRespondersDeadline) {
+      return false
+    }
 
-    this.silent = 0
+    this.silentBeats = 0
     this.requests?.ended(status)
     setTimeout(() => this.api.connection.isClosed() || this.refill(), INTEREST.interval).unref()
     return true
@@ -293,27 +314,27 @@ export class OrderedConsumer {
     if (!status) return
 
     const {meaning, code, description, answerTo, delivered: newest = 0} = status
-    if (newest > this.delivered) {
-      this.reader.lost('messages were lost in transit')
+    if (newest > this.deliveredCount) {
+      this.reader.onLost('messages were lost in transit')
     } else if (answerTo) {
       this.handleFlowControl(answerTo, frame.reply !== '')
     } else if (meaning === 'expired' || meaning === 'complete') {
       this.requests?.ended(status)
     } else if (meaning === 'refused') {
-      this.reader.error(
+      this.reader.onError(
         new CliError(`stream ${this.options.stream} cannot be read: ${description} (${code})`),
       )
     } else if (meaning !== 'alive') {
-      this.reader.lost(description.toLowerCase() || 'the consumer is unreachable')
+      this.reader.onLost(description.toLowerCase() || 'the consumer is unreachable')
     } else {
-      if (this.remaining > 0 && !this.isPaused) this.stalled++
-      this.reader.idle()
+      if (this.remaining > 0 && !this.isPaused) this.stalledBeats++
+      this.reader.onIdle()
     }
   }
 
   /** @param isNew false for a heartbeat, which says that the server has stopped for the answer */
   private handleFlowControl(answerTo: string, isNew: boolean): void {
-    if (answerTo === this.withheld) this.reader.slowed()
+    if (answerTo === this.withheld) this.reader.onPushEnded()
     else if (isNew && this.link.isSlow && this.reader.canPull) this.withheld = answerTo
     else this.unanswered = answerTo
   }
@@ -330,18 +351,19 @@ export class OrderedConsumer {
 
   private handleRefusal(error: PermissionViolationError): void {
     if (error.subject === this.requests?.subject) {
-      this.reader.error(error)
+      this.reader.onError(error)
     } else if (error.subject === this.answered) {
       this.withheld = error.subject
-      this.reader.flowRefused(error)
+      this.reader.onFlowControlDenied(error)
     }
   }
 
-  private chunk(): void {
-    if (!this.hasNews) return
+  /** Is called after all messages from one read of the socket. */
+  private afterChunk(): void {
+    if (!this.hasResponseInChunk) return
 
-    this.hasNews = false
-    this.silence.restart()
+    this.hasResponseInChunk = false
+    this.sinceLastResponse.restart()
     this.reader.chunk?.()
     if (this.isStopped) return
 
@@ -351,23 +373,25 @@ export class OrderedConsumer {
       busy.then(() => {
         this.isPaused = false
         this.refill()
-      }, this.reader.error)
+      }, this.reader.onError)
     }
 
     this.refill()
   }
 
-  /** Requests more messages, unless the reader is behind. */
+  /** Lets the server send more messages, unless the reader is behind. */
   private refill(): void {
     if (this.isPaused || this.isStopped) return
 
     this.answerFlowControl()
     if (!this.requests) return
 
+    // Without a limit in bytes, the number of messages has to suit the link.
     const batch = this.limitsBytes ? this.batch : Math.min(this.batch, this.requests.fitting)
-    const singles = Math.max(1, Math.min(SINGLES, this.remaining)) - this.requests.expected
+    const missingSingles =
+      Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.remaining)) - this.requests.expected
     if (this.mode === 'single') {
-      this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, singles)
+      this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, missingSingles)
     } else if (this.requests.expected <= batch / 2) {
       this.request({batch: batch - this.requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
     }
@@ -377,8 +401,9 @@ export class OrderedConsumer {
     const {requests, mode} = this
     if (!requests) return
 
-    const most = BYTES + 2 * this.api.connection.info!.max_payload
-    const bytes = mode === 'pull' ? Math.min(most, requests.window) : most
+    // The margin ensures that even the largest message fits, with its subjects.
+    const maxBytes = MAX_REQUEST_BYTES + 2 * this.api.connection.info!.max_payload
+    const bytes = mode === 'pull' ? Math.min(maxBytes, requests.window) : maxBytes
     const limit = this.limitsBytes ? {max_bytes: bytes} : {}
     requests.send({expires: EXPIRES_MS * 1e6, ...limit, ...body}, times)
   }

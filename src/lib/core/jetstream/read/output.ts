@@ -6,9 +6,10 @@ import {hasColor} from '#core/output/terminal.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 
 /**
- * Reads messages that `message` writes to an output. A slow reader of the output slows down the
- * reading.
+ * Runs `read` with a receiver that calls `message`, which writes to `output`. A slow reader of the
+ * output slows down the reading.
  *
+ * @param options.follow also end if the reader of stdout exits while nothing is being written
  * @returns the result of `read`, when everything is written
  * @throws as `read`; OutputClosed
  */
@@ -36,7 +37,7 @@ export async function writeMessages<T>(
   return result
 }
 
-let cached = {second: Number.NaN, text: ''}
+let lastFormatted = {second: Number.NaN, text: ''}
 
 /**
  * The local date and time of milliseconds since the epoch. Cached, because many messages have the
@@ -44,8 +45,10 @@ let cached = {second: Number.NaN, text: ''}
  */
 export function localSecond(milliseconds: number): string {
   const second = Math.floor(milliseconds / 1000)
-  if (second !== cached.second) cached = {second, text: dateTime(new Date(milliseconds))}
-  return cached.text
+  if (second !== lastFormatted.second) {
+    lastFormatted = {second, text: dateTime(new Date(milliseconds))}
+  }
+  return lastFormatted.text
 }
 
 /**
@@ -70,6 +73,7 @@ export class ChangeWriter {
     const when = localSecond(time)
     if (colors) {
       const color = operation === 'PUT' ? colors.green : colors.red
+      // `output` removes escape codes on a terminal, so it cannot write colours.
       write(
         styled`[${when}] ${color(operation)} ${place}${value ? `: ${Buffer.from(value)}` : ''}\n`,
       )

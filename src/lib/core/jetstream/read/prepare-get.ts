@@ -2,8 +2,8 @@ import {type Integer, integerOrZero, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {toStreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
-import {mayCloseLeaf} from './get.ts'
-import {askAvailable, isDeniedOrAbsent, sendDirect} from './get-source.ts'
+import {mayDisconnectLeaf} from './get.ts'
+import {askLeaderOrReplica, isDeniedOrAbsent, sendDirect} from './get-source.ts'
 import {Getter} from './getter.ts'
 import type {MessageQuery} from './stored-message.ts'
 
@@ -15,29 +15,34 @@ import type {MessageQuery} from './stored-message.ts'
  *   like `Getter.get`
  */
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
-  // The users of a stream without direct gets may lack the permission for them.
-  const isEarly = !api.isMinimal && !mayCloseLeaf(api, query)
-  const direct = isEarly ? sendDirect({api, stream}, query) : undefined
-  const isNotFound = direct?.then((message) => !message).catch(() => false)
+  // Until the state arrives, it is not known whether the stream allows direct gets, and its users
+  // may lack the permission if it does not. Nor is it known whether a response can be too large.
+  const sendsInAdvance = !api.isMinimal && !mayDisconnectLeaf(api, query)
+  const direct = sendsInAdvance ? sendDirect({api, stream}, query) : undefined
+  // The errors of both gets are handled by the `Getter`, if it needs their responses at all.
+  const directFindsNothing = direct?.then((message) => !message).catch(() => false)
 
   const subject = 'last_by_subj' in query ? query.last_by_subj : undefined
-  const reading = api
+  const infoRequest = api
     .ifPermitted((api) => infoWithSubject(api, stream, subject))
+    // `ifPermitted` throws if a prefix such as that of a domain has no responders.
     .catch((error) => {
       if (!isDeniedOrAbsent(api, error)) throw error
       return undefined
     })
-  const leader = isEarly && asksLeaderEarly(api) ? askAvailable({api, stream}, query) : undefined
+  const leader =
+    sendsInAdvance && asksLeaderEarly(api) ? askLeaderOrReplica({api, stream}, query) : undefined
   leader?.catch(() => {})
 
-  const info = await reading
+  const info = await infoRequest
   const state = info && toStreamSummary(info)
 
   const get = async () => {
     // Without a leader, a replica can respond with its own state.
     const isFromLeader = !state?.isClustered || state.leader !== undefined
-    const isUnknown = info && subject && isFromLeader && countSubject(info) === 0
-    if (isUnknown && state?.allowsDirect && (await isNotFound)) return undefined
+    const isSubjectEmpty = info && subject && isFromLeader && countSubject(info) === 0
+    // The leader's count confirms "not found", for which the `Getter` would need another request.
+    if (isSubjectEmpty && state?.allowsDirect && (await directFindsNothing)) return undefined
     return new Getter({api, stream, state}).get(query, {direct, leader})
   }
   return {info, state, get}

@@ -1,3 +1,9 @@
+// `readSlice` is the entry for reading a stream. It opens a `ReadSession`, turns the start into a
+// sequence where a consumer cannot be trusted with it, and runs a method:
+// - an ordered consumer (ADR-17), which is the fastest, and is pushed or pulled (`attempts.ts`)
+// - gets, where a consumer could delete messages or is not permitted (`method.ts`, `walk.ts`)
+// - batched direct gets (ADR-31), if the caller passes `readDirect`
+
 import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
@@ -6,7 +12,7 @@ import {readWithConsumers} from './attempts.ts'
 import {canSearchByTime, type FindNext, findTime} from './find-time.ts'
 import {Getter} from './getter.ts'
 import {StreamReplacedError} from './identity.ts'
-import {chooseMethod, replaceConsumer} from './method.ts'
+import {chooseMethod, fallBackToGetter} from './method.ts'
 import type {Start} from './position.ts'
 import {ReadSession} from './session.ts'
 import type {ReadContext, Slice} from './slice.ts'
@@ -75,9 +81,10 @@ export async function readInSession(
   if ('sequence' in start) skipTo(minus(start.sequence, 1))
   if (
     'time' in start &&
-    !(await session.begin(() => canSearchByTime(api, slice.subjects, state)))
+    !(await session.retryIfBegun(() => canSearchByTime(api, slice.subjects, state)))
   ) {
-    const sequence = await session.begin(() => startOfTime(session, slice, start.time))
+    const sequence = await session.retryIfBegun(() => startOfTime(session, slice, start.time))
+    // The sequence means nothing in a stream that replaces this one, so that must be checked.
     session.hasBegun = true
     return readInSession(session, {...slice, start: {sequence}}, receiver, method)
   }
@@ -100,9 +107,12 @@ export async function readInSession(
 async function startOfTime(session: ReadSession, {subjects}: Slice, time: number) {
   const {api, stream, state, signal} = session
   const getter = new Getter(session, {needsCurrent: true})
-  const getNext: FindNext = async (seq) => (await getter.get({seq, next_by_subj: '>'}))?.delivered
+  // The result is right with or without the subjects. The consumers keep them, because the user may
+  // be permitted only these filters.
+  const findWithGet: FindNext = async (seq) =>
+    (await getter.get({seq, next_by_subj: '>'}))?.delivered
 
-  const readNext: FindNext = async (sequence) => {
+  const findWithConsumer: FindNext = async (sequence) => {
     let next: Awaited<ReturnType<FindNext>>
     const message: Receiver['message'] = (_, delivered) => {
       next = {sequence: delivered.sequence, time: delivered.time}
@@ -118,22 +128,26 @@ async function startOfTime(session: ReadSession, {subjects}: Slice, time: number
   }
 
   try {
-    return await findTime(api.isMinimal ? readNext : getNext, time, state?.lastSequence)
+    // --minimal-requests avoids gets, for which the user may lack the permission.
+    return await findTime(api.isMinimal ? findWithConsumer : findWithGet, time, state?.lastSequence)
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error
-    return findTime(readNext, time, state?.lastSequence)
+    return findTime(findWithConsumer, time, state?.lastSequence)
   }
 }
 
-/** Uses a temporary consumer, or gets where that could delete messages or is not permitted. */
+/**
+ * Uses a temporary consumer, or gets where that could delete messages or is not permitted. When an
+ * interest stream is followed, a consumer can take over from the gets.
+ */
 async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: Receiver) {
-  const {getter, untilDrained} = await session.begin(() =>
+  const {getter, untilOldMessagesGone} = await session.retryIfBegun(() =>
     chooseMethod(session, slice, session.reporter),
   )
 
   let rest = slice
   if (getter) {
-    const sequence = await walk(session, getter, slice, receiver, untilDrained)
+    const sequence = await walk(session, getter, slice, receiver, untilOldMessagesGone)
     if (sequence === undefined) return
     session.position = minus(sequence, 1)
     rest = {...slice, start: {sequence}}
@@ -142,6 +156,6 @@ async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: 
   try {
     await readWithConsumers(session, rest, receiver)
   } catch (error) {
-    await walk(session, await replaceConsumer(session, error), rest, receiver)
+    await walk(session, await fallBackToGetter(session, error), rest, receiver)
   }
 }

@@ -1,3 +1,8 @@
+// A session has what outlasts a consumer, a connection and a slice: the position, the time of an
+// outage, and the identity of the stream. Its methods of reading share two things. They retry their
+// requests through it: an error at the beginning fails at once, and a later one is an outage, which
+// is waited out. And they ask it to check that the stream was not replaced by another one.
+
 import {describeError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
@@ -22,7 +27,7 @@ import {allowsNoConsumer} from './temporary.ts'
 const RETRY_MS = 250
 const RECONNECT_POLL_MS = 50
 /** Time between two checks that it is still the same stream, where nothing else would show it. */
-const CHECK_MS = 5000
+const STREAM_CHECK_MS = 5000
 
 type SessionOptions = Pick<Slice, 'stream' | 'state' | 'retention'> &
   ReadContext & {
@@ -32,7 +37,6 @@ type SessionOptions = Pick<Slice, 'stream' | 'state' | 'retention'> &
     resumes?: boolean
   }
 
-/** What a reader keeps across consumers, connections and slices of one stream. */
 export class ReadSession {
   /** Its requests fail after the end of the session. */
   readonly api: JetStreamApi
@@ -45,7 +49,10 @@ export class ReadSession {
   position: Integer = 0
   /** Whether a receiver wants no more messages. */
   isSatisfied = false
-  /** Whether the stream has been available, so that an error is probably temporary. */
+  /**
+   * Whether the stream has been available. From then on, an error is probably temporary, and each
+   * new consumer needs a check of the stream. The methods of reading set it when they have started.
+   */
   hasBegun: boolean
   /** Whether it reads with gets, which do not fail if the stream is replaced between two of them. */
   usesGets = false
@@ -55,12 +62,13 @@ export class ReadSession {
   readonly consumers = new Set<OrderedConsumer>()
   private readonly ended = new AbortController()
   private readonly outage: Outage
-  /** Undefined if the user may not ask for the state of the stream. */
+  /** Undefined if the user may not ask for the state of the stream, and in benchmarks. */
   private identity: StreamIdentity | undefined
+  /** It stays true: during an outage, the stream may have gone back and grown again. */
   private hadOutage = false
   private needsLeader = true
   /** The last request whose response may have been too large. */
-  private unanswered: {position: Integer; time: number} | undefined
+  private lastLargeTimeout: {position: Integer; time: number} | undefined
   private checkedAt = performance.now()
 
   private constructor(api: JetStreamApi, {stream, reporter, isFollowing, resumes}: SessionOptions) {
@@ -87,7 +95,7 @@ export class ReadSession {
     if (interrupt?.aborted) return
 
     const session = new ReadSession(api, options)
-    const reading = session.identify(options).then(() => read(session))
+    const reading = session.loadIdentity(options).then(() => read(session))
     try {
       await whileConnected(api.connection, reading, {interrupt})
     } catch (error) {
@@ -99,9 +107,10 @@ export class ReadSession {
     }
   }
 
-  private async identify({state: given, retention}: SessionOptions): Promise<void> {
+  private async loadIdentity({state: given, retention}: SessionOptions): Promise<void> {
+    // Benchmarks give the retention policy, so that the stream is neither looked up nor checked.
     if (retention) return
-    const state = given ?? (await this.begin(() => stateIfPermitted(this.api, this.stream)))
+    const state = given ?? (await this.retryIfBegun(() => stateIfPermitted(this.api, this.stream)))
     this.identity = state && new StreamIdentity(this.stream, state)
   }
 
@@ -145,14 +154,15 @@ export class ReadSession {
   }
 
   /**
-   * Updates `state`.
+   * Checks that the stream is still the one that was read, and updates `state`.
    *
    * @throws StreamReplacedError; as JetStreamApi.request
    */
-  async checkStream(api = this.api): Promise<void> {
+  async checkAndRefreshState(api = this.api): Promise<void> {
     this.checkedAt = performance.now()
     try {
-      // A consumer ends with its stream, and its user may lack the permission for gets.
+      // Messages are compared with a get only if a replacement can have gone unnoticed. A consumer
+      // ends with its stream, and its user may lack the permission for gets.
       await this.identity?.check(api, this.usesGets || (this.hadOutage && !api.isMinimal))
       this.isReadingWithoutLeader = false
     } catch (error) {
@@ -164,16 +174,16 @@ export class ReadSession {
   }
 
   get isCheckDue(): boolean {
-    return performance.now() - this.checkedAt >= CHECK_MS
+    return performance.now() - this.checkedAt >= STREAM_CHECK_MS
   }
 
-  /** Like `retry`, but at the beginning of a session only a lost connection is waited for. */
-  async begin<T>(work: () => Promise<T>): Promise<T> {
+  /** Like `retry`, but before `hasBegun` only a lost connection is waited for. */
+  async retryIfBegun<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()
     } catch (error) {
       if (!this.hasBegun && describeError(error).exitCode !== ExitCode.Unreachable) throw error
-      await this.recover(error)
+      await this.waitToRetry(error)
       return this.retry(work)
     }
   }
@@ -181,7 +191,7 @@ export class ReadSession {
   /**
    * Repeats requests while the stream is unavailable.
    *
-   * @throws as `recover`
+   * @throws as `waitToRetry`
    */
   async retry<T>(work: () => Promise<T>): Promise<T> {
     for (;;) {
@@ -190,7 +200,7 @@ export class ReadSession {
         this.noteProgress()
         return result
       } catch (error) {
-        await this.recover(error)
+        await this.waitToRetry(error)
       }
     }
   }
@@ -201,7 +211,7 @@ export class ReadSession {
    * @throws NotFoundError if the stream was deleted; the error if another attempt would not help; as
    *   Outage.report
    */
-  async recover(error: unknown): Promise<void> {
+  async waitToRetry(error: unknown): Promise<void> {
     const {api, stream, signal, outage} = this
     signal.throwIfAborted()
     if (isNotFound(error)) {
@@ -211,16 +221,18 @@ export class ReadSession {
     if (isFinal(error)) throw error
     if (error instanceof LargeResponseError && this.isUnansweredAgain()) throw error
 
-    const isRepeated = outage.cause !== undefined
+    const wasInOutage = outage.cause !== undefined
     this.hasBegun = true
     this.hadOutage = true
     outage.report(error)
     const {message, cause} = error as Error & {cause?: Error}
-    if (!isRepeated && cause?.name === 'TimeoutError') {
+    // An outage is only reported after 5 s, but the user expects a word when --timeout has passed.
+    if (!wasInOutage && cause?.name === 'TimeoutError') {
       getLink(api.connection).explainDelay(`${message}; trying again`)
     }
+    // If the server hangs, this PING makes the client connect to another one.
     checkLiveness(api.connection)
-    if (isRepeated) await delay(RETRY_MS, signal)
+    if (wasInOutage) await delay(RETRY_MS, signal)
 
     while (!isConnected(api.connection)) {
       outage.report(createDisconnectedError())
@@ -237,9 +249,9 @@ export class ReadSession {
 
   /** A single response may have been lost for another reason than its size. */
   private isUnansweredAgain(): boolean {
-    const {unanswered: last, position, api} = this
+    const {lastLargeTimeout: last, position, api} = this
     const time = performance.now()
-    this.unanswered = {position, time}
+    this.lastLargeTimeout = {position, time}
     return last?.position === position && time - last.time < 2 * api.timeout + ELECTION_MS
   }
 
@@ -248,6 +260,7 @@ export class ReadSession {
   }
 }
 
+/** Whether another attempt cannot help. Only a bug is described with a stack. */
 const isFinal = (error: unknown): boolean =>
   isDenied(error) ||
   allowsNoConsumer(error) ||

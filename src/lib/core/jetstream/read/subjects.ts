@@ -1,3 +1,8 @@
+// Lists the subjects of a stream, also if the list is too large for a response. There are three
+// ways: the server's list if it is known to fit (`requestSubjects`), reading the headers of all
+// messages, and the server's list whatever its size (`requestAllSubjects`). The last one is safe
+// only if no leaf node is in between. The `listSubjects…` functions differ in when they give up.
+
 import type {Integer} from '#core/base/integers.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
@@ -15,20 +20,20 @@ import {
 import {openGetter} from './getter.ts'
 import type {Start} from './position.ts'
 
-// The subjects of a stream, also if their list is too large for a response. `request…` asks the
-// server for its list, and `countSubjectsInHeaders` reads the stream. `listSubjects…` choose between
-// these, and differ in when they give up.
-
-/** The maximum number of subjects whose messages are counted for a forecast. */
+/** The most subjects that are listed to find out what a change would delete. */
 export const MAX_SUBJECTS = 100_000
 /** The largest stream whose headers are read to count messages. Its server loads the bodies too. */
 const MAX_READ = {messages: 1_000_000, bytes: 1024 ** 3}
 /** The same for work queues and interest streams, which need a request for each message. */
 const MAX_FETCHED = {messages: 100_000, bytes: 64 * 1024 ** 2}
 
-const isLocal = (api: JetStreamApi, info: StreamInfo) => !mayCrossLeaf(api, toStreamSummary(info))
+const crossesNoLeaf = (api: JetStreamApi, info: StreamInfo) =>
+  !mayCrossLeaf(api, toStreamSummary(info))
 
-/** For checks. Returns undefined if counting would cost too much, or is not permitted. */
+/**
+ * For warnings and checks, which can do without the list. Returns undefined if it would cost too
+ * much, may disconnect a leaf node, or needs a permission to read that the user lacks.
+ */
 export async function listSubjectsIfCheap(
   api: JetStreamApi,
   stream: StreamInfo,
@@ -39,22 +44,22 @@ export async function listSubjectsIfCheap(
   const {info, total, subjects} = await requestSubjects(api, stream, filter)
   if (subjects || total > MAX_SUBJECTS) return subjects
   if (isCheapToRead(info)) return countSubjectsInHeaders(api, info, filter)
-  return isLocal(api, info) ? requestAllSubjects(api, info, filter) : undefined
+  return crossesNoLeaf(api, info) ? requestAllSubjects(api, info, filter) : undefined
 }
 
-/** The server's list; undefined if it may disconnect a leaf node. */
+/** The server's list, without reading messages; undefined if it may disconnect a leaf node. */
 export async function listSubjectsIfSafe(
   api: JetStreamApi,
   stream: StreamNameOrInfo,
   filter: string,
 ): Promise<Subject[] | undefined> {
   const info = await toInfo(api, stream)
-  if (isLocal(api, info)) return requestAllSubjects(api, info, filter)
+  if (crossesNoLeaf(api, info)) return requestAllSubjects(api, info, filter)
   return (await requestSubjects(api, info, filter)).subjects
 }
 
 /**
- * For commands whose result needs the subjects.
+ * For commands whose result needs the subjects. As a last resort, it risks a large response.
  *
  * @throws as requestLarge, if there is no other way
  */
@@ -84,15 +89,17 @@ export async function countMessages(
   filter: string,
   reporter: Reporter,
 ): Promise<Integer> {
-  const {info, total, subjects} = await requestSubjects(api, stream, filter)
+  const {info, total: matchingSubjects, subjects} = await requestSubjects(api, stream, filter)
   const {config, state} = info
   if (subjects) return sumMessages(subjects)
-  if (total === state.num_subjects) return state.messages
-  if (state.messages === state.num_subjects) return total
+  // If all subjects match, so do all messages.
+  if (matchingSubjects === state.num_subjects) return state.messages
+  // Each subject has exactly one message.
+  if (state.messages === state.num_subjects) return matchingSubjects
 
   const count = await countByReading(api, info, filter)
   if (count !== undefined) return count
-  if (isLocal(api, info)) return sumMessages(await requestAllSubjects(api, info, filter))
+  if (crossesNoLeaf(api, info)) return sumMessages(await requestAllSubjects(api, info, filter))
 
   reporter.warn(
     `the messages on ${filter} were not counted, because ${config.name} has too many subjects: the number is an upper bound`,

@@ -21,15 +21,18 @@ const withoutFilter = new WeakSet<NatsConnection>()
 export type ReadOptions = {
   stream: string
   subjects: string[]
-  /** Sends one subject, or none, like several, so that the request needs the same permission. */
-  isList?: boolean
+  /**
+   * Never puts a filter into the subject of the request. So it needs the same permission as a
+   * request with several filters, which it replaces.
+   */
+  usesFilterList?: boolean
   start: Start
   headersOnly?: boolean
   /** Maximum messages of a pull request. */
   batch: number
   /** Milliseconds without a request after which the server deletes the consumer. */
   inactiveThreshold?: number
-  /** Only benchmarks set it. */
+  /** Set only by benchmarks, which create their consumers without the filter `>`. */
   retention?: string
 }
 
@@ -45,11 +48,14 @@ export type CreatedConsumer = {
   stream: string
   pending: number
   /** The consumer starts after this sequence. */
-  after: Integer
-  /** Otherwise it has delivered messages, because the request was repeated, and `after` has moved. */
+  startsAfter: Integer
+  /**
+   * Whether it has delivered no message yet. It may have if the request was repeated, and then
+   * `pending` and `startsAfter` no longer describe its start.
+   */
   isUnused: boolean
   /** Whether its server has a subscription to the deliver subject. */
-  bound: boolean
+  isPushBound: boolean
   /** Maximum number of messages of one pull request. */
   maxBatch: number
   /** The name of its server in a cluster. */
@@ -70,14 +76,15 @@ export async function createConsumer(
   // The server requires subjects for last_per_subject.
   if ('lastPerSubject' in options.start) return requestConsumer(api, filtered)
   // With `>` in a list of filters, server 2.10 needs milliseconds for each message.
-  if (options.isList) return requestConsumer(api, options)
+  if (options.usesFilterList) return requestConsumer(api, options)
 
-  // The filter is a part of the request's subject, and a user may be permitted only one form. The
-  // Go client sends `>`, except in benchmarks.
+  // All messages are selected with the filter `>`, or without a filter. The filter is a part of the
+  // request's subject, and a user may be permitted only one form. The first one is that of the Go
+  // client, which sends `>` except in benchmarks.
   const omitsFilter = options.retention !== undefined || withoutFilter.has(api.connection)
-  const [usual, other] = omitsFilter ? [options, filtered] : [filtered, options]
+  const [firstForm, secondForm] = omitsFilter ? [options, filtered] : [filtered, options]
   try {
-    return await requestConsumer(api, usual)
+    return await requestConsumer(api, firstForm)
   } catch (error) {
     // Server 2.9 allows no filter on a mirror whose origin is missing.
     if (
@@ -87,7 +94,7 @@ export async function createConsumer(
       throw error
     }
     withoutFilter.add(api.connection)
-    return requestConsumer(api, other)
+    return requestConsumer(api, secondForm)
   }
 }
 
@@ -106,14 +113,15 @@ async function requestConsumer(
   } = options
 
   // With the filter in the subject of the request, the server can check permissions.
-  const single = subjects.length === 1 && !options.isList ? subjects[0] : undefined
+  const single = subjects.length === 1 && !options.usesFilterList ? subjects[0] : undefined
   const config = {
     name,
     ...deliverPolicy(start),
     ...(single ? {filter_subject: single} : {}),
     ...(subjects.length > 0 && !single ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
-    // The Go client does not share the subject for flow control with other accounts.
+    // A bucket that the Go client has shared with another account has no import for the answers to
+    // flow control.
     ...(deliver
       ? {deliver_subject: deliver, flow_control: !api.isForeign, idle_heartbeat: HEARTBEAT_MS * 1e6}
       : {}),
@@ -126,15 +134,16 @@ async function requestConsumer(
     max_ack_pending: -1,
   }
 
-  const reader = api.with({isReading: true})
+  const reader = api.with({hasOnlyInternalChanges: true})
   const info = await sendConsumer(reader, stream, config, Announcement.forOwnData(stream))
   return {
     name,
+    // An account can map the name of a stream to another one.
     stream: nameForSubjects(api, stream, info.stream_name),
     pending: Number(integerOrZero(info.num_pending)),
-    after: integerOrZero(info.delivered?.stream_seq),
+    startsAfter: integerOrZero(info.delivered?.stream_seq),
     isUnused: !info.delivered?.consumer_seq,
-    bound: info.push_bound === true,
+    isPushBound: info.push_bound === true,
     maxBatch: Number(info.config.max_batch || Infinity),
     leader: info.cluster?.leader,
   }
@@ -171,7 +180,7 @@ export async function ifConsumerAllowed<T>(
 /** The number of messages from a start on. */
 export async function countPending(
   api: JetStreamApi,
-  source: Pick<ReadOptions, 'stream' | 'subjects' | 'isList'>,
+  source: Pick<ReadOptions, 'stream' | 'subjects' | 'usesFilterList'>,
   start: Start,
 ): Promise<number> {
   const {name, stream, pending} = await createConsumer(api, {...source, start})
@@ -180,8 +189,8 @@ export async function countPending(
 }
 
 /**
- * Removes a consumer. Returns false without a response; the consumer may still exist, and is then
- * deleted when inactive.
+ * Removes a consumer. Returns false if the request got no response, so that another one may help.
+ * A refused or omitted request counts as done: the server deletes the consumer when it is inactive.
  */
 export async function removeConsumer(
   api: JetStreamApi,
@@ -193,11 +202,12 @@ export async function removeConsumer(
     deleteConsumer(api, stream, name, Announcement.forOwnData(stream), timeout)
   // --minimal-requests does not omit this, because the number of consumers can be limited.
   const request = api.isMinimal ? remove(api.unaborted) : api.unaborted.optional(remove)
-  return request.then(() => true, isAnswer)
+  return request.then(() => true, isServerResponse)
 }
 
-/** Whether an error is a response of the server. */
-export const isAnswer = (error: unknown): boolean => error instanceof ApiError || isDenied(error)
+/** Whether the server has rejected a request, as opposed to not answering it. */
+export const isServerResponse = (error: unknown): boolean =>
+  error instanceof ApiError || isDenied(error)
 
 /** The fields of a consumer configuration for a start. */
 export function deliverPolicy(start: Start): Json {

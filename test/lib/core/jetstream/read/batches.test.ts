@@ -44,7 +44,7 @@ async function read(
   const stream = knowsSize ? {messages: messages.length, bytes} : undefined
   const sequences = []
   for await (const batch of getBatches(
-    {get, window: () => Infinity},
+    {get, receiveWindow: () => Infinity},
     {subjects, first, last, stream},
   )) {
     sequences.push(...batch.map(({delivered}) => delivered.sequence))

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {checkNextMessage} from '#core/jetstream/read/attempts.ts'
+import {checkNextMessageSize} from '#core/jetstream/read/attempts.ts'
 import {ReadSession} from '#core/jetstream/read/session.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {connectTo} from '#support/servers/client.ts'
@@ -20,7 +20,7 @@ test.each([
   const api = new JetStreamApi(await connectAsCommand(leaf.url), {domain: 'hub', timeout: 10_000})
 
   await ReadSession.run(api, {stream, isFollowing: false, reporter: SILENT}, (session) =>
-    checkNextMessage(session, {stream, subjects: [], start: {sequence: 1}}),
+    checkNextMessageSize(session, {stream, subjects: [], start: {sequence: 1}}),
   )
   await client.nc.flush()
   expect(requests.messages.length > 0).toBe(isCreated)

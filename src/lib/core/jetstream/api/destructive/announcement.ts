@@ -1,3 +1,7 @@
+// Nothing is deleted without telling the user. A command describes its change in a `LossPlan`, with
+// a `Forecast` for each side effect. `Announcement.make` shows these, asks, and returns an
+// `Announcement` for the affected streams. Every request that can remove something demands one.
+
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import type {QuestionKind} from '#core/output/prompt/questions.ts'
@@ -19,10 +23,10 @@ export type Forecast = {
 
 export function toForecast(
   title: string,
-  subject: {stream: string; action: string; consumer?: string},
+  operation: {stream: string; action: string; consumer?: string},
   loss: Loss,
 ): Forecast {
-  return {title, stream: subject.stream, loss, descriptions: describeLoss(subject, loss)}
+  return {title, stream: operation.stream, loss, descriptions: describeLoss(operation, loss)}
 }
 
 /** A change that a command is about to make. */
@@ -35,9 +39,9 @@ export type LossPlan = {
   forecasts?: Forecast[]
   /** Default: `Really EFFECT?` */
   question?: string
-  /** Default: no question. If a forecast has a loss, it is `optional`, unless it is `required`. */
+  /** The kind of question. By default, there is an optional one only if a forecast has a loss. */
   asks?: QuestionKind
-  /** The flag that answers the question, unless it is --force. */
+  /** The flag that the prompt names as the way to skip it. Default: --force. */
   flag?: string
   /** The JSON output of --dry-run, besides the loss if there is one. */
   result?: object
@@ -91,8 +95,8 @@ export class Announcement {
    * Reports a loss in the same way for all commands: a warning with the number, then a question or,
    * with --dry-run, the end of the command.
    *
-   * @throws Exit (10) with --dry-run; CliError if the user declines, or (8) if more would be lost
-   *   after the question
+   * @throws Exit with --dry-run, whose code says that something would change; CliError if the user
+   *   declines, or if more would be lost after the question
    */
   static async make(plan: LossPlan, flags: LossFlags, dialog: Dialog): Promise<Announcement> {
     const {effect, streams = [], forecasts = [], question = `Really ${effect}?`, asks} = plan
@@ -101,13 +105,14 @@ export class Announcement {
 
     if (flags['dry-run']) {
       dialog.log(`Would ${effect}`)
+      // The counts of the loss are left out if they are 0 and there is something else to print.
       const record = plan.result && !isLoss(loss) ? {} : toLossRecord(loss)
       throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
     }
 
-    // Nothing is deleted because a question went unanswered.
-    const kind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
-    if (kind && (await dialog.confirm(question, kind))) {
+    // A loss needs a question. A `timed` one is not enough, because it continues without an answer.
+    const questionKind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
+    if (questionKind && (await dialog.confirm(question, questionKind))) {
       for (const {recheck} of forecasts) await recheck?.()
     }
     return new Announcement([...streams, ...forecasts.map(({stream}) => stream)])

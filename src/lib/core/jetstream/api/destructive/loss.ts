@@ -5,13 +5,16 @@ import type {StreamInfo} from '../streams.ts'
 export type Loss = {
   /** Number of messages; the maximum if `estimated` is set. */
   messages: Integer
-  /** Describes the deleted messages if their exact number is not known: `older messages`. */
+  /**
+   * Set if the exact number is not known. It names the deleted messages for the user:
+   * `older messages`.
+   */
   estimated?: string
   /** Number of consumers that lose their position. */
   positions: number
   /**
-   * The messages that an interest stream deletes at most, if these consumers are deleted for being
-   * inactive.
+   * For an interest stream: the most messages that it deletes later, when the consumers in
+   * `positions` are deleted for being inactive.
    */
   later?: Integer
   /** The streams that lose messages although the request is about another one. */
@@ -29,24 +32,25 @@ export const lossOfExactly = (messages: Integer): Loss => ({messages, positions:
 export const lossOfAtMost = (messages: Integer, estimated: string): Loss =>
   messages > 0 ? {messages, estimated, positions: 0} : NO_LOSS
 
-/** Consumers that the server will delete when they are inactive. */
+/** The loss if the server will delete this many consumers of a stream when they are inactive. */
 export const whenInactive = (consumers: number, {config, state}: StreamInfo): Loss => ({
   messages: 0,
   positions: consumers,
   later: consumers > 0 && config.retention === 'interest' ? state.messages : undefined,
 })
 
-/** Adds losses that have no message in common. */
+/** Adds losses that have no message in common. Of `later`, only the first value is kept. */
 export function addLosses(losses: Loss[]): Loss {
   const deleting = losses.filter(({messages}) => messages > 0)
   const isEstimated = deleting.some(({estimated}) => estimated !== undefined)
-  const kinds = new Set(deleting.map(({estimated = 'own messages'}) => estimated))
+  // A loss with an exact number has no description, but needs one beside an estimated loss.
+  const descriptions = new Set(deleting.map(({estimated = 'own messages'}) => estimated))
   const otherStreams = new Set(losses.flatMap((loss) => loss.otherStreams ?? []))
   const unchecked = losses.flatMap((loss) => loss.unchecked ?? [])
 
   return {
     messages: losses.reduce<Integer>((sum, {messages}) => plus(sum, messages), 0),
-    estimated: isEstimated ? [...kinds].join(' and ') : undefined,
+    estimated: isEstimated ? [...descriptions].join(' and ') : undefined,
     positions: losses.reduce((sum, {positions}) => sum + positions, 0),
     later: losses.find((loss) => loss.later !== undefined)?.later,
     otherStreams: otherStreams.size > 0 ? [...otherStreams] : undefined,
@@ -63,6 +67,7 @@ export function mergeLosses(losses: Loss[], stored: Integer): Loss {
   const sum = addLosses(losses)
   const deleting = losses.filter(({messages}) => messages > 0)
   if (deleting.length < 2) return sum
+  // The losses may overlap, so their sum is only an upper bound, even if each of them is exact.
   const estimated = deleting.find((loss) => loss.estimated)?.estimated ?? 'older messages'
   return {...sum, messages: minInteger(sum.messages, stored), estimated}
 }

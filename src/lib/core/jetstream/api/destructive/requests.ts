@@ -1,3 +1,7 @@
+// All requests after which a server can remove something. No other file may contain their subjects.
+// Each function takes an `Announcement`, the proof that the user was told of the loss. Its `check`
+// throws if it was made for another stream. Otherwise, each one throws as JetStreamApi.request.
+
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import type {JetStreamApi} from '../api.ts'
@@ -5,9 +9,6 @@ import {type ConsumerConfig, type ConsumerInfo, readConsumer} from '../consumers
 import {findRealName, nameForSubjects} from '../mapped-stream.ts'
 import type {StreamConfig} from '../streams.ts'
 import {ALL_STREAMS, type Announcement} from './announcement.ts'
-
-// All requests after which a server can remove something. No other file may contain their subjects.
-// Each function throws as JetStreamApi.request.
 
 /**
  * A new mirror or source can empty a work queue. Commands use `createStream`, which checks the
@@ -128,7 +129,8 @@ export async function cancelMove(
 /**
  * Creates or updates a consumer. Commands use `putConsumer`, which checks the configuration.
  *
- * @param action prevents the other one (server 2.10 or newer)
+ * @param action `create` fails if a different consumer has the name, and `update` if none has it
+ *   (server 2.10 or newer)
  */
 export async function sendConsumer(
   api: JetStreamApi,
@@ -140,17 +142,19 @@ export async function sendConsumer(
   announcement.check(stream)
   // With the filter in the subject of the request, the server can check permissions.
   const filter = config.filter_subject ? `.${config.filter_subject}` : ''
-  const send = async (inSubject: string, inBody: string) => {
-    const subject = `CONSUMER.CREATE.${inSubject}.${config.name}${filter}`
-    return readConsumer(await api.request(subject, {stream_name: inBody, config, action}))
+  const send = async (streamInSubject: string, streamInBody: string) => {
+    const subject = `CONSUMER.CREATE.${streamInSubject}.${config.name}${filter}`
+    return readConsumer(await api.request(subject, {stream_name: streamInBody, config, action}))
   }
 
   try {
     return await send(stream, stream)
   } catch (error) {
-    const real = await findRealName(api, stream, error)
-    if (real === undefined) throw error
-    return send(nameForSubjects(api, stream, real), real)
+    // The account may map the name in the subject to another stream. The body is not mapped, and
+    // needs the real name.
+    const realName = await findRealName(api, stream, error)
+    if (realName === undefined) throw error
+    return send(nameForSubjects(api, stream, realName), realName)
   }
 }
 

@@ -1,3 +1,5 @@
+// This runs for every message, so it reads the digits from the received bytes without a string.
+
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
@@ -22,52 +24,56 @@ export class Delivery implements Delivered {
   /** Number of later messages, as far as the server of the consumer knows. */
   pending = 0
   private chunk: Buffer = Buffer.alloc(0)
-  private readonly starts = new Int32Array(MAX_TOKENS)
-  private timestamp = 0
+  /** Where each token of the reply subject begins in `chunk`. */
+  private readonly tokenStarts = new Int32Array(MAX_TOKENS)
+  /** The index in `tokenStarts`. The time is parsed only if it is needed. */
+  private timestampToken = 0
 
   /** Returns false if the frame is a status of the consumer. */
   read({chunk, replyStart, replyEnd}: Pick<Frame, 'chunk' | 'replyStart' | 'replyEnd'>): boolean {
     if (replyEnd - replyStart < PREFIX.length || !hasBytes(chunk, replyStart, PREFIX)) return false
 
-    const {starts} = this
+    const {tokenStarts} = this
     let count = 0
-    starts[count++] = replyStart
+    tokenStarts[count++] = replyStart
 
     for (let i = replyStart; i < replyEnd && count < MAX_TOKENS; i++) {
-      if (chunk[i] === DOT) starts[count++] = i + 1
+      if (chunk[i] === DOT) tokenStarts[count++] = i + 1
     }
 
     if (count < SHORT_TOKENS) return false
-    const at = count === SHORT_TOKENS ? 5 : 7
+    const sequenceToken = count === SHORT_TOKENS ? 5 : 7
     this.chunk = chunk
-    this.deliveries = this.number(at - 1)
-    this.sequence = this.integer(at)
-    this.consumerSequence = this.number(at + 1)
-    this.timestamp = at + 2
-    this.pending = this.number(at + 3)
+    this.deliveries = this.number(sequenceToken - 1)
+    this.sequence = this.integer(sequenceToken)
+    this.consumerSequence = this.number(sequenceToken + 1)
+    this.timestampToken = sequenceToken + 2
+    this.pending = this.number(sequenceToken + 3)
     return true
   }
 
   /** When the message was stored, in milliseconds since the epoch, to the microsecond. */
   get time(): number {
-    const start = this.starts[this.timestamp]!
+    const start = this.tokenStarts[this.timestampToken]!
     let microseconds = 0
-    // The time stamp has 19 digits, and a number is exact only to 16.
-    const end = this.starts[this.timestamp + 1]! - 1 - 3
+    // The time stamp has 19 digits, and a number is exact only to 16. So it ends before the dot and
+    // the last three digits.
+    const end = this.tokenStarts[this.timestampToken + 1]! - 1 - 3
     for (let i = start; i < end; i++) microseconds = microseconds * 10 + this.chunk[i]! - 48
     return microseconds / 1000
   }
 
+  /** What `time` lacks: 0 to 999. */
   get nanoseconds(): number {
-    const end = this.starts[this.timestamp + 1]! - 1
+    const end = this.tokenStarts[this.timestampToken + 1]! - 1
     return Number(this.chunk.toString('latin1', end - 3, end))
   }
 
   /** Creates a bigint only for large values. */
   private integer(token: number): Integer {
-    const {chunk, starts} = this
-    const start = starts[token]!
-    const end = starts[token + 1]! - 1
+    const {chunk, tokenStarts} = this
+    const start = tokenStarts[token]!
+    const end = tokenStarts[token + 1]! - 1
     return end - start < 16
       ? this.number(token)
       : parseInteger(chunk.toString('latin1', start, end))!
@@ -76,7 +82,7 @@ export class Delivery implements Delivered {
   private number(token: number): number {
     const {chunk} = this
     let value = 0
-    for (let i = this.starts[token]!; ; i++) {
+    for (let i = this.tokenStarts[token]!; ; i++) {
       const digit = chunk[i]! - 48
       if (digit < 0 || digit > 9) return value
       value = value * 10 + digit

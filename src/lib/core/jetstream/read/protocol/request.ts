@@ -1,3 +1,7 @@
+// Pull requests (ADR-37). `planRequest` works out a body, and `PullRequests` sends bodies and
+// counts the messages that may still arrive. The window is the number of bytes that may be in
+// flight, so that a slow link can carry them in time.
+
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
@@ -54,11 +58,14 @@ type PullOptions = {
   timeLeft: number
   /** The server's maximum message size, in bytes. */
   maxPayload: number
-  /** Maximum bytes that suit the link, if a request may end at any message. */
+  /** The window, if the request may be limited in bytes. */
   window?: number
   /** Return only messages that are available now. */
   noWait?: boolean
-  /** A request can only have one response, see `PullRequests`. */
+  /**
+   * A request gets only one response, so it asks for one message, without a heartbeat. This is so
+   * through an import with the response type `singleton`, which is the default.
+   */
   single?: boolean
 }
 
@@ -73,6 +80,7 @@ export function planRequest(config: ConsumerConfig, options: PullOptions, maxBat
   const expiresMs = chooseExpiry(config, options)
   const hasHeartbeat = !single && !noWait && expiresMs >= HEARTBEAT_MS * MIN_HEARTBEATS
   const batch = single ? 1 : atMost(Math.min(wanted, maxBatch), config.max_batch)
+  // The margin ensures that even the largest message fits, with its subjects.
   const bytes = atMost(MAX_BYTES + 2 * maxPayload, window)
   const [group] = config.priority_groups ?? []
 
@@ -104,8 +112,8 @@ function chooseExpiry(config: ConsumerConfig, {timeLeft, single}: PullOptions): 
 }
 
 /**
- * Reads the pin of a delivered message (ADR-42) from the last such header: the stored message may
- * have one, too.
+ * Reads the pin of a delivered message (ADR-42). The greedy `.*` finds the last such header,
+ * because the stored message may have one too.
  */
 export const readPin = ({headers}: Frame) =>
   /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
@@ -121,11 +129,7 @@ export const allowsByteLimit = ({deliver_policy: policy}: {deliver_policy?: unkn
 const atMost = (value: number, limit: Integer = 0) =>
   limit > 0 ? Math.min(value, Number(limit)) : value
 
-/**
- * The current pull requests (ADR-37) of a consumer. With the API of another account, an import may
- * let only one response through for each request (response type `singleton`, the default): requests
- * are then for one message, without a heartbeat.
- */
+/** The open pull requests of a consumer. */
 export class PullRequests {
   /** Number of messages that may still arrive. */
   expected = 0
@@ -137,9 +141,9 @@ export class PullRequests {
   /** The window is at least this large, because a message did not fit into a smaller one. */
   minWindow = 0
   /** Whether a message has arrived since the last request or status. */
-  private hasTaken = false
+  private hasReceivedMessage = false
   /** Average bytes of the recent messages. */
-  private size: number | undefined
+  private averageBytes: number | undefined
   /** Messages of each request. */
   batch = 0
   /** The pin of this client (ADR-42), which later requests have to contain. */
@@ -153,18 +157,18 @@ export class PullRequests {
     this.subject = `${api.prefix}.CONSUMER.MSG.NEXT.${stream}.${consumer}`
   }
 
-  /** The bytes of a request that suit the link. */
+  /** The most bytes that a request should ask for. */
   get window(): number {
     return Math.max(this.minWindow, getLink(this.api.connection).receiveWindow)
   }
 
-  /** The messages of a request that suit the link, for requests without a limit of bytes. */
+  /** About how many messages fit into the window, for requests without a limit in bytes. */
   get fitting(): number {
-    return Math.ceil(Math.min(this.window, MAX_BYTES) / (this.size ?? ASSUMED_BYTES))
+    return Math.ceil(Math.min(this.window, MAX_BYTES) / (this.averageBytes ?? ASSUMED_BYTES))
   }
 
   send(body: PullBody, times = 1): void {
-    this.hasTaken = false
+    this.hasReceivedMessage = false
     this.batch = body.batch
     this.expected += body.batch * times
     const payload = toJson({...body, id: this.pin})
@@ -176,15 +180,22 @@ export class PullRequests {
   /** To be called for each message. */
   took({subjectStart, end}: Frame): void {
     const size = end - subjectStart
-    this.size = this.size === undefined ? size : this.size + SIZE_WEIGHT * (size - this.size)
+    this.averageBytes =
+      this.averageBytes === undefined
+        ? size
+        : this.averageBytes + SIZE_WEIGHT * (size - this.averageBytes)
     this.expected--
-    this.hasTaken = true
+    this.hasReceivedMessage = true
   }
 
   /** To be called when a request ends with a status. */
   ended({code, missing, isTooLarge}: PullStatus): void {
-    if (isTooLarge && !this.hasTaken) this.minWindow = Math.min(2 * this.window, MAX_WINDOW)
-    this.hasTaken = false
+    // After other messages, just the rest of the request was too small. Otherwise the window is.
+    if (isTooLarge && !this.hasReceivedMessage) {
+      this.minWindow = Math.min(2 * this.window, MAX_WINDOW)
+    }
+    this.hasReceivedMessage = false
+    // Without a number of undelivered messages, the whole request has ended unused.
     this.expected = Math.max(0, this.expected - (missing ?? this.batch))
     if (code === OTHER_PINNED) this.pin = undefined
   }
