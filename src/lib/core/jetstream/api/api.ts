@@ -198,9 +198,12 @@ export class JetStreamApi {
    * @returns undefined if a request was refused
    */
   ifPermitted<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
-    // Inside `optional` or `safetyCheck`, the lower need stays.
-    const api = this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
-    return undefinedIf(this.isDeniedOrNotImported)(work(api))
+    return undefinedIf(this.isDeniedOrNotImported)(work(this.asIfPermitted))
+  }
+
+  /** The API of `ifPermitted`, for callers that handle a refusal. A lower need stays as it is. */
+  get asIfPermitted(): JetStreamApi {
+    return this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
   }
 
   /** Like `isDenied`, but also if the other account or domain does not export the subject. */
@@ -233,36 +236,43 @@ export class JetStreamApi {
       (canRepeat || RETRIED_AFTER_ERROR.test(subject)) &&
       performance.now() + RETRY_PAUSE_MS < deadline
 
-    const isChange = !READ_ONLY.test(subject) && !this.options.hasOnlyInternalChanges
-    const noteIfPending = (error: unknown, shown = error) => {
-      // A server that is cut off reports 10008, but the request can still reach the leader.
-      const isOutcomeUnknown = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
-      return isChange && isOutcomeUnknown ? toPendingChange(shown) : shown
-    }
-
-    let lastTemporaryError: unknown
+    let lastTemporaryError: ApiError | undefined
     for (let timeLeft = timeout; ; timeLeft = deadline - performance.now()) {
       try {
         const reply = await this.ask(subject, payload, timeLeft, canRepeat)
         return parseResponse(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
-        // The temporary error says more than the timeout of the last attempt.
-        if (!(error instanceof ApiError)) throw noteIfPending(error, lastTemporaryError)
+        if (!(error instanceof ApiError)) throw this.toFailure(subject, error, lastTemporaryError)
 
         withRequest(error, {api: this, subject, payload})
         // An earlier attempt may have succeeded: a server without contact to the leader can report
         // an error although the leader deletes the stream or consumer.
-        if (lastTemporaryError && isNotFound(error) && DELETION.test(subject)) {
-          return {success: true} as T
-        }
-        if (!isTemporary(error) || !mayRetry()) throw noteIfPending(error)
+        const wasDeleted = lastTemporaryError && isNotFound(error) && DELETION.test(subject)
+        if (wasDeleted) return {success: true} as T
+
+        if (!isTemporary(error) || !mayRetry()) throw this.toFailure(subject, error)
         const isLeaderless = hasErrorCode(error, ErrorCode.ClusterNotAvail)
-        if (isLeaderless && (await this.options.shouldStopRetrying?.(subject))) throw error
+        if (isLeaderless && (await this.options.shouldStopRetrying?.(subject))) {
+          throw this.toFailure(subject, error)
+        }
 
         lastTemporaryError = error
         await delay(RETRY_PAUSE_MS)
       }
     }
+  }
+
+  /**
+   * The error with which a request ends. For a change that may still be carried out, it says so.
+   *
+   * @param earlier a temporary error, which says more than the timeout of the last attempt
+   */
+  private toFailure(subject: string, error: unknown, earlier?: ApiError): unknown {
+    const shown = earlier ?? error
+    const isChange = !READ_ONLY.test(subject) && !this.options.hasOnlyInternalChanges
+    // A server that is cut off reports 10008, but the request can still reach the leader.
+    const isOutcomeUnknown = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
+    return isChange && isOutcomeUnknown ? toPendingChange(shown) : shown
   }
 
   /**
@@ -292,21 +302,21 @@ export class JetStreamApi {
         .request(fullSubject, body, options)
         .finally(() => this.throwIfAborted())
     }
+    const sendAndRepeat = async () => {
+      const started = performance.now()
+      try {
+        if (!canRepeat) return await send(timeout)
+        const isRequestLost = canRepeat === true ? undefined : canRepeat
+        return await sendRepeatedly(this.connection, send, timeout, isRequestLost)
+      } catch (error) {
+        throw this.explainNoResponse(error as Error, subject, formatWaitedTime(timeout, started))
+      }
+    }
+
     const {need, isDeniedOrNotImported} = this
     const kind = `${this.prefix}.${REQUEST_KIND.exec(subject)?.[0]}`
-    return this.permissions.sendUnlessOmitted(
-      {subject: fullSubject, kind, need, isDeniedOrNotImported},
-      async () => {
-        const started = performance.now()
-        try {
-          if (!canRepeat) return await send(timeout)
-          const isRequestLost = canRepeat === true ? undefined : canRepeat
-          return await sendRepeatedly(this.connection, send, timeout, isRequestLost)
-        } catch (error) {
-          throw this.explainNoResponse(error as Error, subject, formatWaitedTime(timeout, started))
-        }
-      },
-    )
+    const request = {subject: fullSubject, kind, need, isDeniedOrNotImported}
+    return this.permissions.sendUnlessOmitted(request, sendAndRepeat)
   }
 
   /**

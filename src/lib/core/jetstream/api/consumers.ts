@@ -111,27 +111,30 @@ export async function listReachableConsumers(
   // Clusters return an empty list for a stream that does not exist.
   if (listing.items.length + listing.missing.length === 0) await checkExists(api, stream)
 
-  // An offline consumer is listed with an empty `name`, which its configuration may lack too. Its
-  // name is in `missing`, but so are those of consumers whose server has crashed. So the names are
-  // only assigned, in their order, if there are as many as nameless consumers.
   const infos = listing.items.filter(isObject).map(readConsumer)
-  const getName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
-  const knownNames = new Set(infos.map(getName))
-  const otherMissingNames = listing.missing.filter((name) => !knownNames.has(name))
-  const namesToAssign =
-    otherMissingNames.length === infos.filter((info) => !getName(info)).length
-      ? otherMissingNames
-      : []
-
+  const inferredNames = inferOfflineNames(infos, listing.missing)
   const items = infos.map((info) => {
-    const item = {
-      ...info,
-      stream_name: stream,
-      name: getName(info) || namesToAssign.shift() || '(unnamed)',
-    }
-    return info.name ? item : markOffline(item)
+    const name = findListedName(info) || inferredNames.get(info) || '(unnamed)'
+    const item = {...info, stream_name: stream, name}
+    const isListedAsOffline = !info.name
+    return isListedAsOffline ? markOffline(item) : item
   })
   return {...listing, items: items.sort((a, b) => (a.name < b.name ? -1 : 1))}
+}
+
+/** An offline consumer is listed with an empty `name`, which its configuration may lack too. */
+const findListedName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
+
+/**
+ * The names of nameless consumers are in `missing`, but so are those of consumers whose server has
+ * crashed. So they are only assigned, in their order, if there is one for each nameless consumer.
+ */
+function inferOfflineNames(infos: ConsumerInfo[], missing: string[]): Map<ConsumerInfo, string> {
+  const listedNames = new Set(infos.map(findListedName))
+  const otherNames = missing.filter((name) => !listedNames.has(name))
+  const nameless = infos.filter((info) => !findListedName(info))
+  if (otherNames.length !== nameless.length) return new Map()
+  return new Map(nameless.map((info, i) => [info, otherNames[i]!]))
 }
 
 /** Like `listUnreachable`, without the consumers that are known to be ephemeral. */

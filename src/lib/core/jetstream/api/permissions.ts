@@ -98,7 +98,7 @@ export class Permissions {
     const similar = need === 'optional' && this.refusals.get(kind)
     if (similar) throw new CliError(`a similar request was refused: ${similar.message}`, similar)
 
-    if (need !== 'ifPermitted' && this.isMinimal) {
+    if (this.isMinimal && (need === 'optional' || need === 'safetyCheck')) {
       throw new CliError(`--minimal-requests omits the request to "${subject}"`, {
         exitCode: ExitCode.Auth,
         hint: 'add --no-minimal-requests to send it',

@@ -106,7 +106,7 @@ export class Announcement {
     if (flags['dry-run']) {
       dialog.log(`Would ${effect}`)
       // The counts of the loss are left out if they are 0 and there is something else to print.
-      const record = plan.result && !isLoss(loss) ? {} : toLossRecord(loss)
+      const record = isLoss(loss) || !plan.result ? toLossRecord(loss) : {}
       throw new Exit(ExitCode.Different, {...record, ...plan.result, dry_run: true})
     }
 
