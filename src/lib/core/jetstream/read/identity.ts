@@ -1,6 +1,7 @@
-// Two things are known of a stream: its `state` at the last check that passed, and the `newest`
-// message that was read (`note`) or that a state has named (`check`). `newest` only moves forward,
-// and a check that throws changes neither. After one refused get, `canGet` stays false.
+// A reader must notice if the sequences that it has read now belong to other messages. A stream
+// that was created again has a later creation time. One that went back to an earlier sequence keeps
+// that time, and may have grown again: after a restore, a power cut, or a restart with memory
+// storage. It then lacks a sequence that it had, or has a message of a later time under it.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -23,17 +24,15 @@ export class StreamReplacedError extends CliError {
 /** A message that the stream has had. Its time is in milliseconds since the epoch. */
 type SeenMessage = {sequence: Integer; time: number}
 
-/**
- * Notices if a stream was created again, or went back to an earlier sequence: after a restore, a
- * power cut, or a restart with memory storage.
- */
+/** What is known of a stream, to compare it with later. A check that throws changes none of it. */
 export class StreamIdentity {
   /** The state at the last check. */
   state: StreamSummary
   private readonly stream: string
-  /** The last message of that state, or a newer one that was read since. */
+  /** The last message of that state, or a newer one that was read since. It only moves forward. */
   private newest: SeenMessage
-  private canGet = true
+  /** After one refusal, no more gets are sent. */
+  private isGetDenied = false
 
   constructor(stream: string, state: StreamSummary) {
     this.stream = stream
@@ -41,37 +40,45 @@ export class StreamIdentity {
     this.newest = toLastMessage(state)
   }
 
+  /** To be called for each message that is read. */
   note(delivered: Delivered): void {
     const {sequence} = delivered
     if (sequence > this.newest.sequence) this.newest = {sequence, time: delivered.time}
   }
 
   /**
+   * Checks that it is still the same stream, and updates `state`.
+   *
    * @param comparesMessages also get a known message if the state looks right, which finds a stream
    *   that went back and has grown again
    * @throws StreamReplacedError; as JetStreamApi.request
    */
   async check(api: JetStreamApi, comparesMessages: boolean): Promise<void> {
     const {stream, newest, state: before} = this
-    const state = await poll(() => stateFromLeader(api, stream), {
-      ...LEADER_CATCH_UP,
-      until: (now) =>
-        now.lastSequence >= newest.sequence || now.replicas === 1 || isRecreated(before, now),
-    })
-
-    if (isRecreated(before, state)) {
+    const now = await this.waitForCaughtUpState(api)
+    if (isRecreated(before, now)) {
       throw new StreamReplacedError(`the stream ${stream} was deleted and created again`)
     }
 
-    // New messages of another stream may have been read since the last check.
-    const last = toLastMessage(before)
-    for (const known of newest.sequence > last.sequence ? [last, newest] : [last]) {
-      if (!(await this.isReplaced(api, known, state, comparesMessages))) continue
-      throw new StreamReplacedError(`the stream ${stream} went back to an earlier sequence`)
+    // `newest` is not enough, because it may have been read from the stream that replaced this one.
+    const knownMessages = [toLastMessage(before)]
+    if (newest.sequence > before.lastSequence) knownMessages.push(newest)
+    for (const known of knownMessages) {
+      if (await this.isReplaced(api, known, now, comparesMessages)) {
+        throw new StreamReplacedError(`the stream ${stream} went back to an earlier sequence`)
+      }
     }
 
-    this.state = state
-    if (state.lastSequence > this.newest.sequence) this.newest = toLastMessage(state)
+    this.state = now
+    if (now.lastSequence > this.newest.sequence) this.newest = toLastMessage(now)
+  }
+
+  /** A new leader that is behind looks like a stream that went back, so it gets time to catch up. */
+  private waitForCaughtUpState(api: JetStreamApi): Promise<StreamSummary> {
+    const {stream, newest, state: before} = this
+    const isConclusive = (now: StreamSummary) =>
+      now.lastSequence >= newest.sequence || now.replicas === 1 || isRecreated(before, now)
+    return poll(() => stateFromLeader(api, stream), {...LEADER_CATCH_UP, until: isConclusive})
   }
 
   private async isReplaced(
@@ -79,33 +86,53 @@ export class StreamIdentity {
     known: SeenMessage,
     state: StreamSummary,
     comparesMessages: boolean,
-  ) {
-    const {sequence, time} = known
-    if (state.lastSequence < sequence) return true
+  ): Promise<boolean> {
+    const verdict = judgeByState(known, state)
+    const needsGet = verdict === 'suspect' || (verdict === 'plausible' && comparesMessages)
+    if (!needsGet) return verdict === 'gone back'
 
-    const isLater = (other: number) => time > 0 && other >= time + 1
-    if (state.messages === 0 || state.firstSequence > sequence) return false
-    if (state.lastSequence === sequence && !isLater(state.lastTime)) return false
-
-    const looksRight = state.lastSequence > sequence && !isLater(state.firstTime)
-    if (looksRight && !comparesMessages) return false
-
-    const stored = await this.getIfPermitted(api, state, sequence)
-    return isLater(stored ? Date.parse(stored.time) : state.firstTime)
+    // Without the message, the first one of the stream is the only evidence.
+    const stored = await this.getIfPermitted(api, state, known.sequence)
+    return isStoredAfter(stored ? Date.parse(stored.time) : state.firstTime, known)
   }
 
   private async getIfPermitted(api: JetStreamApi, state: StreamSummary, seq: Integer) {
+    if (this.isGetDenied) return undefined
     try {
-      return this.canGet
-        ? await new Getter({api, stream: this.stream, state}).get({seq})
-        : undefined
+      return await new Getter({api, stream: this.stream, state}).get({seq})
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error
-      this.canGet = false
+      this.isGetDenied = true
       return undefined
     }
   }
 }
+
+/**
+ * What the state of a stream says about a message that it had:
+ * - `gone back`: the stream ends before its sequence
+ * - `deleted`: the stream starts after it, or is empty, so there is nothing to compare
+ * - `same`: it is the last message, with the known time
+ * - `plausible`: the stream has grown, and its first message is old enough
+ * - `suspect`: the state has a later time for this sequence, or for an earlier one
+ */
+type Verdict = 'gone back' | 'deleted' | 'same' | 'plausible' | 'suspect'
+
+function judgeByState(known: SeenMessage, state: StreamSummary): Verdict {
+  if (state.lastSequence < known.sequence) return 'gone back'
+  if (state.messages === 0 || state.firstSequence > known.sequence) return 'deleted'
+  if (state.lastSequence === known.sequence) {
+    return isStoredAfter(state.lastTime, known) ? 'suspect' : 'same'
+  }
+  return isStoredAfter(state.firstTime, known) ? 'suspect' : 'plausible'
+}
+
+/**
+ * Less than a millisecond does not count, because the times of a state lack the microseconds. A
+ * known time of 0 or less comes from a state without a last message, and proves nothing.
+ */
+const isStoredAfter = (time: number, known: SeenMessage): boolean =>
+  known.time > 0 && time >= known.time + 1
 
 const toLastMessage = (state: StreamSummary): SeenMessage => ({
   sequence: state.lastSequence,
@@ -113,8 +140,8 @@ const toLastMessage = (state: StreamSummary): SeenMessage => ({
 })
 
 /**
- * Another creation time alone proves nothing: after an update and a restart, server 2.10 reports
- * the time of the restart before.
+ * Another creation time alone proves nothing. If a stream is updated and server 2.10 restarts, that
+ * reports the time of its previous start. So only a creation after the earlier state counts.
  */
 const isRecreated = (before: StreamSummary, now: StreamSummary): boolean =>
   now.created !== before.created && Date.parse(now.created) >= before.time
