@@ -12,10 +12,10 @@ export type GetTarget = {api: JetStreamApi; stream: string; state?: StreamSummar
 
 /** A direct get, to which any replica or mirror can respond. */
 export const sendDirect = ({api, stream, state}: GetTarget, query: MessageQuery) =>
-  unlessRefused(api, (api) => getFromReplica(api, stream, query, state))
+  getFromReplica(api.asIfPermitted, stream, query, state)
 
 export const askOnlyLeader = ({api, stream, state}: GetTarget, query: MessageQuery) =>
-  unlessRefused(api, (api) => getMessage(api, stream, query, state))
+  getMessage(api.asIfPermitted, stream, query, state)
 
 /**
  * Asks the leader of the stream, or sends a direct get while the cluster has no meta leader.
@@ -26,14 +26,7 @@ export const askLeaderOrReplica = (
   {api, stream, state}: GetTarget,
   query: MessageQuery,
   onDirect?: () => void,
-) => unlessRefused(api, (api) => getAvailableMessage(api, stream, query, state, onDirect))
-
-/** Like `api.ifPermitted`, but throws the refusal. */
-async function unlessRefused<T>(api: JetStreamApi, work: (api: JetStreamApi) => Promise<T>) {
-  const [result] = (await api.ifPermitted((api) => Promise.allSettled([work(api)])))!
-  if (result.status === 'rejected') throw result.reason
-  return result.value
-}
+) => getAvailableMessage(api.asIfPermitted, stream, query, state, onDirect)
 
 /**
  * Whether a request is not permitted, or another account or domain has no responders for it. Unlike

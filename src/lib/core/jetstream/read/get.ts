@@ -53,24 +53,17 @@ export async function getAvailableMessage(
   state?: StreamSummary,
   onDirect?: () => void,
 ) {
-  // The error is the same while the stream elects a leader, so it must come again after that.
-  let isWorking = false
-  const shouldStopRetrying = async (subject: string) => {
-    if (!subject.startsWith('STREAM.MSG.GET.')) return false
-    if (isWorking) return true
-    const now = await api.ifPermitted((api) => stateFromLeader(api, stream)).catch(() => undefined)
-    isWorking = Boolean(now?.leader && now.allowsDirect)
-    return false
-  }
-
+  const fallback = new DirectFallback(api, stream)
+  const leaderApi = api.with({shouldStopRetrying: (subject) => fallback.isDue(subject)})
   let refusal: Error
   try {
-    return await getMessage(api.with({shouldStopRetrying}), stream, query, state)
+    return await getMessage(leaderApi, stream, query, state)
   } catch (error) {
-    if (!isWorking || !isTemporary(error)) throw error
+    if (!fallback.isPossible || !isTemporary(error)) throw error
     refusal = error as Error
   }
 
+  // The object tells a missing message from a missing permission.
   const direct = await api.ifPermitted(async (api) => ({
     message: await getFromReplica(api, stream, query, state),
   }))
@@ -79,6 +72,33 @@ export async function getAvailableMessage(
   warnOfReplica(api.reporter, refusal)
   onDirect?.()
   return direct.message && toStored(direct.message)
+}
+
+/**
+ * Decides when a direct get replaces STREAM.MSG.GET. The error 10008 is the same without a meta
+ * leader and while the stream elects its own leader, which is worth waiting for. Only if the stream
+ * is seen with a leader, and the error comes again after that, is the meta leader missing.
+ */
+class DirectFallback {
+  /** Whether the stream was seen with a leader, and allows direct gets. */
+  isPossible = false
+  private readonly api: JetStreamApi
+  private readonly stream: string
+
+  constructor(api: JetStreamApi, stream: string) {
+    this.api = api
+    this.stream = stream
+  }
+
+  /** To be called after each error 10008. Until `isPossible`, it requests the state. */
+  async isDue(subject: string): Promise<boolean> {
+    if (!subject.startsWith('STREAM.MSG.GET.')) return false
+    if (this.isPossible) return true
+
+    const state = await stateFromLeader(this.api.asIfPermitted, this.stream).catch(() => undefined)
+    this.isPossible = Boolean(state?.leader && state.allowsDirect)
+    return false
+  }
 }
 
 export const FROM_REPLICA = 'the value comes from a replica, and may be outdated'
@@ -138,12 +158,10 @@ export async function hasMessage(
 ): Promise<boolean> {
   const {name} = info.config
   const summary = toStreamSummary(info)
-  if (
-    !mayCrossLeaf(api, summary) ||
-    !canListDeleted(api, info.state.num_deleted ?? 0, summary.lastSequence)
-  ) {
-    return (await getMessage(api, name, {seq}, summary)) !== undefined
-  }
+  const usesState =
+    mayCrossLeaf(api, summary) &&
+    canListDeleted(api, info.state.num_deleted ?? 0, summary.lastSequence)
+  if (!usesState) return (await getMessage(api, name, {seq}, summary)) !== undefined
 
   const {state} = readStreamInfo(await api.request(`STREAM.INFO.${name}`, {deleted_details: true}))
   return seq >= state.first_seq && seq <= state.last_seq && !state.deleted?.includes(seq)
