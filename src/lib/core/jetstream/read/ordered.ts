@@ -23,9 +23,10 @@ import {tapSubscription} from '#core/wire/tap.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {INTEREST} from '../api/interest.ts'
+import {FlowControl, type PushReader} from './flow-control.ts'
 import {Delivery} from './protocol/delivery.ts'
 import {allowsByteLimit, type PullBody, PullRequests} from './protocol/request.ts'
-import {readStatus} from './protocol/status.ts'
+import {type PullStatus, readStatus} from './protocol/status.ts'
 import {
   type CreatedConsumer,
   createConsumer,
@@ -68,17 +69,11 @@ const FIRST_MESSAGE_HOLD_MS = 100
 const NO_RESPONDERS = 503
 
 /** Receives messages in the order of the stream. */
-export interface OrderedReader extends Receiver<Delivery> {
+export interface OrderedReader extends Receiver<Delivery>, PushReader {
   /** The consumer has no more messages for now. */
   onIdle(): void
   /** Messages are missing: another consumer has to continue. */
   onLost(reason: string): void
-  /** Whether a pull consumer can continue, if the link is too slow for a push consumer. */
-  readonly canPull: boolean
-  /** All pushed messages have arrived, and no more will: a pull consumer has to continue. */
-  onPushEnded(): void
-  /** This user may not answer flow control. `onPushEnded` follows, unless `stop` is called. */
-  onFlowControlDenied(error: Error): void
   onError(thrown: unknown): void
 }
 
@@ -104,6 +99,8 @@ export class OrderedConsumer {
    * are then taken from the first message.
    */
   private readonly inferredFromMessage = deferred<CreatedConsumer>()
+  /** Only the mode `push` uses it. */
+  private readonly flowControl: FlowControl
   /** Only in the modes `pull` and `single`, after `create`. */
   private requests: PullRequests | undefined
 
@@ -129,11 +126,6 @@ export class OrderedConsumer {
   /** Number of heartbeats since the last message, while the consumer has more. */
   private stalledBeats = 0
 
-  /** Flow control to answer when the reader has caught up. */
-  private unanswered: string | undefined
-  private answered: string | undefined
-  /** Flow control that is not answered: that is not permitted, or would push more into a slow link. */
-  private withheld: string | undefined
   /** Whether the reader is busy. */
   private isPaused = false
   private isStopped = false
@@ -146,6 +138,7 @@ export class OrderedConsumer {
 
     const {connection} = api
     this.link = getLink(connection)
+    this.flowControl = new FlowControl(connection, reader)
     this.limitsBytes = allowsByteLimit(deliverPolicy(options.start))
     this.sinceLastResponse = new ResponseWait(connection)
     this.inbox = createInbox(inboxPrefix(connection))
@@ -258,7 +251,10 @@ export class OrderedConsumer {
       this.heldFrames.push(frame.copy())
       return
     }
-    if (this.responseCount === 0 && this.repeatEarlyRequest(frame)) return
+    if (this.responseCount === 0) {
+      const noResponders = this.readEarlyNoResponders(frame)
+      if (noResponders) return this.requestAgainSoon(noResponders)
+    }
 
     this.responseCount++
     this.hasResponseInChunk = true
@@ -296,17 +292,20 @@ export class OrderedConsumer {
     setTimeout(this.inferredFromMessage.resolve, FIRST_MESSAGE_HOLD_MS, consumer).unref()
   }
 
-  /** Returns whether the frame says that our server does not know the new consumer yet. */
-  private repeatEarlyRequest(frame: Frame): boolean {
+  /** The status, if the frame says that our server does not know the new consumer yet. */
+  private readEarlyNoResponders(frame: Frame): PullStatus | undefined {
     const status = this.delivery.read(frame) ? undefined : readStatus(frame)
-    if (status?.code !== NO_RESPONDERS || performance.now() > this.noRespondersDeadline) {
-      return false
-    }
+    const isEarly = status?.code === NO_RESPONDERS && performance.now() <= this.noRespondersDeadline
+    return isEarly ? status : undefined
+  }
 
+  private requestAgainSoon(status: PullStatus): void {
     this.silentBeats = 0
     this.requests?.ended(status)
-    setTimeout(() => this.api.connection.isClosed() || this.refill(), INTEREST.interval).unref()
-    return true
+    const requestAgain = () => {
+      if (!this.api.connection.isClosed()) this.refill()
+    }
+    setTimeout(requestAgain, INTEREST.interval).unref()
   }
 
   private handleStatus(frame: Frame): void {
@@ -317,7 +316,7 @@ export class OrderedConsumer {
     if (newest > this.deliveredCount) {
       this.reader.onLost('messages were lost in transit')
     } else if (answerTo) {
-      this.handleFlowControl(answerTo, frame.reply !== '')
+      this.flowControl.noteQuestion(answerTo, frame.reply !== '')
     } else if (meaning === 'expired' || meaning === 'complete') {
       this.requests?.ended(status)
     } else if (meaning === 'refused') {
@@ -332,30 +331,9 @@ export class OrderedConsumer {
     }
   }
 
-  /** @param isNew false for a heartbeat, which says that the server has stopped for the answer */
-  private handleFlowControl(answerTo: string, isNew: boolean): void {
-    if (answerTo === this.withheld) this.reader.onPushEnded()
-    else if (isNew && this.link.isSlow && this.reader.canPull) this.withheld = answerTo
-    else this.unanswered = answerTo
-  }
-
-  private answerFlowControl(): void {
-    const {api, unanswered} = this
-    if (!unanswered) return
-
-    this.unanswered = undefined
-    this.answered = unanswered
-    expectRefusal(api.connection, unanswered)
-    api.connection.publish(unanswered)
-  }
-
   private handleRefusal(error: PermissionViolationError): void {
-    if (error.subject === this.requests?.subject) {
-      this.reader.onError(error)
-    } else if (error.subject === this.answered) {
-      this.withheld = error.subject
-      this.reader.onFlowControlDenied(error)
-    }
+    if (error.subject === this.requests?.subject) this.reader.onError(error)
+    else this.flowControl.noteRefusal(error)
   }
 
   /** Is called after all messages from one read of the socket. */
@@ -383,17 +361,18 @@ export class OrderedConsumer {
   private refill(): void {
     if (this.isPaused || this.isStopped) return
 
-    this.answerFlowControl()
-    if (!this.requests) return
+    this.flowControl.answer()
+    const {requests} = this
+    if (!requests) return
 
     // Without a limit in bytes, the number of messages has to suit the link.
-    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, this.requests.fitting)
-    const missingSingles =
-      Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.remaining)) - this.requests.expected
+    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, requests.fitting)
     if (this.mode === 'single') {
-      this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, missingSingles)
-    } else if (this.requests.expected <= batch / 2) {
-      this.request({batch: batch - this.requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
+      // There is one open request for each remaining message, and at least one.
+      const wanted = Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.remaining))
+      this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, wanted - requests.expected)
+    } else if (requests.expected <= batch / 2) {
+      this.request({batch: batch - requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})
     }
   }
 
