@@ -195,9 +195,10 @@ export class Attempt implements OrderedReader {
 
     const creating = consumer.create()
     // A reader without an end checks the stream while its first consumer is created.
-    const firstCheck = session.isFollowing && !session.hasBegun && session.checkAndRefreshState(api)
+    const needsFirstCheck = session.isFollowing && !session.hasBegun
+    const firstCheck = needsFirstCheck ? session.checkAndRefreshState(api) : undefined
     // An error of the consumer is reported first. `finishFirstCheck` handles that of the check.
-    if (firstCheck) firstCheck.catch(() => {})
+    firstCheck?.catch(() => {})
     const created = await creating
     const {pending, isUnused} = created
     const {state} = session
@@ -346,7 +347,7 @@ export class Attempt implements OrderedReader {
    * wrong after deletions. In these cases the leader decides whether this is the end.
    */
   private async checkEnd(): Promise<void> {
-    const {api, session, slice, plan} = this
+    const {api, plan} = this
     if (plan.trustsConsumer) {
       if (plan.leftUntilEnd <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
       // The consumer is idle, but has pending messages. Server 2.9 counts deleted ones, so only a
@@ -354,8 +355,12 @@ export class Attempt implements OrderedReader {
       if (!api.isMinimal || this.isGetDenied) return
     }
     if (this.leftOnLeader === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
-    if (this.isCheckingEnd) return
+    if (!this.isCheckingEnd) return this.askLeaderForEnd()
+  }
 
+  /** If the user may not ask, the consumer is trusted from then on. */
+  private async askLeaderForEnd(): Promise<void> {
+    const {api, session, slice, plan} = this
     const {position} = session
     this.isCheckingEnd = true
     try {
@@ -368,8 +373,11 @@ export class Attempt implements OrderedReader {
         this.failedEndChecks = 0
       } else if (isEnd) {
         this.end({kind: 'done'})
-      } else if (++this.failedEndChecks > MAX_FAILED_END_CHECKS) {
-        this.onLost('the consumer has not delivered all messages')
+      } else {
+        this.failedEndChecks++
+        if (this.failedEndChecks > MAX_FAILED_END_CHECKS) {
+          this.onLost('the consumer has not delivered all messages')
+        }
       }
     } catch (error) {
       if (!api.isDeniedOrNotImported(error)) throw error
@@ -399,7 +407,8 @@ export class Attempt implements OrderedReader {
       MISSED_HEARTBEATS * 2 ** plan.lostWithoutMessage,
       MAX_MISSED_HEARTBEATS,
     )
-    if (!consumer.beat(allowedMisses)) return
+    const isLost = consumer.beat(allowedMisses)
+    if (!isLost) return
 
     plan.lostWithoutMessage++
     plan.mode.noteSilence(consumer)

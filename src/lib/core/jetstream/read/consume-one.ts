@@ -5,7 +5,7 @@ import {headerBlock} from '#core/wire/internals.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {consumerInfo} from '../api/consumers.ts'
 import {createFrame, type DirectMessage, parseStoredTime} from './direct-message.ts'
-import {SHORT_TOKENS} from './protocol/delivery.ts'
+import {LONG_SEQUENCE_TOKEN, SHORT_SEQUENCE_TOKEN, SHORT_TOKENS} from './protocol/delivery.ts'
 import type {MessageQuery} from './stored-message.ts'
 import {createConsumer, removeConsumer} from './temporary.ts'
 
@@ -34,8 +34,8 @@ export async function consumeOne(
   try {
     const message = pending > 0 ? await pullUntilReceived(api, stream, name) : undefined
     // If the message with a requested sequence is deleted, the consumer delivers a later one.
-    const isOtherSequence = !isLast && !subject && message?.delivered.sequence !== query.seq
-    return isOtherSequence ? undefined : message
+    const wantsExactSequence = !isLast && !subject
+    return wantsExactSequence && message?.delivered.sequence !== query.seq ? undefined : message
   } finally {
     await removeConsumer(api, stream, name)
   }
@@ -73,7 +73,8 @@ async function pull(
   if (!message.reply) throw new CliError(`the consumer failed: ${message.headers?.description}`)
 
   const tokens = message.reply.split('.')
-  const [sequence = '', , nanoseconds = ''] = tokens.slice(tokens.length === SHORT_TOKENS ? 5 : 7)
+  const sequenceToken = tokens.length === SHORT_TOKENS ? SHORT_SEQUENCE_TOKEN : LONG_SEQUENCE_TOKEN
+  const [sequence = '', _consumerSequence, nanoseconds = ''] = tokens.slice(sequenceToken)
   const time = formatTime(nanoseconds)
   const headers = Buffer.from(headerBlock(message) ?? [])
   // `pending` and `previous` are 0, as for a direct get of a single message.

@@ -33,6 +33,7 @@ const MAX_BATCH_BYTES = 4 * 1024 * 1024
 const POLL_MS = 250
 /** A request without a response is lost after this time. */
 const SILENCE_MS = 2000
+const STATUS = {endOfBatch: 204, notFound: 404, tooManyResults: 413, noResponders: 503}
 
 /**
  * How a batch ended:
@@ -91,7 +92,10 @@ async function resolveStart(session: ReadSession, {start, subjects}: Slice): Pro
   const {api, stream, state} = session
   const getter = new Getter(session, {acceptsAnyReplica: session.isReadingWithoutLeader})
   const newest = 'last' in start ? await getNewestSequence(getter, subjects, state) : undefined
-  return {sequence: newest ?? plus((state ?? (await stateFromLeader(api, stream))).lastSequence, 1)}
+  if (newest !== undefined) return {sequence: newest}
+
+  const {lastSequence} = state ?? (await stateFromLeader(api, stream))
+  return {sequence: plus(lastSequence, 1)}
 }
 
 /** Resolves when the stream answers again after a failed batch. */
@@ -274,12 +278,12 @@ function readOutcome(frame: Frame, stream: string): Outcome {
   const pending = Number(
     /^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0,
   )
-  if (code === 204) return pending > 0 ? 'more' : 'all'
-  if (code === 404) return 'all'
-  if (code === 503) {
+  if (code === STATUS.endOfBatch) return pending > 0 ? 'more' : 'all'
+  if (code === STATUS.notFound) return 'all'
+  if (code === STATUS.noResponders) {
     return new CliError('the stream is unreachable', {exitCode: ExitCode.NoResponders})
   }
-  if (code !== 413) {
+  if (code !== STATUS.tooManyResults) {
     throw new CliError(`stream ${stream} refuses a direct get: ${description} (${code})`)
   }
 

@@ -47,7 +47,7 @@ export async function readNewest(
   context: ReadContext,
 ): Promise<void> {
   const {stream} = source
-  const {state} = source.state ? source : await currentEnd(api, stream, context.reporter)
+  const state = source.state ?? (await currentEnd(api, stream, context.reporter)).state
   await ReadSession.run(api, {...context, stream, state, isFollowing: false}, async (session) => {
     if (await readRounds(session, source, receiver)) return
 

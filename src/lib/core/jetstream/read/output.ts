@@ -5,6 +5,8 @@ import {write} from '#core/output/stdout.ts'
 import {hasColor} from '#core/output/terminal.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 
+const STDOUT = 1
+
 /**
  * Runs `read` with a receiver that calls `message`, which writes to `output`. A slow reader of the
  * output slows down the reading.
@@ -64,7 +66,7 @@ export class ChangeWriter {
   }
 
   static async open(): Promise<ChangeWriter> {
-    return new ChangeWriter(hasColor(1) ? await styles() : undefined)
+    return new ChangeWriter(hasColor(STDOUT) ? await styles() : undefined)
   }
 
   /** @param value written unchanged; a newline is added if it lacks one */
@@ -81,6 +83,7 @@ export class ChangeWriter {
     }
 
     output.writeText(`[${when}] ${operation} ${place}${value ? ': ' : '\n'}`)
-    if (value) output.write(value, 0, value.length, true)
+    const endsLine = true
+    if (value) output.write(value, 0, value.length, endsLine)
   }
 }

@@ -47,7 +47,8 @@ export async function readSlice(
   const isFollowing = given.end === undefined
   for (let slice = given; ; ) {
     const {stream, state, retention} = slice
-    const options = {...context, stream, state, retention, isFollowing, resumes: slice !== given}
+    const isRestart = slice !== given
+    const options = {...context, stream, state, retention, isFollowing, resumes: isRestart}
     try {
       return await ReadSession.run(api, options, (session) =>
         readInSession(session, slice, receiver, method),
@@ -73,33 +74,45 @@ export async function readInSession(
 ): Promise<void> {
   const {api, state} = session
   const {start} = slice
-  const last = state?.lastSequence
-  const skipTo = (sequence: Integer) => {
-    session.position = maxInteger(session.position, sequence)
-  }
+  const readFrom = (sequence: Integer) =>
+    readInSession(session, {...slice, start: {sequence}}, receiver, method)
 
-  if ('sequence' in start) skipTo(minus(start.sequence, 1))
-  if (
-    'time' in start &&
-    !(await session.retryIfBegun(() => canSearchByTime(api, slice.subjects, state)))
-  ) {
-    const sequence = await session.retryIfBegun(() => startOfTime(session, slice, start.time))
-    // The sequence means nothing in a stream that replaces this one, so that must be checked.
-    session.hasBegun = true
-    return readInSession(session, {...slice, start: {sequence}}, receiver, method)
+  if ('sequence' in start) skipTo(session, minus(start.sequence, 1))
+  if ('time' in start) {
+    const canSearch = await session.retryIfBegun(() => canSearchByTime(api, slice.subjects, state))
+    if (!canSearch) {
+      const sequence = await session.retryIfBegun(() => startOfTime(session, slice, start.time))
+      // The sequence means nothing in a stream that replaces this one, so that must be checked.
+      session.hasBegun = true
+      return readFrom(sequence)
+    }
   }
-  if ('new' in start && last !== undefined) {
-    return readInSession(session, {...slice, start: {sequence: plus(last, 1)}}, receiver, method)
+  if ('new' in start && state) return readFrom(plus(state.lastSequence, 1))
+  if ('lastPerSubject' in start && slice.end === undefined) {
+    return followLastPerSubject(session, slice, receiver, method)
   }
-  if (!('lastPerSubject' in start) || slice.end !== undefined) {
-    return method(session, slice, receiver)
-  }
+  return method(session, slice, receiver)
+}
 
-  // After the last messages that exist now, every message is read. One consumer for both would skip
-  // messages if it had to be replaced.
+/** Counts the messages up to a sequence as read. */
+function skipTo(session: ReadSession, sequence: Integer): void {
+  session.position = maxInteger(session.position, sequence)
+}
+
+/**
+ * Reads the last message of each subject, and then every new message. One consumer for both would
+ * skip messages if it had to be replaced.
+ */
+async function followLastPerSubject(
+  session: ReadSession,
+  slice: Slice,
+  receiver: Receiver,
+  method: ReadMethod,
+): Promise<void> {
+  const last = session.state?.lastSequence
   if (last !== 0) await method(session, {...slice, end: last ?? 'pending'}, receiver)
   if (session.isSatisfied) return
-  skipTo(last ?? 0)
+  skipTo(session, last ?? 0)
   await method(session, {...slice, start: {sequence: plus(session.position, 1)}}, receiver)
 }
 
@@ -149,6 +162,7 @@ async function readWithBestMethod(session: ReadSession, slice: Slice, receiver: 
   if (getter) {
     const sequence = await walk(session, getter, slice, receiver, untilOldMessagesGone)
     if (sequence === undefined) return
+    // The old messages are gone, so a consumer continues.
     session.position = minus(sequence, 1)
     rest = {...slice, start: {sequence}}
   }

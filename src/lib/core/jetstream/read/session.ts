@@ -163,7 +163,8 @@ export class ReadSession {
     try {
       // Messages are compared with a get only if a replacement can have gone unnoticed. A consumer
       // ends with its stream, and its user may lack the permission for gets.
-      await this.identity?.check(api, this.usesGets || (this.hadOutage && !api.isMinimal))
+      const comparesMessages = this.usesGets || (this.hadOutage && !api.isMinimal)
+      await this.identity?.check(api, comparesMessages)
       this.isReadingWithoutLeader = false
     } catch (error) {
       if (error instanceof NoLeaderError && !this.needsLeader) return this.warnOfNoLeader()
@@ -219,7 +220,7 @@ export class ReadSession {
       throw new NotFoundError(message, this.describeProgress())
     }
     if (isFinal(error)) throw error
-    if (error instanceof LargeResponseError && this.isUnansweredAgain()) throw error
+    if (error instanceof LargeResponseError) this.throwIfRepeated(error)
 
     const wasInOutage = outage.cause !== undefined
     this.hasBegun = true
@@ -247,12 +248,16 @@ export class ReadSession {
     await Promise.all([...this.consumers].map(remove))
   }
 
-  /** A single response may have been lost for another reason than its size. */
-  private isUnansweredAgain(): boolean {
+  /**
+   * A single response may have been lost for another reason than its size. So the error is only
+   * thrown if it comes again at the same position, and soon enough to be from the same outage.
+   */
+  private throwIfRepeated(error: LargeResponseError): void {
     const {lastLargeTimeout: last, position, api} = this
     const time = performance.now()
     this.lastLargeTimeout = {position, time}
-    return last?.position === position && time - last.time < 2 * api.timeout + ELECTION_MS
+    const sameOutageMs = 2 * api.timeout + ELECTION_MS
+    if (last?.position === position && time - last.time < sameOutageMs) throw error
   }
 
   private describeProgress(): string {

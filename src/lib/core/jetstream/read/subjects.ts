@@ -42,7 +42,8 @@ export async function listSubjectsIfCheap(
   if (filter === '>' && Number(stream.state.num_subjects) > MAX_SUBJECTS) return undefined
 
   const {info, total, subjects} = await requestSubjects(api, stream, filter)
-  if (subjects || total > MAX_SUBJECTS) return subjects
+  if (subjects) return subjects
+  if (total > MAX_SUBJECTS) return undefined
   if (isCheapToRead(info)) return countSubjectsInHeaders(api, info, filter)
   return crossesNoLeaf(api, info) ? requestAllSubjects(api, info, filter) : undefined
 }

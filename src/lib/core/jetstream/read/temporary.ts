@@ -87,12 +87,9 @@ export async function createConsumer(
     return await requestConsumer(api, firstForm)
   } catch (error) {
     // Server 2.9 allows no filter on a mirror whose origin is missing.
-    if (
-      !api.isDeniedOrNotImported(error) &&
-      !hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)
-    ) {
-      throw error
-    }
+    const isFormRefused =
+      api.isDeniedOrNotImported(error) || hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)
+    if (!isFormRefused) throw error
     withoutFilter.add(api.connection)
     return requestConsumer(api, secondForm)
   }

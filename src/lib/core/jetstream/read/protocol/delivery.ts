@@ -5,11 +5,15 @@ import type {Delivered} from '#core/wire/receiver.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 
 const DOT = 46
+const ZERO = 48
 /** `$JS.ACK.` */
 const PREFIX = Buffer.from('$JS.ACK.')
 /** Tokens of `$JS.ACK.stream.consumer.delivered.streamSeq.consumerSeq.timestamp.pending`. */
 export const SHORT_TOKENS = 9
 const MAX_TOKENS = 12
+/** The index of the token `streamSeq` in the short and in the long form. */
+export const SHORT_SEQUENCE_TOKEN = 5
+export const LONG_SEQUENCE_TOKEN = 7
 
 /**
  * The fields of the reply subject of a delivered message (ADR-15). The long form has domain and
@@ -42,7 +46,7 @@ export class Delivery implements Delivered {
     }
 
     if (count < SHORT_TOKENS) return false
-    const sequenceToken = count === SHORT_TOKENS ? 5 : 7
+    const sequenceToken = count === SHORT_TOKENS ? SHORT_SEQUENCE_TOKEN : LONG_SEQUENCE_TOKEN
     this.chunk = chunk
     this.deliveries = this.number(sequenceToken - 1)
     this.sequence = this.integer(sequenceToken)
@@ -59,7 +63,7 @@ export class Delivery implements Delivered {
     // The time stamp has 19 digits, and a number is exact only to 16. So it ends before the dot and
     // the last three digits.
     const end = this.tokenStarts[this.timestampToken + 1]! - 1 - 3
-    for (let i = start; i < end; i++) microseconds = microseconds * 10 + this.chunk[i]! - 48
+    for (let i = start; i < end; i++) microseconds = microseconds * 10 + this.chunk[i]! - ZERO
     return microseconds / 1000
   }
 
@@ -83,7 +87,7 @@ export class Delivery implements Delivered {
     const {chunk} = this
     let value = 0
     for (let i = this.tokenStarts[token]!; ; i++) {
-      const digit = chunk[i]! - 48
+      const digit = chunk[i]! - ZERO
       if (digit < 0 || digit > 9) return value
       value = value * 10 + digit
     }
