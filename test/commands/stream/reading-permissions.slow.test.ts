@@ -261,3 +261,21 @@ test('an older server and an unknown retention policy cause a warning about fail
   })
   expect((await as('admin', old)(line)).stderr).not.toContain('deletes')
 })
+
+test('a user who may not pull keeps watching when its consumer is deleted', async () => {
+  await as('admin').each(['kv add WATCHED', 'kv put WATCHED key 0'])
+  const watching = as('push').start('kv watch WATCHED')
+  await watching.waitFor('stdout', /key: 0/)
+
+  for (const value of [1, 2]) {
+    const [consumer] = (await admin.api('CONSUMER.NAMES.KV_WATCHED')).consumers
+    await admin.api(`CONSUMER.DELETE.KV_WATCHED.${consumer}`)
+    await as('admin')(`kv put WATCHED key ${value}`)
+    await watching.waitFor('stdout', new RegExp(`key: ${value}`))
+    // A pull consumer that was refused may still be being removed.
+    await until(async () => (await admin.api('CONSUMER.NAMES.KV_WATCHED')).total === 1)
+  }
+
+  watching.kill('SIGINT')
+  expect(await watching.done).toMatchObject({code: 0})
+})

@@ -79,14 +79,23 @@ export class ModeChoice {
 
   /**
    * After missed heartbeats, the next consumer uses a mode that needs less from the network:
-   * - Pushed messages may not reach us at all, so it is pulled, whatever `fallback` says.
    * - An import of the type `singleton` passes on only one response for each pull request.
    * - If only push consumers are shared, pull requests are not refused, but get no response.
    */
   noteSilence(consumer: OrderedConsumer): void {
-    if (this.isPush) this.mode = 'pull'
+    if (this.isPush) this.noteSilentPush(consumer)
     else if (consumer.isCutShort()) this.mode = 'single'
     else if (this.hasFallenBack && hasSharedInbox(this.session)) this.notePullDenied()
+  }
+
+  /**
+   * Pushed messages may not reach us, so a pull consumer is tried. A user who may not pull returns
+   * to push consumers. If nothing arrives from one of those either, pulling is tried a last time:
+   * that refusal ends the attempts, so that gets can take over.
+   */
+  private noteSilentPush(consumer: OrderedConsumer): void {
+    if (!this.isPullDenied) this.fallBackToPull()
+    else if (!consumer.hasResponded()) this.mode = 'pull'
   }
 }
 

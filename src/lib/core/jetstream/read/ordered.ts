@@ -161,6 +161,11 @@ export class OrderedConsumer {
     return this.remaining
   }
 
+  /** Whether a message or status has arrived. */
+  hasResponded(): boolean {
+    return this.responseCount > 0
+  }
+
   /** Whether only one response arrives for each request. */
   isCutShort(): boolean {
     return this.mode === 'pull' && this.responseCount === 1
