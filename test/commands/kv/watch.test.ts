@@ -246,3 +246,17 @@ test('kv watch decodes values, and prints changes with --format', async () => {
   )
   expect(await shown('kv watch F --decode json --json', /DELETE/)).toContain('"decoded":{"x":1}')
 })
+
+test.each(['0', '1'])('a value ends with one newline, with FORCE_COLOR=%s', async (color) => {
+  const kv = await kvm.create(`NEWLINE${color}`)
+  await kv.put('a', 'line\n')
+  await kv.put('b', 'text')
+
+  const env = {FORCE_COLOR: color, NO_COLOR: ''}
+  const watching = nats.start(`kv watch NEWLINE${color}`, {env})
+  await watching.waitFor('stdout', /text\n/)
+  watching.kill('SIGINT')
+  const {stdout} = await watching.done
+  expect(stdout.includes('\u001b[32m')).toBe(color === '1')
+  expect(stdout).toMatch(/a: line\n\[.*b: text\n$/)
+})

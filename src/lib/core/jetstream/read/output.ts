@@ -6,6 +6,7 @@ import {hasColor} from '#core/output/terminal.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 
 const STDOUT = 1
+const NEWLINE = 10
 
 /**
  * Runs `read` with a receiver that calls `message`, which writes to `output`. A slow reader of the
@@ -75,10 +76,10 @@ export class ChangeWriter {
     const when = localSecond(time)
     if (colors) {
       const color = operation === 'PUT' ? colors.green : colors.red
+      const text = value ? `: ${Buffer.from(value)}` : ''
+      const end = value?.at(-1) === NEWLINE ? '' : '\n'
       // `output` removes escape codes on a terminal, so it cannot write colours.
-      write(
-        styled`[${when}] ${color(operation)} ${place}${value ? `: ${Buffer.from(value)}` : ''}\n`,
-      )
+      write(styled`[${when}] ${color(operation)} ${place}${text}${end}`)
       return
     }
 
