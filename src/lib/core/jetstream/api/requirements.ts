@@ -41,7 +41,7 @@ export async function jetstreamVersion(
 
   try {
     const info = await accountInfo(api.with({need}))
-    // Servers before 2.11 report no level, and only 2.10 reports `reserved_memory`.
+    // Servers before 2.11 report no level. Of these, only 2.10 reports `reserved_memory`.
     const version =
       findLevelVersion(info.api?.level ?? 0) ?? inferOldVersion(info.reserved_memory !== undefined)
     return isSameLevel(version, connected) ? connected : version

@@ -159,7 +159,7 @@ export function toStreamSummary({config, state, cluster, created, ts}: Json): St
     replicas: Number(num_replicas),
     isSingle: Number(num_replicas) === 1 && !followers,
     leader: leader ? String(leader) : undefined,
-    // Servers before 2.11 put no version into the metadata, and only 2.10 sends `ts`.
+    // Servers before 2.11 put no version into the metadata. Of these, only 2.10 sends `ts`.
     version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
     isClustered: Boolean(name),
     cluster: name ? String(name) : undefined,

@@ -73,7 +73,7 @@ export class StreamIdentity {
     if (now.lastSequence > this.newest.sequence) this.newest = toLastMessage(now)
   }
 
-  /** A new leader that is behind looks like a stream that went back, so it gets time to catch up. */
+  /** A new leader that is behind looks like a stream that went back, so it may catch up first. */
   private waitForCaughtUpState(api: JetStreamApi): Promise<StreamSummary> {
     const {stream, newest, state: before} = this
     const isConclusive = (now: StreamSummary) =>
