@@ -1,7 +1,8 @@
 // What the connected server says about itself is a guess, which must not become a refusal. A leaf
 // node can pass requests on to a cluster, and a single server can have the name of a cluster.
 
-import {ifFound, type JetStreamApi} from './api.ts'
+import type {JetStreamApi} from './api.ts'
+import {ifFound} from './api-error.ts'
 
 /** False if other servers than the connected one may respond, as in another domain. */
 export function seemsClustered({ownServer: server, seemsOnLeaf}: JetStreamApi): boolean {

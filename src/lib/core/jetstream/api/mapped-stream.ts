@@ -1,7 +1,8 @@
 // An account can map the API subjects of one stream name to another stream. Most requests then work,
 // but the creation of a consumer also has the name in its body, where it is not mapped.
 
-import {hasErrorCode, ifFound, type JetStreamApi} from './api.ts'
+import type {JetStreamApi} from './api.ts'
+import {hasErrorCode, ifFound} from './api-error.ts'
 import {ErrorCode} from './error-codes.ts'
 import {isBucket} from './stream-state.ts'
 import {streamInfo} from './streams.ts'

@@ -1,7 +1,7 @@
 import {CliError, describeError, ExitCode, isUnanswered} from '#core/base/errors.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {isTemporary} from './api.ts'
+import {isTemporary} from './api-error.ts'
 
 /** How long a reader that has an end waits for its stream or consumer. */
 const GIVE_UP_MS = 60_000

@@ -4,7 +4,8 @@ import type {Json} from '#core/base/json.ts'
 import {parseCount} from '#core/base/units.ts'
 import {Args, Flags} from '#core/flags/flags.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
-import {ifOnline, type JetStreamApi} from './api.ts'
+import type {JetStreamApi} from './api.ts'
+import {ifOnline} from './api-error.ts'
 import {checkName, isSystemStream} from './name.ts'
 
 export type PickOptions = {

@@ -4,7 +4,8 @@
 
 import type {Integer} from '#core/base/integers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {isTemporary, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isTemporary} from '../api/api-error.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
 import {type StreamSummary, stateFromLeader, toStreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'

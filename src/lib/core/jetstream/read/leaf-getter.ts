@@ -8,7 +8,8 @@
 import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
-import {isTemporary, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isTemporary} from '../api/api-error.ts'
 import type {Permissions} from '../api/permissions.ts'
 import {
   fitsResponse,

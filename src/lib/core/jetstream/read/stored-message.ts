@@ -1,7 +1,8 @@
 import type {Integer} from '#core/base/integers.ts'
 import {parseJson} from '#core/base/json.ts'
 import {decodeHeaders, type Message} from '#core/message/headers.ts'
-import {ApiError, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ApiError} from '../api/api-error.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 
 /** The response to STREAM.MSG.GET. `hdrs` and `data` are base64, and absent if they are empty. */
