@@ -5,12 +5,13 @@ import {changeStream, checkTransforms} from '../config/stream-fields.ts'
 import {BUCKET_FIELDS} from './fields.ts'
 import type {BucketOptions} from './flags.ts'
 
+/** By field. Each function gets the value of the flag that BUCKET_FIELDS names for its field. */
 const CONVERSIONS: Conversions = {
   max_bytes: (size: Integer) => size || -1,
   max_msg_size: (size: Integer) => size || -1,
   num_replicas: (count: number) => count || 1,
   compression: (isOn: boolean) => (isOn ? 's2' : 'none'),
-  // Servers cannot disable it again.
+  // --marker-ttl also enables this field. Servers cannot disable it again.
   allow_msg_ttl: (markerTtl: Integer, config: StreamConfig) =>
     markerTtl > 0 || config.allow_msg_ttl === true,
 }
@@ -27,7 +28,8 @@ export function applyBucketOptions(
 ) {
   const changes = changesByFlags(before, options, BUCKET_FIELDS, {...CONVERSIONS, ...conversions})
   const config = changeStream(before, changes)
-  // Unlike for a stream, the Go client needs no source.
+  // For a bucket, the Go client accepts --republish-destination without --republish-source.
+  // `republish` is another object than before only if a flag has changed it.
   if (config.republish && config.republish !== before.republish) config.republish.src ??= '>'
   checkTransforms(config, before)
   checkConfig(config, BUCKET_FIELDS, before)

@@ -1,3 +1,6 @@
+// A table of `Fields` describes the configuration of a stream, bucket or consumer. The functions
+// here walk a configuration along its table: to apply flags, validate it, read what people write,
+// compare it with another one, and find the server version that it needs.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, isInteger, MAX_INT64, MAX_UINT64} from '#core/base/integers.ts'
 import {isObject, type Json, toJson} from '#core/base/json.ts'
@@ -18,15 +21,20 @@ import {expandDomains} from './source-domain.ts'
 export type FieldKind =
   | 'name'
   | 'text'
+  // A boolean. Not to be confused with `Field.flag`, which names a command-line flag.
   | 'flag'
   | 'duration'
   | 'time'
   | 'texts'
   | 'durations'
   | 'notes'
+  // An integer in a range.
   | {least: Integer; most?: Integer; unit?: 'bytes'}
+  // One of some strings. `since` has the first server version of those that were added later.
   | {oneOf: readonly string[]; since?: {[value: string]: string}}
+  // An object with these fields.
   | {fields: Fields}
+  // A list of objects, each with these fields.
   | {each: Fields}
 
 /**
@@ -85,7 +93,11 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
   )
 }
 
-/** Converts the values of fields whose flags have another form. */
+/**
+ * By field, for flags whose values have another form than the field. A function gets the value of
+ * the flag and the configuration before the change; `never` lets it declare their types. If it
+ * returns undefined, the value is converted like that of any other flag.
+ */
 export type Conversions = {[field: string]: (value: never, config: never) => unknown}
 
 /**
@@ -147,8 +159,8 @@ export function configFaults(config: Json, fields: Fields, path = ''): string[] 
  * @throws UsageError that lists all invalid fields
  */
 export function checkConfig(config: Json, fields: Fields, before?: Json): void {
-  const accepted = before ? configFaults(before, fields) : []
-  const faults = configFaults(config, fields).filter((fault) => !accepted.includes(fault))
+  const faultsBefore = before ? configFaults(before, fields) : []
+  const faults = configFaults(config, fields).filter((fault) => !faultsBefore.includes(fault))
   if (faults.length > 0) {
     throw new UsageError(`the configuration is not valid: ${faults.join('; ')}`)
   }
@@ -205,8 +217,9 @@ export function valueFaults(value: unknown, kind: FieldKind, path: string): stri
   return value > most ? [`${path}: must be <= ${most} but found ${value}`] : []
 }
 
-const MAX_SHOWN = 60
-const shorten = (text: string) => (text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text)
+const MAX_SHOWN_CHARACTERS = 60
+const shorten = (text: string) =>
+  text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text
 
 /** Paths of the fields that no known server version has: `placement.foo`. */
 export function unknownFields(config: Json, fields: Fields, path = ''): string[] {
@@ -228,7 +241,9 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
 export function normalise(config: Json, fields: Fields): Json {
   const read = (value: unknown, parse: (text: string) => unknown) =>
     (typeof value === 'string' ? parse(value.trim()) : undefined) ?? value
+  // People write -1 for "no limit", but for a duration the API needs 0.
   const readDuration = (value: unknown) => (value === -1 ? 0 : read(value, readDurationLimit))
+  // Only the tables of streams and buckets have `sources`.
   const expanded = fields.sources ? expandDomains(config) : config
   return convertFields(expanded, fields, (value, kind) => {
     if (kind === 'duration') return readDuration(value)
@@ -279,9 +294,10 @@ export function listDifferences(
       return listDifferences(left, right, fieldsIn(field), `${prefix}${name}.`)
     }
 
-    const effective = (value: unknown, config: Json) =>
+    // Null becomes undefined, so that the two are equal.
+    const orUnsetValue = (value: unknown, config: Json) =>
       value ?? (field && unsetValue(field, config)) ?? undefined
-    if (sameValue(effective(old, before), effective(fresh, after), field?.kind)) return []
+    if (sameValue(orUnsetValue(old, before), orUnsetValue(fresh, after), field?.kind)) return []
     return [{field: prefix + name, old, new: fresh}]
   })
 }
@@ -319,13 +335,15 @@ export function renderValue(kind: FieldKind | undefined, value: unknown): string
 
 /**
  * Whether two values are equal, with the members of objects in any order. Times can have different
- * zones.
+ * zones. Objects are compared like configurations, so an absent field equals a zero one.
  */
 export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boolean {
   if (Array.isArray(one) && Array.isArray(other)) {
-    const fields = typeof kind === 'object' && 'each' in kind ? kind.each : {}
+    // Each item of a list of objects is compared as an object with the fields of `each`.
+    const itemFields = typeof kind === 'object' && 'each' in kind ? kind.each : {}
     return (
-      one.length === other.length && one.every((value, i) => sameValue(value, other[i], {fields}))
+      one.length === other.length &&
+      one.every((value, i) => sameValue(value, other[i], {fields: itemFields}))
     )
   }
 
@@ -336,11 +354,11 @@ export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boole
     )
   }
 
-  return kind === 'time' ? instant(one) === instant(other) : one === other
+  return kind === 'time' ? toComparableTime(one) === toComparableTime(other) : one === other
 }
 
 /** A time in UTC without trailing zeros. */
-const instant = (time: unknown) =>
+const toComparableTime = (time: unknown) =>
   typeof time === 'string'
     ? toRfc3339(time)?.replace(/\.(\d*?)0*Z$/, (_, digits) => (digits ? `.${digits}Z` : 'Z'))
     : time

@@ -4,18 +4,21 @@ import {formatNumber} from '#core/output/human.ts'
 import type {Row} from '#core/output/layout/record.ts'
 import type {StreamConfig} from '../api/streams.ts'
 
-/** The metadata key of a former mirror whose keys still have the prefix of its origin. */
+/**
+ * The metadata key that `kv edit --no-mirror` sets until it has renamed the entries of the bucket.
+ * Its value is their old subject prefix, which is that of the bucket that was mirrored.
+ */
 export const OLD_PREFIX = 'nats-cli-old-prefix'
 
 /**
- * Keys that are state, not settings: edits keep them, and files and copies omit them. The server adds
- * its own to streams and consumers (ADR-44).
+ * Metadata keys that are state, not settings: edits keep them, and files and copies omit them. The
+ * server writes those with `_nats.` (ADR-44). The last one is ours, but is treated like them.
  */
 const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX]
 
 /**
- * The metadata key for the name of the set. `apply --set` adds it to the streams and consumers that
- * it creates.
+ * The metadata key in which `apply --set NAME` stores NAME on the streams and consumers that it
+ * creates. `apply --prune` deletes the members of that set that are no longer in its files.
  */
 export const SET = 'nats-cli-set'
 
@@ -25,9 +28,11 @@ type WithMetadata = {metadata?: unknown}
 const entries = ({metadata}: WithMetadata) =>
   Object.entries(isObject(metadata) ? (metadata as Metadata) : {})
 
+/** The entries with one of the SERVER_KEYS. */
 export const serverMetadata = (config: WithMetadata): Metadata =>
   Object.fromEntries(entries(config).filter(([key]) => SERVER_KEYS.includes(key)))
 
+/** The entries that users set: all but the SERVER_KEYS. */
 export const ownMetadata = (config: WithMetadata): Metadata =>
   Object.fromEntries(entries(config).filter(([key]) => !SERVER_KEYS.includes(key)))
 
@@ -38,7 +43,7 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
   return (Object.keys(own).length > 0 ? {...rest, metadata: own} : rest) as T
 }
 
-/** The configuration for an update: the server adds only its own keys again. */
+/** The configuration to send in an update. The server adds its keys again, but not OLD_PREFIX. */
 export function toUpdatedConfig<T extends Json>(config: T): T {
   const {[OLD_PREFIX]: prefix} = serverMetadata(config)
   if (prefix === undefined) return withoutServerMetadata(config)
@@ -50,6 +55,8 @@ export function toCopiedConfig<T extends Json>(config: T): T {
   const {[SET]: set, ...metadata} = ownMetadata(config)
   return withoutServerMetadata(set === undefined ? config : {...config, metadata})
 }
+
+// The rest of this file renders settings for `info` commands and tables.
 
 /** Renders a setting or counter; undefined if it is absent, 0 or -1. */
 export const ifPositive = (

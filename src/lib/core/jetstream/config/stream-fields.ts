@@ -1,3 +1,8 @@
+// The fields of a stream, and the rules by which they depend on each other.
+//
+// Servers give a stream without a duplicate window a default one, but since 2.14 not if it has
+// sources. If such a stream also has subjects, duplicates that are published there would go
+// undetected. So this program sets the default window itself when the stream first gets subjects.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_INT64, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -9,7 +14,7 @@ import {type Field, type Fields, isZero} from './fields.ts'
 export const DUPLICATE_WINDOW = 120_000_000_000
 
 /**
- * The duplicate window of a new stream, unless the server's own configuration limits it further.
+ * The default duplicate window of a new stream, unless a limit of the server is lower.
  */
 export function defaultDuplicateWindow({mirror, max_age: age}: Json): Integer {
   if (mirror) return 0
@@ -28,8 +33,8 @@ export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
   isZero(before.duplicate_window)
 
 /**
- * Whether this program gives it the usual window. An existing stream with several sources gets none:
- * it would begin to drop messages if two sources use the same IDs.
+ * Whether this program should give a stream the default duplicate window. An existing stream with
+ * several sources gets none: it would begin to drop messages if two sources use the same IDs.
  */
 export const getsFirstWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
   getsFirstSubjects(config, before) && (!before || config.sources?.length === 1)
@@ -196,6 +201,7 @@ export function defaultStreamConfig(name: string): StreamConfig {
 export function changeStream(before: StreamConfig, changes: Json): StreamConfig {
   const config = changeFields(before, changes) as StreamConfig
   const {duplicate_window: window, max_age: age} = config
+  // The window follows a new maximum age, unless it was changed too. Sealing removes that age.
   if ('duplicate_window' in changes || !window || age === before.max_age || config.sealed) {
     return config
   }
@@ -234,13 +240,16 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
     derived.mirror_direct = before.mirror_direct
   }
 
-  // A stream with sources gets the usual window from this program, or from a server before 2.14.
-  // The limit of a server can have shortened it.
-  const {duplicate_window: window = 0} = before ?? {}
-  const usual = defaultDuplicateWindow(config)
-  const mayBeUsual = window === usual || (window < usual && !isZero(config.subjects))
-  if (window > 0 && mayBeUsual && !isZero(config.sources) && !('duplicate_window' in config)) {
-    derived.duplicate_window = window
+  // A stream with sources keeps a window that is probably the default one, from this program or a
+  // server before 2.14. A shorter one counts only with subjects: this program then sets the window,
+  // and shortens it to the limit of the server. A `duplicate_window` of undefined asks for the
+  // server's choice, so the key must be absent.
+  const {duplicate_window: oldWindow = 0} = before ?? {}
+  const defaultWindow = defaultDuplicateWindow(config)
+  const mayBeDefault =
+    oldWindow === defaultWindow || (oldWindow < defaultWindow && !isZero(config.subjects))
+  if (oldWindow > 0 && mayBeDefault && !isZero(config.sources) && !('duplicate_window' in config)) {
+    derived.duplicate_window = oldWindow
   }
   return derived
 }
