@@ -1,4 +1,6 @@
-// Asks for the settings of a stream or consumer, and checks each answer at once.
+// Asks for the settings of a stream or consumer, and checks all options after each answer. An
+// invalid answer must be replaced. An answer with an objection is kept if the user repeats it, and
+// that objection is not shown again. An objection is held back while its option is still unasked.
 import {CliError} from '#core/base/errors.ts'
 import {writeError} from '#core/output/stdout.ts'
 import {sameValue} from '../config/fields.ts'
@@ -15,8 +17,11 @@ type Questions<Options, Question> = {
   listOpen: (options: Options) => Question[]
   /** Returns the value of its option. It may set related options as well. */
   ask: (question: Question, options: Options) => Promise<unknown>
-  /** @throws CliError for options that are certainly invalid */
-  check: (options: Options, open: string[]) => Promise<Objection[]>
+  /**
+   * @param unaskedOptions the options whose questions are still to come
+   * @throws CliError for options that are certainly invalid
+   */
+  check: (options: Options, unaskedOptions: string[]) => Promise<Objection[]>
 }
 
 /**
@@ -29,53 +34,58 @@ export async function askQuestions<Options extends object, Question extends {opt
   given: Options,
   {listOpen, ask, check}: Questions<Options, Question>,
 ): Promise<Options> {
-  const answered = new Set<string>()
-  const accepted = new Set<string>()
+  const askedOptions = new Set<string>()
+  const acceptedObjections = new Set<string>()
   const listRemaining = (options: Options) =>
-    listOpen(options).filter(({option}) => !answered.has(option))
+    listOpen(options).filter(({option}) => !askedOptions.has(option))
 
-  const findNewObjections = async (options: Options) => {
-    const open = listRemaining(options).map(({option}) => option)
-    return (await check(options, open))
-      .filter(({text, option = ''}) => !accepted.has(text) && !open.includes(option))
+  const findNewObjections = async (candidate: Options) => {
+    const unaskedOptions = listRemaining(candidate).map(({option}) => option)
+    return (await check(candidate, unaskedOptions))
+      .filter(
+        ({text, option = ''}) => !acceptedObjections.has(text) && !unaskedOptions.includes(option),
+      )
       .map(({text}) => text)
   }
 
   const askUntilAccepted = async (question: Question, before: Options): Promise<Options> => {
-    let previous: Options | undefined
+    /** The options with the last answer that had objections. */
+    let objectedTo: Options | undefined
     for (;;) {
-      const options = {...before}
-      Object.assign(options, {[question.option]: await ask(question, options)})
-      const objections = await findNewObjections(options).catch(showError)
+      const candidate = {...before}
+      Object.assign(candidate, {[question.option]: await ask(question, candidate)})
+      const objections = await findNewObjections(candidate).catch(showInvalidAnswer)
+      // Undefined means that the answer is invalid, and an empty list that it is fine.
       if (!objections) continue
-      if (objections.length === 0 || sameValue(options, previous)) {
-        for (const text of objections) accepted.add(text)
-        return options
+      if (objections.length === 0 || sameValue(candidate, objectedTo)) {
+        for (const text of objections) acceptedObjections.add(text)
+        return candidate
       }
 
       for (const text of objections) show(text)
       show('Give another answer, or repeat this one to keep it')
-      previous = options
+      objectedTo = candidate
     }
   }
 
   let options = {...given}
+  // Objections that exist before the first question are only shown, so that they block no answer.
   for (const text of await findNewObjections(options)) {
     show(text)
-    accepted.add(text)
+    acceptedObjections.add(text)
   }
 
   for (;;) {
     const [question] = listRemaining(options)
     if (!question) return options
-    answered.add(question.option)
+    askedOptions.add(question.option)
     options = await askUntilAccepted(question, options)
   }
 }
 
 const show = (text: string) => writeError(`> ${text}\n`)
 
-function showError(error: unknown): undefined {
+function showInvalidAnswer(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error
   show(error.hint ? `${error.message}: ${error.hint}` : error.message)
 }

@@ -22,8 +22,8 @@ import {keepSizeAndReplicas} from './complete.ts'
 import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
-/** Clients differ in these settings of a bucket. */
-function isClientSpecific({field, old, new: fresh}: Difference): boolean {
+/** Whether a difference may only be due to the client library that has created the bucket. */
+function isHarmlessInBucket({field, old, new: fresh}: Difference): boolean {
   // Java lists the subjects of an object store in another order, and Python always allows TTLs.
   if (field === 'subjects') return sameValue([old].flat().sort(), [fresh].flat().sort())
   if (field === 'allow_msg_ttl') return old === true
@@ -33,14 +33,14 @@ function isClientSpecific({field, old, new: fresh}: Difference): boolean {
 /**
  * Compares a new stream with the one that has its name.
  *
- * @param isRefused whether the server has found a difference
+ * @param isKnownToDiffer whether the server has found a difference, so that this always throws
  * @throws CliError (8) that names the differences
  */
 export async function checkSameStream(
   api: JetStreamApi,
   wanted: WantedStream,
   existing: StreamConfig,
-  isRefused = false,
+  isKnownToDiffer = false,
 ): Promise<void> {
   const {bucket} = wanted
   const fields = getFields(wanted)
@@ -51,30 +51,35 @@ export async function checkSameStream(
   )
 
   // Without a duplicate window in the request, the limits of the server choose one.
-  const isOpen = (one: Difference) =>
-    bucket ? isClientSpecific(one) : one.field === 'duplicate_window' && !config.duplicate_window
+  const isIgnored = (one: Difference) =>
+    bucket ? isHarmlessInBucket(one) : one.field === 'duplicate_window' && !config.duplicate_window
   const all = listDifferences(before, config, fields)
-  const requested = all.filter((one) => !isOpen(one))
-  if (requested.length === 0 && !isRefused) return
+  const relevant = all.filter((one) => !isIgnored(one))
+  if (relevant.length === 0 && !isKnownToDiffer) return
 
-  const found = requested.length > 0 ? requested : all
-  const fixed = describeFixed(api, 'stream', found, config)
+  // If the server has refused the stream, the differences that we ignore are the only explanation.
+  const reported = relevant.length > 0 ? relevant : all
+  const obstacle = describeImmutableFields(api, 'stream', reported, config)
   if (bucket) {
     const name = toBucketName(bucket, config.name)
-    const flags = found.map(({field}) => (fields[field]?.flag ? `--${fields[field].flag}` : field))
-    const remedy = fixed ?? `change them: ${shellLine`nats ${bucket.topic} edit ${name!}`}`
+    const flags = reported.map(({field}) =>
+      fields[field]?.flag ? `--${fields[field].flag}` : field,
+    )
+    const remedy = obstacle ?? `change them: ${shellLine`nats ${bucket.topic} edit ${name!}`}`
     throw new CliError(
       `bucket ${name} already exists, with other settings: ${[...new Set(flags)].join(', ')}`,
       {
         exitCode: ExitCode.Conflict,
         hint: `bucket name already in use; see its settings: ${shellLine`nats ${bucket.topic} info ${name!}`}; ${remedy}`,
-        result: {bucket: name, differences: found},
+        result: {bucket: name, differences: reported},
       },
     )
   }
 
-  const lines = found.map((one) => describeSetting(toReplacedSetting(one, fields, before, config)))
-  const remedy = fixed ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
+  const lines = reported.map((one) =>
+    describeSetting(toReplacedSetting(one, fields, before, config)),
+  )
+  const remedy = obstacle ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
   throw toRefusal(
     ErrorCode.StreamNameExist,
     'stream name already in use with a different configuration',
@@ -84,17 +89,19 @@ export async function checkSameStream(
   )
 }
 
-/** The remedy if an edit cannot remove the differences. */
-function describeFixed(
+/** Advice if some of the differing fields cannot be edited; undefined if all of them can. */
+function describeImmutableFields(
   api: JetStreamApi,
   kind: 'stream' | 'consumer',
-  found: Difference[],
+  differences: Difference[],
   config: Json,
 ): string | undefined {
   const {version} = getServerInfo(api.connection)
-  const fixed = found.filter((one) => isFixed(kind, one, version, config)).map(({field}) => field)
-  if (fixed.length === 0) return undefined
-  return `${fixed.join(', ')} cannot be changed: choose another name, or delete the existing one first`
+  const immutable = differences
+    .filter((one) => isFixed(kind, one, version, config))
+    .map(({field}) => field)
+  if (immutable.length === 0) return undefined
+  return `${immutable.join(', ')} cannot be changed: choose another name, or delete the existing one first`
 }
 
 /** If a request lacks these, the server takes them from its limits, or from other fields. */
@@ -107,6 +114,7 @@ const CHOSEN_BY_SERVER = [
   'flow_control',
 ]
 
+/** Whether the wanted consumer has no value for the field, so that the server chooses one. */
 export const isLeftToServer = ({field, new: fresh}: Difference): boolean =>
   fresh === undefined && CHOSEN_BY_SERVER.includes(field)
 
@@ -115,7 +123,10 @@ const EPHEMERAL_THRESHOLD = 5e9
 /** The default of --pinned-ttl, in nanoseconds. */
 const PINNED_TTL = 120e9
 
-/** The fields that saving a consumer changes, as far as its users can see the server's limits. */
+/**
+ * The fields that saving a consumer changes. A field that is left to the server does not count if
+ * the server would choose its present value again, as far as a user can find that out.
+ */
 export async function compareConsumer(
   api: JetStreamApi,
   {stream, config}: WantedConsumer,
@@ -124,9 +135,11 @@ export async function compareConsumer(
   const {name} = existing
   const before = {...withoutServerMetadata(existing.config), name}
   const after = {...withoutServerMetadata(deriveConsumer(config)), name}
-  const isDefault = async ({field, old: value}: Difference) => {
+  const hasServerDefault = async ({field, old: value}: Difference) => {
     if (field === 'priority_timeout') return value === PINNED_TTL && Boolean(after.priority_groups)
     if (field === 'max_ack_pending') return value === (await proposeMaxPending(api, stream))
+    // The ack policy flow_control makes the server set flow_control and idle_heartbeat. max_batch
+    // also ends here: its default is a limit that users cannot see, so it counts as changed.
     if (field !== 'inactive_threshold') return config.ack_policy === 'flow_control'
 
     const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
@@ -135,7 +148,7 @@ export async function compareConsumer(
 
   const found: Difference[] = []
   for (const difference of listDifferences(before, after, CONSUMER_FIELDS)) {
-    if (!isLeftToServer(difference) || !(await isDefault(difference))) found.push(difference)
+    if (!isLeftToServer(difference) || !(await hasServerDefault(difference))) found.push(difference)
   }
   return found
 }
@@ -160,7 +173,10 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
 /** How far the clocks of client and server may differ, in milliseconds. */
 const CLOCK_TOLERANCE = 60_000
 
-/** Keeps the times that the same duration gave an existing consumer. */
+/**
+ * A time that is given as a duration is another one in each run. If the same duration gave the
+ * existing consumer its time when it was created, this keeps that time, so that nothing differs.
+ */
 export async function keepRelativeTimes(
   api: JetStreamApi,
   wanted: WantedConsumer,
@@ -168,17 +184,21 @@ export async function keepRelativeTimes(
 ): Promise<ConsumerConfig> {
   const config = {...wanted.config}
   for (const field of wanted.relative ?? []) {
-    const duration = Date.parse(config[field] ?? '') - Date.now()
-    const earlier = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
+    const wantedOffset = Date.parse(config[field] ?? '') - Date.now()
+    const existingOffset = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
+    // A restore moves `created` to a later time, which makes the existing offset smaller.
     const isSame =
-      Math.abs(duration - earlier) < CLOCK_TOLERANCE ||
-      (earlier < duration && (await isRestored(api, existing)))
+      Math.abs(wantedOffset - existingOffset) < CLOCK_TOLERANCE ||
+      (existingOffset < wantedOffset && (await isRestored(api, existing)))
     if (isSame) config[field] = existing.config[field]
   }
   return config
 }
 
-/** A restored consumer has the time of the restore, as its stream has. */
+/**
+ * A restore gives a stream and its consumers a new creation time. The stream then has messages from
+ * before its creation, which otherwise only a mirror has.
+ */
 async function isRestored(api: JetStreamApi, consumer: ConsumerInfo): Promise<boolean> {
   const stream = await api.optional((api) => streamInfo(api, consumer.stream_name))
   if (!stream || stream.config.mirror || !hasOlderMessages(stream)) return false
@@ -192,38 +212,42 @@ const formatEdit = (stream: string, name = ''): string =>
 export const suggestChange = (
   api: JetStreamApi,
   {stream, config}: WantedConsumer,
-  found: Difference[],
+  differences: Difference[],
 ): string =>
-  describeFixed(api, 'consumer', found, config) ??
+  describeImmutableFields(api, 'consumer', differences, config) ??
   `change single settings with \`${formatEdit(stream, config.name)}\`, or add --defaults to replace all`
 
-/** Creating a consumer that exists replaces its whole configuration. */
+/**
+ * Creating a consumer that exists replaces its whole configuration. This lists the replaced
+ * settings for a warning. A terminal also asks, unless the user gave all of them (`isNamed`).
+ */
 export function toReplacement(
   api: JetStreamApi,
   {stream, config, named = []}: WantedConsumer,
   {name, config: before}: ConsumerInfo,
-  found: Difference[],
+  differences: Difference[],
 ): Replacement {
-  const isNamed = ({field, new: fresh}: Difference) => {
+  const isGivenByUser = ({field, new: fresh}: Difference) => {
     // Giving one entry of the metadata does not name the others.
     const [outer = field, entry] = field.split('.')
     if (entry !== undefined && fresh === undefined) return false
     if (field !== 'ack_wait') return named.includes(outer)
+    // Without acknowledgements the ack wait has no effect, and a backoff replaces it.
     return (
       config.ack_policy === 'none' || named.includes(config.backoff?.length ? 'backoff' : field)
     )
   }
-  const settings = found.map((difference) => {
+  const settings = differences.map((difference) => {
     const setting = toReplacedSetting(difference, CONSUMER_FIELDS, before, config)
     // The limits of the stream, account or server decide on this value.
     if (difference.field === 'max_ack_pending' && !difference.new) setting.new = 'default'
-    return {...setting, isNamed: isNamed(difference)}
+    return {...setting, isNamed: isGivenByUser(difference)}
   })
 
   return {
     title: `the existing Consumer ${stream} > ${name}`,
     settings,
     hint: `To change individual settings: ${formatEdit(stream, name)}`,
-    obstacle: describeFixed(api, 'consumer', found, config),
+    obstacle: describeImmutableFields(api, 'consumer', differences, config),
   }
 }

@@ -1,4 +1,6 @@
-// Chooses the size and the replicas that the user left open, where the account needs other ones.
+// An account can require a size limit, or allow only some numbers of replicas: those of its tiers,
+// which are named `R1`, `R3` and so on. This file chooses values that the account accepts, but only
+// for the open fields, which are those that the user did not give.
 
 import {maxInteger, maxOfList, minInteger, minOfList} from '#core/base/integers.ts'
 import {bytes, counted} from '#core/output/human.ts'
@@ -26,9 +28,13 @@ export type Chosen = Pick<StreamConfig, 'max_bytes' | 'num_replicas'>
  */
 export class AccountDefaults {
   private readonly api: JetStreamApi
-  private reading: Promise<AccountInfo | undefined> | undefined
+  private accountRequest: Promise<AccountInfo | undefined> | undefined
+  /** The streams that `choose` has handled, with their chosen values. */
   private readonly planned: Placed[] = []
-  /** The streams that will be passed later. One without a size limit needs room for `stored` bytes. */
+  /**
+   * The caller adds the streams that it will pass to `choose` later, by name, so that room is left
+   * for them. One without a size limit needs room for `stored` bytes.
+   */
   readonly upcoming = new Map<string, {config: Placed; stored?: number}>()
 
   constructor(api: JetStreamApi) {
@@ -37,8 +43,8 @@ export class AccountDefaults {
 
   /** Undefined if the user may not see it. */
   readAccount(): Promise<AccountInfo | undefined> {
-    this.reading ??= this.api.ifPermitted(accountInfo)
-    return this.reading
+    this.accountRequest ??= this.api.ifPermitted(accountInfo)
+    return this.accountRequest
   }
 
   /** The configuration with the values of `choose`, which a note names. */
@@ -49,21 +55,22 @@ export class AccountDefaults {
   }
 
   /**
-   * The open fields that need another value.
+   * Returns the open fields that need another value. From now on the stream counts as `planned`
+   * instead of `upcoming`.
    *
    * @param stored the bytes that the size must hold
    */
   async choose({config, open = []}: WantedStream, stored = 0): Promise<Chosen> {
     this.upcoming.delete(config.name)
-    const isOpen = open.includes('max_bytes') || open.includes('num_replicas')
-    const account = isOpen ? await this.readAccount() : undefined
+    const needsAccount = open.includes('max_bytes') || open.includes('num_replicas')
+    const account = needsAccount ? await this.readAccount() : undefined
     const chosen: Chosen = {}
     if (account && open.includes('num_replicas') && lacksTier(account, config)) {
       // Of the account's tiers, take the largest that does not exceed the wanted replicas, or else
       // the smallest.
-      const counts = listTiers(account).map(([name]) => Number(name.slice(1)))
-      const fewer = counts.filter((count) => count < Number(config.num_replicas))
-      chosen.num_replicas = fewer.length > 0 ? maxOfList(fewer) : minOfList(counts)
+      const tierReplicas = listTiers(account).map(([name]) => Number(name.slice(1)))
+      const fewer = tierReplicas.filter((count) => count < Number(config.num_replicas))
+      chosen.num_replicas = fewer.length > 0 ? maxOfList(fewer) : minOfList(tierReplicas)
     }
     if (account && open.includes('max_bytes')) {
       const size = await this.chooseSize(account, {...config, ...chosen}, stored)
@@ -74,28 +81,35 @@ export class AccountDefaults {
     return chosen
   }
 
-  /** The usual size, but at most half of the free storage. Upcoming streams get equal shares. */
+  /**
+   * The proposed or default size, but at most half of the free storage. Upcoming streams get equal
+   * shares. Undefined if the stream needs no size limit.
+   */
   private async chooseSize(account: AccountInfo, config: Placed, stored: number) {
     const {limits} = findTier(account, config)
-    const preferred = config.max_bytes ?? 0
-    if (preferred <= 0 && !limits?.max_bytes_required) return undefined
+    const proposedSize = config.max_bytes ?? 0
+    if (proposedSize <= 0 && !limits?.max_bytes_required) return undefined
 
-    const wanted = preferred > 0 ? preferred : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
-    const perStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
-    const allowed = perStream > 0 ? minInteger(wanted, perStream) : wanted
-    const competes = ({config: other}: {config: Placed}) =>
+    const fullSize = proposedSize > 0 ? proposedSize : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
+    const limitPerStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
+    const allowedSize = limitPerStream > 0 ? minInteger(fullSize, limitPerStream) : fullSize
+    // `readFree` already subtracts the upcoming streams that have a size limit.
+    const needsShare = ({config: other}: {config: Placed}) =>
       !(Number(other.max_bytes) > 0) &&
       findTier(account, other) === findTier(account, config) &&
       findStorageKind(other) === findStorageKind(config)
-    const shares = [...this.upcoming.values()].filter(competes).length + 2
-    const free = await this.readFree(account, config, stored + shares * Number(allowed))
-    const share = (free - stored) / shares
-    const size = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
+    // One more share is for this stream, and one stays free.
+    const shareCount = [...this.upcoming.values()].filter(needsShare).length + 2
+    const free = await this.readFree(account, config, stored + shareCount * Number(allowedSize))
+    const share = (free - stored) / shareCount
+    const fairSize = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
     // Servers read 0 as no limit.
-    return maxInteger(size > 0 && size < allowed ? size : allowed, stored)
+    return maxInteger(fairSize > 0 && fairSize < allowedSize ? fairSize : allowedSize, stored)
   }
 
   /**
+   * The largest size limit with which all replicas of the stream fit into the account.
+   *
    * @param enough the caller needs no more bytes than this. If they are certainly free, the streams
    *   are not listed, and the result is only a lower bound.
    */
@@ -111,13 +125,15 @@ export class AccountDefaults {
       ...config,
       max_bytes: maxInteger(config.max_bytes ?? 0, stored),
     }))
-    const findBeside = (streams: Placed[]) =>
+    const findFreeBeside = (streams: Placed[]) =>
       findReservable(account, version, config, [...streams, ...planned, ...upcoming], 'strict')
 
     // The account reports the sum of all size limits, but not how many replicas each of them has.
+    // So one imaginary stream `*` stands for all existing ones. In a tier, it has the replicas of
+    // that tier. Without tiers, the most and the fewest replicas give two bounds.
     const reserved = findTier(account, config)[`reserved_${findStorageKind(config)}`]
-    const estimate = (replicas?: number) =>
-      findBeside([
+    const estimateFree = (replicas?: number) =>
+      findFreeBeside([
         {
           name: '*',
           storage: config.storage,
@@ -127,11 +143,11 @@ export class AccountDefaults {
       ])
     const isSingle =
       !api.isForeign && api.connection.info?.jetstream && !api.connection.info.cluster
-    const [lowest, highest] = [estimate(isSingle ? 1 : MAX_REPLICAS), estimate(1)]
-    if (reserved !== undefined && (lowest === highest || lowest >= enough)) return lowest
+    const [leastFree, mostFree] = [estimateFree(isSingle ? 1 : MAX_REPLICAS), estimateFree(1)]
+    if (reserved !== undefined && (leastFree === mostFree || leastFree >= enough)) return leastFree
 
     const listing = await api.optional((api) => listReachableStreams(api))
-    return listing ? findBeside(listing.items.map((info) => info.config)) : highest
+    return listing ? findFreeBeside(listing.items.map((info) => info.config)) : mostFree
   }
 }
 
@@ -151,10 +167,12 @@ export async function keepSizeAndReplicas(
   existing: StreamConfig,
 ): Promise<StreamConfig> {
   const config = {...wanted.config}
+  // A field that has the wanted value already needs no request for the account.
   const open = wanted.open?.filter((field) => {
-    const usual = config[field] ?? (field === 'num_replicas' ? 1 : -1)
-    return existing[field] !== usual
+    const wantedValue = config[field] ?? (field === 'num_replicas' ? 1 : -1)
+    return existing[field] !== wantedValue
   })
+  // Only whether a value is chosen matters here, not which one.
   const chosen = await new AccountDefaults(api).choose({config, open})
   if (chosen.max_bytes && Number(existing.max_bytes) > 0) config.max_bytes = existing.max_bytes
   if (chosen.num_replicas) config.num_replicas = existing.num_replicas

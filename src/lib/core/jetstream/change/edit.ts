@@ -1,3 +1,5 @@
+// What `stream edit` and `consumer edit` share: their flags, and how an editor or a file changes a
+// configuration. The second half reads and checks the file of --config, also for `add`.
 import {followsGoClient} from '#core/base/compat.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {isObject, type Json} from '#core/base/json.ts'
@@ -60,12 +62,12 @@ export const changeFlags = (kind: 'stream' | 'consumer') => ({
  * @param given the names of all flags
  */
 export function wantsEditor(given: Set<string>, interactive?: boolean): boolean {
-  const other = ['all', 'force', ...Object.keys(globalFlags)]
+  const nonSettingFlags = ['all', 'force', ...Object.keys(globalFlags)]
   return (
     interactive ??
     (shouldAsk('optional') &&
       isOutputTerminal() &&
-      [...given].every((name) => other.includes(name)))
+      [...given].every((name) => nonSettingFlags.includes(name)))
   )
 }
 
@@ -85,6 +87,7 @@ export type ChangedAsset<T> = {
   before: T
   fields: Fields
   identity: Identity
+  /** Gives the comment above a field in the editor. */
   about: About
 }
 
@@ -94,54 +97,54 @@ export type EditPreview = {differences: Difference[]} & Partial<LossRecord>
 type EditFlags = LossFlags & {file?: ConfigFile; interactive?: boolean}
 
 /**
- * Applies a file or an edited text to a configuration, and passes that on.
+ * Applies a file or an edited text to a configuration, and calls `save` with the result.
  *
  * @returns the new information; undefined if nothing differs
  * @throws CliError (10) for a dry run with differences; UsageError for an invalid configuration
  */
 export async function changeConfig<T extends Json, Info>(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   asset: ChangedAsset<T>,
   flags: EditFlags,
   save: (config: T) => Promise<Edited<Info>>,
 ): Promise<Info | undefined> {
   const {title, before, fields, identity} = asset
-  const change = async (config: T): Promise<Info | undefined> => {
+  const saveOrReport = async (config: T): Promise<Info | undefined> => {
     const {info, differences, forecast, announcement} = await save(config)
+    // Only a change that was sent has an announcement. Otherwise, a forecast means a dry run with
+    // differences, and none that nothing differs.
     if (announcement) return info
     if (!forecast) {
       const isSilent = flags['dry-run'] && followsGoClient()
-      if (!isSilent) changes.show('No difference in configuration', flags)
+      if (!isSilent) dialog.show('No difference in configuration', flags)
       return undefined
     }
 
-    reportForecasts([forecast], changes.reporter.evenWithJson())
+    reportForecasts([forecast], dialog.reporter.evenWithJson())
     const result: EditPreview = {differences, ...toLossRecord(forecast.loss)}
     throw new CliError(`${title} would change`, {exitCode: ExitCode.Different, result})
   }
 
   const {file, interactive} = flags
-  if (interactive) return editConfig(api, asset, change)
-  if (!file) return change(before)
+  if (interactive) return editInEditor(api, asset, saveOrReport)
+  if (!file) return saveOrReport(before)
 
-  const {config, kept} = overlay(before, file.config, identity, fields)
+  const {config, kept} = applyFileToConfig(before, file.config, identity, fields)
   if (kept.length > 0) {
-    changes.reporter.inform(
-      `${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`,
-    )
+    dialog.reporter.inform(`${file.path} is a partial configuration; unchanged: ${kept.join(', ')}`)
   }
 
-  return withConfigFileChecks(api, file, fields, () => change(config))
+  return withConfigFileChecks(api, file, fields, () => saveOrReport(config))
 }
 
 /**
  * Opens the complete configuration as YAML in an editor. Fields removed from the text are removed.
  */
-async function editConfig<T extends Json, Info>(
+async function editInEditor<T extends Json, Info>(
   api: JetStreamApi,
-  {title, before, fields, identity: {names}, about}: ChangedAsset<T>,
-  change: (config: T) => Promise<Info | undefined>,
+  {title, before, fields, identity: {nameFields}, about}: ChangedAsset<T>,
+  save: (config: T) => Promise<Info | undefined>,
 ): Promise<Info | undefined> {
   const [{configFromYaml, configToYaml}, {editText}] = await Promise.all([
     import('../config/yaml.ts'),
@@ -150,17 +153,17 @@ async function editConfig<T extends Json, Info>(
   const server = await jetstreamVersion(api)
   const text = configToYaml(withoutServerMetadata(before), fields, {server, about})
 
-  const read = (edited: string) => {
+  const parseEdited = (edited: string) => {
     const config = configFromYaml(edited, fields)
-    const changed = names.find((name) => (config[name] ?? '') !== (before[name] ?? ''))
+    const changed = nameFields.find((name) => (config[name] ?? '') !== (before[name] ?? ''))
     if (changed) {
       throw new UsageError(
         `${changed} cannot be changed; it must stay ${JSON.stringify(before[changed] ?? '')}`,
       )
     }
 
-    const known = unknownFields(before, fields)
-    const unknown = unknownFields(config, fields).find((path) => !known.includes(path))
+    const unknownBefore = unknownFields(before, fields)
+    const unknown = unknownFields(config, fields).find((path) => !unknownBefore.includes(path))
     if (unknown) throw new UsageError(`unknown field: ${unknown}`, suggestFields([unknown], fields))
 
     const whole = {
@@ -171,19 +174,19 @@ async function editConfig<T extends Json, Info>(
     return whole as Json as T
   }
 
-  return editText({file: `${before.name}.yaml`, text, what: title}, read, change)
+  return editText({file: `${before.name}.yaml`, text, what: title}, parseEdited, save)
 }
 
 /**
- * The fields that identify a stream or consumer, and those that mark a file as its complete
- * configuration.
+ * `nameFields` identify a stream or consumer. A file with one of them and with all `completeFields`
+ * is a complete configuration.
  */
-type Identity = {names: string[]; whole: string[]}
+type Identity = {nameFields: string[]; completeFields: string[]}
 
-export const STREAM: Identity = {names: ['name'], whole: ['retention', 'storage']}
+export const STREAM: Identity = {nameFields: ['name'], completeFields: ['retention', 'storage']}
 export const CONSUMER: Identity = {
-  names: ['name', 'durable_name'],
-  whole: ['deliver_policy', 'ack_policy'],
+  nameFields: ['name', 'durable_name'],
+  completeFields: ['deliver_policy', 'ack_policy'],
 }
 
 /** A consumer can only have one of these. */
@@ -196,37 +199,42 @@ const FILTERS = ['filter_subject', 'filter_subjects']
  *
  * @returns the configuration, and the fields that the partial file left unchanged
  */
-export function overlay<T extends Json>(
+export function applyFileToConfig<T extends Json>(
   before: T,
   file: Json,
-  {names, whole}: Identity,
+  {nameFields, completeFields}: Identity,
   fields: Fields,
 ) {
-  const isWhole = names.some((name) => file[name]) && whole.every((name) => file[name])
-  const base: Json = isWhole ? {} : {...before}
+  const isComplete =
+    nameFields.some((name) => file[name]) && completeFields.every((name) => file[name])
+  const base: Json = isComplete ? {} : {...before}
   if (FILTERS.some((name) => file[name])) for (const name of FILTERS) delete base[name]
 
+  // The rest corrects single fields of this result.
   const config: Json = {...base, ...file}
-  if (!isWhole && 'max_age' in file && !('duplicate_window' in file)) {
+  // The window must follow a new maximum age, as after --max-age. Only streams have these fields.
+  if (!isComplete && 'max_age' in file && !('duplicate_window' in file)) {
     config.duplicate_window = changeStream(before as Json as StreamConfig, {
       max_age: file.max_age,
     }).duplicate_window
   }
 
-  for (const name of names) config[name] = before[name]
+  for (const name of nameFields) config[name] = before[name]
   // For a file without this field, `apply` allows direct gets and `add` does not. Keeping the
   // present value lets both kinds of file be used again without a difference.
-  const keepsDirect = !('allow_direct' in file) && !(isWhole && followsGoClient())
+  const keepsDirect = !('allow_direct' in file) && !(isComplete && followsGoClient())
   if (keepsDirect) config.allow_direct = before.allow_direct
+  // Not even a complete file ends a pause that it does not mention.
   if (!('pause_until' in file)) config.pause_until = before.pause_until
-  if (isWhole || 'metadata' in file) {
+  // A file never removes the metadata that the server has added.
+  if (isComplete || 'metadata' in file) {
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
   }
 
   const isSet = (name: string) =>
     !isZero(base[name]) && !sameValue(base[name], fields[name] && unsetValue(fields[name], before))
   const kept = Object.keys(withoutServerMetadata(base)).filter(
-    (name) => isSet(name) && !names.includes(name) && !(name in file),
+    (name) => isSet(name) && !nameFields.includes(name) && !(name in file),
   )
   const present = Object.entries(config).filter(
     ([, value]) => value !== null && value !== undefined,
@@ -257,11 +265,12 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   const document = parseJsonDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
 
+  // The document is the configuration itself, or has it in `config`, as that of `info --json` does.
   // The files of consumers may name their stream, like the requests of the API.
   const {stream_name: stream, ...rest} = document
   const hasStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
-  const flat = hasStream ? rest : document
-  const written = isObject(document.config) ? document.config : flat
+  const withoutStream = hasStream ? rest : document
+  const written = isObject(document.config) ? document.config : withoutStream
   const {config, dropped} = dropIgnoredFields(written, fields)
   if (dropped.length > 0) {
     reporter.inform(
@@ -269,13 +278,13 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
     )
   }
 
-  const hasName = written !== flat && typeof document.name === 'string'
+  const hasName = written !== withoutStream && typeof document.name === 'string'
   return {
     path,
     config: withoutPastPause(withoutServerMetadata(normalise(config, fields))),
     name: hasName ? (document.name as string) : undefined,
     // The output of `consumer info --json` can be used for any stream.
-    stream: hasStream && written === flat && !followsGoClient() ? stream : undefined,
+    stream: hasStream && written === withoutStream && !followsGoClient() ? stream : undefined,
   }
 }
 

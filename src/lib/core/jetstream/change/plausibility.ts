@@ -32,10 +32,10 @@ export function findUnlikelyInStream(config: StreamConfig): UnlikelySetting[] {
       correction: toListFlag('--subjects', subjects.flatMap(guessSubjects)),
     }))
 
-  // Servers shorten the duplicate window to the maximum age.
+  // Servers shorten the duplicate window to the maximum age. 0 avoids a second warning about it.
   const isDerived = config.duplicate_window === config.max_age
-  const own = isDerived ? {...config, duplicate_window: 0} : config
-  return [...found, ...findUnlikelyDurations(own, STREAM_FIELDS)]
+  const withoutDerived = isDerived ? {...config, duplicate_window: 0} : config
+  return [...found, ...findUnlikelyDurations(withoutDerived, STREAM_FIELDS)]
 }
 
 /** @param stream undefined if it is not known */
@@ -43,9 +43,12 @@ export function findUnlikelyInConsumer(
   config: ConsumerConfig,
   stream?: StreamConfig,
 ): UnlikelySetting[] {
-  // Servers replace the ack wait with the first delay of a backoff.
-  const own = config.backoff?.length ? {...config, ack_wait: 0} : config
-  return [...findUnlikelyFilters(config, stream), ...findUnlikelyDurations(own, CONSUMER_FIELDS)]
+  // Servers replace the ack wait with the first delay of a backoff. 0 avoids a second warning.
+  const withoutDerived = config.backoff?.length ? {...config, ack_wait: 0} : config
+  return [
+    ...findUnlikelyFilters(config, stream),
+    ...findUnlikelyDurations(withoutDerived, CONSUMER_FIELDS),
+  ]
 }
 
 /** Requests the stream of a consumer if it has a filter that is new. Never fails. */
@@ -82,7 +85,7 @@ export function findUnlikelyFilters(
     .map((text) => ({field: 'filter_subjects', text, correction: correctFilters(filters, stream)}))
 }
 
-/** Whether a stream stores no new message that matches a filter. */
+/** Whether a filter matches none of the subjects that a stream stores; false if that is unknown. */
 export function isOutside(filter: string, stream: StreamConfig | undefined): boolean {
   // These store other subjects than those of their configuration.
   if (!stream || stream.mirror?.name || stream.sources?.length || stream.subject_transform?.dest) {
@@ -127,13 +130,13 @@ const toListFlag = (flag: string, subjects: string[]) =>
 
 function findUnlikelyDurations(config: Json, fields: Fields): UnlikelySetting[] {
   return Object.entries(fields).flatMap(([field, {kind, flag}]) => {
-    // Later delays of a linear backoff are computed, and so are not round.
+    // Of a list, only the first delay is checked: those after it may be computed, and so not round.
     const [value] = [config[field]].flat()
     if (typeof kind === 'object' && 'fields' in kind && isObject(value)) {
       return findUnlikelyDurations(value, kind.fields)
     }
     const isDuration = kind === 'duration' || kind === 'durations'
-    if (!isDuration || typeof value !== 'number' || !hasOtherUnit(value)) return []
+    if (!isDuration || typeof value !== 'number' || !seemsInOtherUnit(value)) return []
 
     const meant = guessDuration(value)
     const text = `${field} is only ${goDuration(value / NS_PER_MS)}, because ${value} is read as nanoseconds; did you mean "${meant}"?`
@@ -144,14 +147,23 @@ function findUnlikelyDurations(config: Json, fields: Fields): UnlikelySetting[] 
 const DAY_IN_SECONDS = 86_400
 
 /** Whether a number is odd as nanoseconds, but usual as seconds or milliseconds. `500ms` is not. */
-function hasOtherUnit(value: number): boolean {
+function seemsInOtherUnit(value: number): boolean {
+  // Multiples of 100 ms are taken as they are.
   if (!Number.isInteger(value) || value <= 0 || value % (NS_PER_SECOND / 10) === 0) return false
+  // Whole days in milliseconds: 604800000.
   if (value % (DAY_IN_SECONDS * 1000) === 0) return true
+  // Below a second: anything shorter than 1 ms (30), or a round number that is not whole
+  // milliseconds (3600000, which is 3.6 ms).
   return (
     value < NS_PER_SECOND && value % NS_PER_MS !== 0 && (value < NS_PER_MS || value % 100 === 0)
   )
 }
 
+/**
+ * Multiples of 500 are taken as milliseconds (1500), and other numbers as seconds (3600). Whole
+ * days in seconds (432000) stay seconds, unless they are also whole minutes in milliseconds
+ * (86400000).
+ */
 function guessDuration(value: number): string {
   const isDaysInSeconds = value % DAY_IN_SECONDS === 0 && value % 60_000 !== 0
   const isSeconds = value % 500 !== 0 || isDaysInSeconds

@@ -1,5 +1,6 @@
 // Warns about a change of a stream, bucket or consumer, and ends a dry run or asks for confirmation.
-// docs/contributing/architecture.md has the steps before and after.
+// A `Forecast` says what the server will delete because of the change. An `Announcement` is the
+// proof that the user was told, and no request that can delete something is sent without one.
 
 import type {Replacement} from '#core/output/layout/replaced.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -15,7 +16,9 @@ import {DryRun} from './refusals/dry-run.ts'
 export type ChangeDialog = {
   show(text: Text, flags: LossFlags): void
   reporter: Reporter
+  /** Whether the output goes to a terminal, where the command says at its end what it has done. */
   isWatched(): boolean
+  /** Reports the loss, asks where necessary, and ends a dry run by throwing Exit (10). */
   announceLoss(
     plan: LossPlan & {replacement?: Replacement},
     flags: LossFlags,
@@ -51,60 +54,69 @@ export type Edited<Info> = {
   announcement?: Announcement
 }
 
-async function check(api: JetStreamApi, plan: Plan, flags: LossFlags): Promise<void> {
+async function warnAndCheckDryRun(api: JetStreamApi, plan: Plan, flags: LossFlags): Promise<void> {
   const {operation, fields, warnings} = plan
   for (const warning of warnings) api.reporter.warn(warning)
   if (flags['dry-run'] && operation) await (await DryRun.begin(api)).check(operation, fields)
 }
 
-/** @throws what the server would refuse in a dry run; as Changes.announceLoss */
+/**
+ * Prints the warnings, and asks only about a loss or a replacement. A dry run ends here.
+ *
+ * @throws what the server would refuse in a dry run; as Changes.announceLoss
+ */
 export async function reviewAddition(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   plan: Plan & {effect: string; replacement?: Replacement},
   flags: LossFlags,
 ): Promise<Announcement> {
   const {effect, forecast, replacement} = plan
-  await check(api, plan, flags)
-  return changes.announceLoss({effect, forecasts: [forecast], replacement}, flags)
+  await warnAndCheckDryRun(api, plan, flags)
+  return dialog.announceLoss({effect, forecasts: [forecast], replacement}, flags)
 }
 
 /**
  * Shows the differences, and asks. The edit of a bucket asks only about a loss, and has its
  * differences on stderr, unless a dry run prints them as its result.
  *
+ * @param plan.needsRecheck whether time has passed in an editor, so that the forecast is checked
+ *   against the server first
  * @returns undefined after a dry run
  * @throws as reviewAddition
  */
 export async function reviewEdit(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
-  plan: Plan & {differences: Difference[]; isBucket?: boolean; isOutdated?: boolean},
+  plan: Plan & {differences: Difference[]; isBucket?: boolean; needsRecheck?: boolean},
   flags: LossFlags,
 ): Promise<Announcement | undefined> {
   const {differences, fields, forecast, isBucket} = plan
   const text = await renderDifferences(differences, fields)
-  if (!isBucket) changes.show(text, flags)
+  if (!isBucket) dialog.show(text, flags)
   else if (!flags['dry-run']) writeError(styled`${text}\n`)
-  await check(api, plan, flags)
+  await warnAndCheckDryRun(api, plan, flags)
   if (flags['dry-run']) return undefined
 
-  if (plan.isOutdated) await forecast.recheck?.()
+  if (plan.needsRecheck) await forecast.recheck?.()
+  // Without `asks`, there is a question only if something is lost.
   const asks = isBucket ? undefined : 'required'
-  return changes.announceLoss(
-    {effect: `edit ${forecast.title}`, forecasts: [forecast], asks},
-    flags,
-  )
+  return dialog.announceLoss({effect: `edit ${forecast.title}`, forecasts: [forecast], asks}, flags)
 }
 
 /** The fields that servers change because of a backoff, schedules or a marker TTL. */
 const SIDE_EFFECTS = ['ack_wait', 'allow_rollup_hdrs', 'allow_msg_ttl']
 
 /**
- * The differences that remain when the server has set the fields that it derives, and their side
- * effects.
+ * The requested differences that take effect, and their side effects.
+ *
+ * @param requested between the existing configuration and the one that the user gave
+ * @param effective the same, after the fields that the server derives have been set
  */
-export function keepEffective(requested: Difference[], effective: Difference[]): Difference[] {
+export function keepEffectiveDifferences(
+  requested: Difference[],
+  effective: Difference[],
+): Difference[] {
   const kept = requested.filter(({field}) => effective.some((one) => one.field === field))
   if (kept.length === 0) return []
 

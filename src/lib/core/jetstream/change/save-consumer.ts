@@ -1,4 +1,9 @@
-// Creates and edits consumers.
+// Creates and edits consumers, in the steps that save-stream.ts describes, except the first.
+//
+// The request that creates a consumer also replaces the configuration of an existing one. So `add`
+// looks for that consumer, and shows what it would replace. If it uses defaults that nobody chose
+// (`assumesDefaults`), it refuses to replace anything. Servers since 2.10 can refuse that
+// themselves, if the request has the action `create` (`consumerActions`).
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
@@ -22,7 +27,7 @@ import {
   type Added,
   type ChangeDialog,
   type Edited,
-  keepEffective,
+  keepEffectiveDifferences,
   reviewAddition,
   reviewEdit,
 } from './review.ts'
@@ -36,15 +41,16 @@ import {findConsumerWarnings} from './warnings.ts'
  * @throws CliError (8) if assumed defaults would change it; as reviewAddition and putConsumer
  */
 export async function addConsumer(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   given: WantedConsumer,
   flags: LossFlags,
 ): Promise<Added<ConsumerInfo>> {
   const {stream, assumesDefaults} = given
   // The response to a creation does not show whether the consumer existed.
-  const looksFirst = flags['dry-run'] || changes.isWatched() || assumesDefaults
-  const created = looksFirst ? undefined : await tryToCreate(api, given)
+  const mustLookUpFirst = flags['dry-run'] || dialog.isWatched() || assumesDefaults
+  // If this succeeds, nothing is lost or replaced, and the steps below only print warnings.
+  const created = mustLookUpFirst ? undefined : await tryToCreateWithoutLookup(api, given)
   const [existing, parent] = await Promise.all([
     created ? undefined : findExisting(api, given),
     readStreamForFilters(api, stream, given.config),
@@ -54,37 +60,46 @@ export async function addConsumer(
   const wanted = {...given, config}
   const compared = existing ? await compareConsumer(api, wanted, existing) : []
   // Only `consumer edit` and `resume` end a pause.
-  const found = compared.filter(({field, new: until}) => field !== 'pause_until' || until)
-  if (assumesDefaults) await refuseChange(api, wanted, found, flags)
+  const differences = compared.filter(({field, new: until}) => field !== 'pause_until' || until)
+  if (assumesDefaults) await refuseIfDifferent(api, wanted, differences, flags)
 
   const forecast = await forecastSavedConsumer(api, stream, config, existing)
-  const isChanged = found.length > 0 && !assumesDefaults
+  const isChanged = differences.length > 0 && !assumesDefaults
   const plan = {
     effect: `save ${forecast.title}`,
+    // Only a dry run uses the operation, and it takes the name of the consumer from `after`.
     operation: {kind: 'consumer', stream, consumer: '', action: 'create', after: config} as const,
     fields: CONSUMER_FIELDS,
     warnings: findConsumerWarnings(forecast.title, config, undefined, parent),
     forecast,
-    replacement: existing && isChanged ? toReplacement(api, wanted, existing, found) : undefined,
+    replacement:
+      existing && isChanged ? toReplacement(api, wanted, existing, differences) : undefined,
   }
-  const announcement = await reviewAddition(changes, api, plan, flags)
+  const announcement = await reviewAddition(dialog, api, plan, flags)
   if (created) return {info: created, isNew: true}
 
-  const info = await create(api, wanted, announcement, assumesDefaults)
+  const info = await sendCreation(api, wanted, announcement, assumesDefaults)
   return {info, isNew: !existing, isChanged}
 }
 
-/** @param isExclusive whether servers since 2.10 must refuse to change an existing consumer */
-function create(
+/** @param refusesExisting whether servers since 2.10 must refuse to change an existing consumer */
+function sendCreation(
   api: JetStreamApi,
   wanted: WantedConsumer,
   announcement: Announcement,
-  isExclusive = false,
+  refusesExisting = false,
 ): Promise<ConsumerInfo> {
   const {stream, config} = wanted
-  const sending = putConsumer(api, stream, config, announcement, isExclusive ? 'create' : undefined)
+  const sending = putConsumer(
+    api,
+    stream,
+    config,
+    announcement,
+    refusesExisting ? 'create' : undefined,
+  )
   return withErrorPrefix('Consumer creation failed', sending).catch((error) => {
     if (hasErrorCode(error, ErrorCode.ConsumerAlreadyExists)) {
+      // The server does not say which fields differ.
       error.hint = suggestChange(api, wanted, [])
     }
     throw error
@@ -93,29 +108,33 @@ function create(
 
 /**
  * Saves the round trip of looking for an existing consumer, where the server is known to refuse a
- * change of it.
+ * change of it. Its version is certain only if the connected server answers the API itself.
  *
- * @returns undefined if nothing was saved
+ * @returns undefined if the request was not sent, or was refused
  */
-async function tryToCreate(api: JetStreamApi, wanted: WantedConsumer) {
+async function tryToCreateWithoutLookup(api: JetStreamApi, wanted: WantedConsumer) {
   if (mayCauseLoss(wanted.config) || !isAnsweredByConnected(api)) return undefined
   if (!(await jetstreamHas(api, 'consumerActions'))) return undefined
 
+  // The request changes no existing consumer, and this new one deletes nothing.
   const announcement = Announcement.withoutLoss([{...NO_LOSS, stream: wanted.stream}])
-  return create(api, wanted, announcement, true).catch((error) => {
+  return sendCreation(api, wanted, announcement, true).catch((error) => {
     if (!(error instanceof ApiError)) throw error
     return undefined
   })
 }
 
+/** Undefined if the consumer does not exist, or cannot be read and we can go on without it. */
 async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}: WantedConsumer) {
   const name = config.name || config.durable_name
   if (!name) return undefined
 
-  const isNeeded = assumesDefaults || mayCauseLoss(config)
-  const asking = api.with({need: isNeeded ? 'ifPermitted' : 'safetyCheck'})
+  const isEssential = assumesDefaults || mayCauseLoss(config)
+  // --minimal-requests omits a `safetyCheck`, but sends an `ifPermitted` request.
+  const asking = api.with({need: isEssential ? 'ifPermitted' : 'safetyCheck'})
   return ifFound(consumerInfo(asking, stream, name)).catch(async (error) => {
-    if (isNeeded && !api.isDeniedOrNotImported(error)) throw error
+    if (isEssential && !api.isDeniedOrNotImported(error)) throw error
+    // With assumed defaults nothing may be replaced, so go on only if the server refuses that.
     if (!assumesDefaults) {
       api.reporter.inform(
         `Consumer ${stream} > ${name}: not checked whether this replaces its settings`,
@@ -125,16 +144,21 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
   })
 }
 
-/** The server knows its own limits best, so it compares the fields that they decide. */
-async function refuseChange(
+/**
+ * Refuses to change an existing consumer. Fields whose values the server chooses do not count if it
+ * will compare them itself, because it knows its own limits best.
+ */
+async function refuseIfDifferent(
   api: JetStreamApi,
   wanted: WantedConsumer,
-  found: Difference[],
+  differences: Difference[],
   flags: LossFlags,
 ): Promise<void> {
-  if (found.length === 0) return
-  const leavesToServer = !flags['dry-run'] && (await jetstreamHas(api, 'consumerActions'))
-  const certain = found.filter((difference) => !leavesToServer || !isLeftToServer(difference))
+  if (differences.length === 0) return
+  const serverWillCompare = !flags['dry-run'] && (await jetstreamHas(api, 'consumerActions'))
+  const certain = differences.filter(
+    (difference) => !serverWillCompare || !isLeftToServer(difference),
+  )
   if (certain.length === 0) return
 
   const fields = certain.map(({field}) => field).join(', ')
@@ -151,7 +175,7 @@ async function refuseChange(
  * @throws as reviewEdit and putConsumer
  */
 export async function editConsumer(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   {info: existing, parent}: {info: ConsumerInfo; parent?: Promise<StreamInfo | undefined>},
   wanted: WantedConsumer,
@@ -160,11 +184,11 @@ export async function editConsumer(
   const {name: consumer, config: before} = existing
   const {stream, config: after} = wanted
   const title = `Consumer ${stream} > ${consumer}`
-  const found = keepEffective(
+  const differences = keepEffectiveDifferences(
     listDifferences(before, after, CONSUMER_FIELDS),
     await compareConsumer(api, wanted, existing),
   )
-  if (found.length === 0) return {info: existing, differences: []}
+  if (differences.length === 0) return {info: existing, differences: []}
 
   const operation = {kind: 'consumer', stream, consumer, action: 'update', before, after} as const
   const current = await parent
@@ -175,13 +199,13 @@ export async function editConsumer(
   const plan = {
     operation,
     fields: CONSUMER_FIELDS,
-    differences: found,
+    differences,
     warnings: findConsumerWarnings(title, after, before, streamConfig),
     forecast,
     isOutdated: flags.interactive,
   }
-  const announcement = await reviewEdit(changes, api, plan, flags)
+  const announcement = await reviewEdit(dialog, api, plan, flags)
   const info =
     announcement && (await putConsumer(api, stream, after, announcement, 'update', before))
-  return {info: info ?? existing, differences: found, forecast, announcement}
+  return {info: info ?? existing, differences, forecast, announcement}
 }

@@ -1,4 +1,19 @@
-// Creates and edits streams and buckets.
+// Creates and edits streams and buckets. A command passes the wanted configuration through these
+// steps, and a new rule belongs in one of them:
+//
+// 1. Complete: complete.ts chooses the size and replicas that the user left open, where the account
+//    needs other ones.
+// 2. Compare: finds the differences from the existing stream, without those in fields that the
+//    server derives. They make `add` fail (compare.ts), and `edit` ends here if there are none.
+// 3. Check: loss/forecast.ts finds what the server will delete, and warnings.ts what can hardly be
+//    meant. `checkInterestMove` (loss/interest-move.ts) decides whether an edit that moves a stream
+//    is refused because it would probably lose unread messages. Not even --force overrides that.
+// 4. Review: review.ts shows the differences, warnings and loss, and asks. A dry run ends here,
+//    after refusals/ has checked what the server would refuse.
+// 5. Send: send.ts sends the request, and verify.ts finds values that the server has ignored or
+//    another client has replaced.
+//
+// To save round trips, send.ts completes and compares most new streams only after a refusal.
 
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
@@ -20,13 +35,13 @@ import {
   type Added,
   type ChangeDialog,
   type Edited,
-  keepEffective,
+  keepEffectiveDifferences,
   reviewAddition,
   reviewEdit,
 } from './review.ts'
-import {createStream, toOverwritten, updateStream, updateSubjects} from './send.ts'
+import {createOverwrittenError, createStream, updateStream, updateSubjects} from './send.ts'
 import {checkAddedSources} from './skipped-sources.ts'
-import {readSaved, warnOfIgnored} from './verify.ts'
+import {readSaved, warnOfIgnoredValues} from './verify.ts'
 import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findHarmedConsumers, findMissingOrigins, findStreamWarnings} from './warnings.ts'
 
@@ -36,7 +51,7 @@ import {findHarmedConsumers, findMissingOrigins, findStreamWarnings} from './war
  * @throws as reviewAddition and createStream
  */
 export async function addStream(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   given: WantedStream,
   flags: LossFlags,
@@ -44,23 +59,26 @@ export async function addStream(
   const title = formatTitle(given)
   const {name: stream, sources, max_bytes: size = -1} = given.config
   const isDry = flags['dry-run']
-  const isReported = changes.isWatched() || given.assumesDefaults
-  const existing = await findExisting(api, given.config, isDry, isReported)
-  // Clusters before 2.15 do not respond if a stream with sources is created again.
-  const isKept = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
-  if (isKept) await checkKept(api, given, existing, isDry)
+  const reportsIfNew = dialog.isWatched() || given.assumesDefaults
+  const existing = await findExisting(api, given.config, isDry, reportsIfNew)
+  // Usually the server compares an existing stream. But a dry run sends nothing, and clusters
+  // before
+  // 2.15 do not respond if a stream with sources is created again.
+  const skipsRequest = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
+  if (skipsRequest) await compareWithoutRequest(api, given, existing, isDry)
 
-  // Read the account first only if necessary. Otherwise we try the creation, and choose a size or
-  // replicas after the server has refused it.
+  // Usually we try the creation, and choose a size or replicas after the server has refused it. But
+  // a dry run gets no refusal, and a size that is open and yet set is only our proposal, which the
+  // server would accept even if it took all the free storage.
   const needsAccount = !existing && (isDry || (size > 0 && given.open?.includes('max_bytes')))
   const defaults = new AccountDefaults(isDry ? api.asOptional : api)
   const config = needsAccount ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
-  const checks = existing ? [] : [findMissingOrigins, checkAddedSources, checkMirrorTtl]
+  const warningFinders = existing ? [] : [findMissingOrigins, checkAddedSources, checkMirrorTtl]
   const [forecast, ...warnings] = await Promise.all([
     forecastNewStream(api, title, config, existing !== undefined),
-    ...checks.map((check) => check(api, title, config)),
+    ...warningFinders.map((find) => find(api, title, config)),
   ])
   const plan = {
     effect: `create ${title}`,
@@ -72,12 +90,12 @@ export async function addStream(
     ],
     forecast,
   }
-  const announcement = await reviewAddition(changes, api, plan, flags)
-  if (isKept) return {info: existing, isNew: false}
+  const announcement = await reviewAddition(dialog, api, plan, flags)
+  if (skipsRequest) return {info: existing, isNew: false}
 
   const {info, isExisting} = await createStream(api, {...given, config}, announcement)
   const isNew = !existing && !isExisting
-  // Servers without a cluster omit their name after a change.
+  // A server without a cluster omits `cluster`, which has its name, in the response to a change.
   return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
 }
 
@@ -86,15 +104,20 @@ export async function addStream(
  *
  * @throws as checkSameStream; Exit (0) in the dry run of a bucket
  */
-async function checkKept(api: JetStreamApi, given: WantedStream, kept: StreamInfo, isDry = false) {
+async function compareWithoutRequest(
+  api: JetStreamApi,
+  given: WantedStream,
+  existing: StreamInfo,
+  isDry = false,
+) {
   const title = formatTitle(given)
   const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
-  const comparing = checkSameStream(api, given, kept.config)
+  const comparing = checkSameStream(api, given, existing.config)
   await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
   if (!isDry) return
 
   api.reporter.inform(`${title} exists with this configuration, and would not change`)
-  // Scripts rely on the exit code 10 of `stream add`.
+  // For a stream, the dry run goes on and ends with exit code 10, because scripts rely on that.
   if (given.bucket) throw new Exit(ExitCode.Done, {dry_run: true})
 }
 
@@ -103,11 +126,16 @@ async function checkKept(api: JetStreamApi, given: WantedStream, kept: StreamInf
  * can delete messages, so that must be known first. And the response to a creation does not show
  * whether the stream existed, so look if we report that to the user.
  */
-function findExisting(api: JetStreamApi, config: StreamConfig, isDry = false, isReported = false) {
+function findExisting(
+  api: JetStreamApi,
+  config: StreamConfig,
+  isDry = false,
+  reportsIfNew = false,
+) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
   if (isDry) return tryDryRunRequest(`Stream ${config.name}`, find(api.asOptional), api.reporter)
   if (listOrigins(config).length > 0) return api.safetyCheck(find)
-  return isReported ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
+  return reportsIfNew ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
 }
 
 const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInfo> =>
@@ -120,37 +148,40 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
  * @throws as checkInterestMove, reviewEdit and updateStream; CliError (8) if another client undoes the change at once
  */
 export async function editStream(
-  changes: ChangeDialog,
+  dialog: ChangeDialog,
   api: JetStreamApi,
   existing: StreamInfo,
-  edited: WantedStream,
+  given: WantedStream,
   flags: LossFlags & {interactive?: boolean; file?: object},
 ): Promise<Edited<StreamInfo>> {
   const {config: before} = existing
-  const given = withFirstWindow(edited, before)
-  const title = formatTitle(given)
-  const fields = getFields(given)
-  const wanted = await keepSizeAndReplicas(api.asOptional, given, before)
-  const derived = deriveStream(wanted, before)
-  const after = {...derived, ...pickNamed(before, wanted, flags.file !== undefined)}
-  const found = keepEffective(
-    listDifferences(before, given.config, fields),
+  const wanted = addDefaultWindow(given, before)
+  const title = formatTitle(wanted)
+  const fields = getFields(wanted)
+  const completed = await keepSizeAndReplicas(api.asOptional, wanted, before)
+  // `expected` is what the server will probably save, so it decides on the loss. `after` is sent.
+  const expected = deriveStream(completed, before)
+  const after = {...expected, ...pickChangedByUser(before, completed, flags.file !== undefined)}
+  const differences = keepEffectiveDifferences(
+    listDifferences(before, wanted.config, fields),
     listDifferences(before, after, fields),
   )
-  if (found.length === 0) {
-    // In the API, a window of 0 is the default, and not the end of duplicate detection.
-    const sent = {duplicate_window: given.config.duplicate_window}
-    warnOfIgnored(title, {before, sent, saved: before, fields}, api.reporter)
+  if (differences.length === 0) {
+    // In the API, a window of 0 is the default, and not the end of duplicate detection. Nothing is
+    // sent, but a user who asked for 0 gets the same warning as after a request.
+    const sent = {duplicate_window: wanted.config.duplicate_window}
+    warnOfIgnoredValues(title, {before, sent, saved: before, fields}, api.reporter)
     return {info: existing, differences: []}
   }
 
+  // This throws if the move would probably delete unread messages.
   const moveWarnings = checkInterestMove(title, existing, {kind: 'edit', after})
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
   const [forecast, ...warnings] = await Promise.all([
     forecastLoss(
       api,
       title,
-      {...operation, after: derived},
+      {...operation, after: expected},
       flags.interactive ? undefined : existing,
     ),
     findHarmedConsumers(api, title, existing, after),
@@ -161,23 +192,26 @@ export async function editStream(
   const plan = {
     operation,
     fields,
-    differences: found,
+    differences,
     warnings: [...findStreamWarnings(title, after, before), ...warnings.flat(), ...moveWarnings],
     forecast,
-    isBucket: given.bucket !== undefined,
+    isBucket: wanted.bucket !== undefined,
     isOutdated: flags.interactive,
   }
-  const announcement = await reviewEdit(changes, api, plan, flags)
-  if (!announcement) return {info: existing, differences: found, forecast}
+  const announcement = await reviewEdit(dialog, api, plan, flags)
+  if (!announcement) return {info: existing, differences, forecast}
 
-  const info = found.every(({field}) => field === 'subjects')
+  const info = differences.every(({field}) => field === 'subjects')
     ? await updateSubjects(api, before, after, announcement)
-    : await updateAndRead(api, before, {...given, config: after}, announcement)
-  return {info, differences: found, forecast, announcement}
+    : await updateAndRead(api, before, {...wanted, config: after}, announcement)
+  return {info, differences, forecast, announcement}
 }
 
-/** The default of the server for a stream with sources is to detect no duplicates. */
-function withFirstWindow(wanted: WantedStream, before: StreamConfig): WantedStream {
+/**
+ * Sets the default duplicate window if a stream with one source gets its first subjects, because
+ * the server would detect no duplicates. The field is open, so that it can be shortened to a limit.
+ */
+function addDefaultWindow(wanted: WantedStream, before: StreamConfig): WantedStream {
   const {config, open = []} = wanted
   if (config.duplicate_window !== undefined || !getsFirstWindow(config, before)) return wanted
   return {
@@ -192,12 +226,13 @@ function withFirstWindow(wanted: WantedStream, before: StreamConfig): WantedStre
  * them, because it may accept or refuse them. Zero values in a file are left out: generated files
  * have them for every setting that is not set.
  */
-function pickNamed(before: StreamConfig, wanted: StreamConfig, isFromFile: boolean): Json {
-  const isNamed = ([field, value]: [string, unknown]) =>
+function pickChangedByUser(before: StreamConfig, wanted: StreamConfig, isFromFile: boolean): Json {
+  const isChanged = ([field, value]: [string, unknown]) =>
     !sameValue(value, before[field]) && !(isFromFile && isZero(value))
-  return Object.fromEntries(Object.entries(wanted).filter(isNamed))
+  return Object.fromEntries(Object.entries(wanted).filter(isChanged))
 }
 
+/** Updates a stream, and reads it again to see whether another client has undone the change. */
 async function updateAndRead(
   api: JetStreamApi,
   before: StreamConfig,
@@ -205,9 +240,11 @@ async function updateAndRead(
   announcement: Announcement,
 ): Promise<StreamInfo> {
   const response = await updateStream(api, before, wanted, announcement)
+  // The response has the values that the server chose in place of ours. But if it has other
+  // subjects, they are those of a simultaneous edit.
   const sent = {...response.config, subjects: wanted.config.subjects ?? response.config.subjects}
   const change = {before, sent, fields: getFields(wanted)}
   const {info, unsaved} = await readSaved(api, change, () => readAgain(api, response))
-  if (unsaved.length > 0) throw toOverwritten(formatTitle(wanted), unsaved)
+  if (unsaved.length > 0) throw createOverwrittenError(formatTitle(wanted), unsaved)
   return info
 }

@@ -1,4 +1,5 @@
-// Sends a change that has been announced, and verifies the response.
+// Sends a change that has been announced, and verifies the response. An open field is one that the
+// user did not give. If the server refuses its value, the request is sent again with another one.
 
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {firstVersion} from '#core/base/server-versions.ts'
@@ -24,7 +25,7 @@ import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, reportChosen} from './complete.ts'
 import {checkReplicaChange} from './single-server.ts'
-import {findDropped, listIgnored, warnOfIgnored} from './verify.ts'
+import {findDroppedFeaturesError, listIgnoredValues, warnOfIgnoredValues} from './verify.ts'
 import {
   chooseDuplicateWindow,
   formatTitle,
@@ -34,7 +35,8 @@ import {
 } from './wanted.ts'
 
 /**
- * Creates a stream. An existing one with the same configuration is left unchanged.
+ * Creates a stream. An existing one with the same configuration is left unchanged. If the server
+ * has dropped a feature of the new stream, the stream is deleted again, unless it has messages.
  *
  * @returns `isExisting` is true only if the server has refused the request because the stream
  *   exists
@@ -51,7 +53,7 @@ export async function createStream(
   const needs = configNeeds(config, fields)
   await checkFeatures(api, needs)
 
-  const {info, sent, isExisting} = await create(
+  const {info, sent, isExisting} = await createWithCorrections(
     api,
     wanted,
     chooseDuplicateWindow(wanted),
@@ -59,17 +61,22 @@ export async function createStream(
   )
 
   const outcome = {sent, saved: info.config, fields}
-  const error = findDropped('could not create Stream:', needs, outcome, ExitCode.Failed)
+  const error = findDroppedFeaturesError(
+    'could not create Stream:',
+    needs,
+    outcome,
+    ExitCode.Failed,
+  )
   // Servers also claim to have created a stream that existed.
   const isEmpty = !isExisting && info.state.messages === 0
   if (error && isEmpty) await deleteStream(api, config.name, announcement)
   if (error) throw error
-  if (!isExisting) warnOfIgnored(formatTitle(wanted), outcome, api.reporter)
+  if (!isExisting) warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
   return {info, isExisting}
 }
 
 /** The open field that another value can correct, by the error of the server. */
-const CORRECTED_BY: {[errCode: number]: OpenField} = {
+const OPEN_FIELD_BY_ERROR: {[errCode: number]: OpenField} = {
   [ErrorCode.StreamMaxBytesRequired]: 'max_bytes',
   [ErrorCode.StreamMaxStreamBytesExceeded]: 'max_bytes',
   [ErrorCode.StorageResourcesExceeded]: 'max_bytes',
@@ -84,7 +91,7 @@ const CORRECTED_BY: {[errCode: number]: OpenField} = {
  *
  * @param chosen the values of open fields
  */
-async function create(
+async function createWithCorrections(
   api: JetStreamApi,
   wanted: WantedStream,
   chosen: Partial<StreamConfig>,
@@ -96,56 +103,71 @@ async function create(
     const response = await withErrorPrefix('could not create Stream', request)
     return {info: readStreamInfo(response), sent: config, isExisting: !response.did_create}
   } catch (error) {
-    const field = error instanceof ApiError ? CORRECTED_BY[error.errCode] : undefined
-    const isOpen = field !== undefined && Boolean(wanted.open?.includes(field))
-    const existing = await findSame(api, wanted, error, isOpen && field !== 'duplicate_window')
+    const field = error instanceof ApiError ? OPEN_FIELD_BY_ERROR[error.errCode] : undefined
+    const isCorrectable = field !== undefined && Boolean(wanted.open?.includes(field))
+    // No size or replicas may be chosen for a stream that exists. A window is corrected from the
+    // error alone, so the next attempt can find that stream.
+    const existing = await findIdenticalStream(
+      api,
+      wanted,
+      error,
+      isCorrectable && field !== 'duplicate_window',
+    )
     if (existing) return {info: existing, sent: config, isExisting: true}
 
-    const corrected = isOpen ? await correct(api, {...wanted, config}, error as ApiError) : {}
+    const corrected = isCorrectable
+      ? await chooseCorrection(api, {...wanted, config}, error as ApiError)
+      : {}
     if (isZero(corrected)) throw error
+    // Each field is corrected only once, which ends the recursion. The next attempt compares
+    // `wanted.config` with an existing stream, and sends it with `chosen`, so both get the values.
     const open = wanted.open?.filter((one) => !(one in corrected))
     const changed = {...wanted, config: {...wanted.config, ...corrected}, open}
-    return create(api, changed, {...chosen, ...corrected}, announcement)
+    return createWithCorrections(api, changed, {...chosen, ...corrected}, announcement)
   }
 }
 
 /**
- * The stream that a refused request would have left unchanged.
+ * After a failed creation, returns the stream if it exists with the wanted configuration. Only some
+ * errors can have that cause; for the others this sends no request.
  *
- * @param isIncomplete whether the server has refused before it compared
+ * @param needsSizeOrReplicas whether the server has refused an open size or number of replicas,
+ *   which it does before it compares with an existing stream
  * @throws as checkSameStream
  */
-async function findSame(
+async function findIdenticalStream(
   api: JetStreamApi,
   wanted: WantedStream,
   error: unknown,
-  isIncomplete: boolean,
+  needsSizeOrReplicas: boolean,
 ): Promise<StreamInfo | undefined> {
   // If a stream with sources is created again, server 2.9 wrongly reports another configuration,
   // and clusters before 2.15 may not respond.
   const hasSources = !isZero(wanted.config.sources)
   const isUnanswered = hasSources && describeError(error).exitCode === ExitCode.Timeout
-  const isTaken = hasErrorCode(error, ErrorCode.StreamNameExist)
+  const isNameInUse = hasErrorCode(error, ErrorCode.StreamNameExist)
   // A single server counts the size of an existing stream twice.
-  const isFull =
-    !isIncomplete &&
+  const isOutOfStorage =
+    !needsSizeOrReplicas &&
     hasErrorCode(error, ErrorCode.StorageResourcesExceeded, ErrorCode.MemoryResourcesExceeded)
-  if (!isIncomplete && !isUnanswered && !isTaken && !isFull) return undefined
+  if (!needsSizeOrReplicas && !isUnanswered && !isNameInUse && !isOutOfStorage) return undefined
 
-  const isRefused = isTaken && !hasSources && !wanted.bucket
-  const asking = api.with({need: isRefused ? 'optional' : 'ifPermitted'})
+  // A bucket counts as identical despite some differences. If the server's refusal is final, the
+  // comparison only improves the error, so --minimal-requests may omit it.
+  const isKnownToDiffer = isNameInUse && !hasSources && !wanted.bucket
+  const asking = api.with({need: isKnownToDiffer ? 'optional' : 'ifPermitted'})
   const info = await ifSuccessful(streamInfo(asking, wanted.config.name))
   if (!info) return undefined
 
-  const comparing = checkSameStream(asking, wanted, info.config, isRefused)
+  const comparing = checkSameStream(asking, wanted, info.config, isKnownToDiffer)
   // With other settings, the error of the server stands.
-  if (isFull) return ifSuccessful(comparing.then(() => info))
+  if (isOutOfStorage) return ifSuccessful(comparing.then(() => info))
   await (wanted.bucket ? comparing : withErrorPrefix('could not create Stream', comparing))
   return info
 }
 
 /** The values for open fields that avoid an error. */
-async function correct(
+async function chooseCorrection(
   api: JetStreamApi,
   wanted: WantedStream,
   error: ApiError,
@@ -194,6 +216,7 @@ export async function updateStream(
   const needs = configNeeds(config, fields, before)
   await checkFeatures(api, needs)
   const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
+  // The check needs the announcement because it may probe the server with an unchanged update.
   const request = checkReplicaChange(api, before, config, announcement)
     .then(() => send(config))
     .catch((error) => {
@@ -208,9 +231,9 @@ export async function updateStream(
   const info = readStreamInfo(response)
 
   const outcome = {before, sent: config, saved: info.config, fields}
-  const error = findDropped(`Stream ${config.name} was edited, but`, needs, outcome)
+  const error = findDroppedFeaturesError(`Stream ${config.name} was edited, but`, needs, outcome)
   if (error) throw error
-  warnOfIgnored(formatTitle(wanted), outcome, api.reporter)
+  warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
   return info
 }
 
@@ -231,18 +254,20 @@ export async function updateSubjects(
   for (let updates = 0; ; updates++) {
     const info = await streamInfo(api, name)
     const {subjects: present = []} = info.config
+    // A three-way merge: keep a subject that either side has added, or that neither has removed.
     const subjects = [...new Set([...wanted, ...present])].filter(
       (one) => !old.includes(one) || (wanted.includes(one) && present.includes(one)),
     )
     if (updates > 0 && sameValue(subjects.toSorted(), present.toSorted())) return info
+    // No subject is left if others have removed all those that the user wanted to keep.
     if (updates === MAX_SUBJECT_UPDATES || (subjects.length === 0 && wanted.length > 0)) {
-      throw toOverwritten(`Stream ${name}`, ['subjects'])
+      throw createOverwrittenError(`Stream ${name}`, ['subjects'])
     }
     await updateStream(api, info.config, {config: {...info.config, subjects}}, announcement)
   }
 }
 
-export const toOverwritten = (title: string, fields: string[]): CliError =>
+export const createOverwrittenError = (title: string, fields: string[]): CliError =>
   new CliError(
     `another client edited ${title} at the same time, and replaced ${fields.join(', ')}`,
     {
@@ -277,17 +302,18 @@ export async function putConsumer(
   let info = changesPause ? await pauseAsWanted(api, response, config) : response
   const sent = changesPause ? config : {...config, pause_until: info.config.pause_until}
   const outcome = {sent: deriveConsumer(sent), saved: info.config, fields: CONSUMER_FIELDS}
-  const findError = () => findDropped(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
+  const findDroppedError = () =>
+    findDroppedFeaturesError(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
 
   // The response to the first update of a restored consumer has its old configuration.
-  if (findError() || listIgnored(outcome).length > 0) {
+  if (findDroppedError() || listIgnoredValues(outcome).length > 0) {
     info = (await api.ifPermitted((api) => consumerInfo(api, stream, name))) ?? info
     outcome.saved = info.config
   }
 
-  const error = findError()
+  const error = findDroppedError()
   if (error) throw error
-  warnOfIgnored(`Consumer ${stream} > ${name}`, outcome, api.reporter)
+  warnOfIgnoredValues(`Consumer ${stream} > ${name}`, outcome, api.reporter)
   return info
 }
 

@@ -11,35 +11,46 @@ import {toOriginApi} from '../loss/origins.ts'
 import {listTransforms} from '../loss/routes.ts'
 
 /** With other filters, a source is a new one for the server. */
-const identify = (source: StreamSource) =>
+const toSourceKey = (source: StreamSource) =>
   [formatOrigin(source), ...listTransforms(source).map(({src, dest}) => [src, dest])].join()
 
-/** @param existing undefined for a stream that is created */
+/**
+ * Returns a warning if the server may skip the existing messages of new sources.
+ *
+ * @param existing undefined for a stream that is created
+ */
 export async function checkAddedSources(
   api: JetStreamApi,
   title: string,
   config: StreamConfig,
   existing?: StreamInfo,
 ): Promise<string[]> {
-  const known = existing?.config.sources?.map(identify) ?? []
-  const added = (config.sources ?? []).filter((source) => !known.includes(identify(source)))
-  const withoutStart = added.filter((source) => !source.opt_start_seq && !source.consumer)
-  if (withoutStart.length === 0 || (!existing && added.length === 1)) return []
+  const known = existing?.config.sources?.map(toSourceKey) ?? []
+  const added = (config.sources ?? []).filter((source) => !known.includes(toSourceKey(source)))
+  // A start sequence, or a consumer of its own, fixes where a source starts.
+  const atRisk = added.filter((source) => !source.opt_start_seq && !source.consumer)
+  // A new stream has no last message, unless a second source writes one.
+  if (atRisk.length === 0 || (!existing && added.length === 1)) return []
   const version = isAnsweredByConnected(api) && api.connection.info?.version
   if (version && !serverHas(version, 'startsSourcesByTime')) return []
 
   const origins = await Promise.all(added.map((source) => readOrigin(api, source)))
   const infos = [existing, ...origins].filter((info) => typeof info === 'object')
   const firstSequence = existing?.state.first_seq ?? config.first_seq ?? 0
-  const losesFirst = firstSequence > 1 || reachesLimit(config, infos)
-  // Of several new sources, the quickest writes the last message.
-  const filled = origins.filter((origin) => origin === 'unknown' || origin?.state.messages)
-  const lastTime = filled.length > 1 ? Infinity : Date.parse(existing?.state.last_ts ?? '')
+  const mayStartAboveOne = firstSequence > 1 || reachesLimit(config, infos)
+  // Of several new sources, the quickest writes the last message, at any time. Otherwise it is the
+  // stream's own last message. A new stream has none, which gives NaN, so nothing counts as
+  // skipped.
+  const nonEmptyOrigins = origins.filter((origin) => origin === 'unknown' || origin?.state.messages)
+  const lastMessageTime =
+    nonEmptyOrigins.length > 1 ? Infinity : Date.parse(existing?.state.last_ts ?? '')
 
-  const skipped = withoutStart.filter((source) => {
+  const skipped = atRisk.filter((source) => {
     const origin = origins[added.indexOf(source)]
-    if (!origin || !(losesFirst || source.opt_start_time)) return false
-    return origin === 'unknown' ? lastTime > 0 : hasMessagesBefore(lastTime, source, origin)
+    if (!origin || !(mayStartAboveOne || source.opt_start_time)) return false
+    return origin === 'unknown'
+      ? lastMessageTime > 0
+      : hasMessagesBefore(lastMessageTime, source, origin)
   })
   if (skipped.length === 0) return []
   const names = shortList([...new Set(skipped.map(formatOrigin))]).join(', ')
@@ -48,11 +59,13 @@ export async function checkAddedSources(
   ]
 }
 
+/** Resolves to undefined if the origin does not exist, and to `unknown` if it cannot be read. */
 const readOrigin = (api: JetStreamApi, source: StreamSource) =>
   ifFound(streamInfo(toOriginApi(api.asOptional, source), source.name)).catch(
     () => 'unknown' as const,
   )
 
+/** Whether the source selects messages of its origin that were stored at `time` (ms) or earlier. */
 function hasMessagesBefore(time: number, source: StreamSource, {state}: StreamInfo): boolean {
   const start = Date.parse(source.opt_start_time ?? state.first_ts ?? '')
   const first = Math.max(start, Date.parse(state.first_ts ?? ''))

@@ -1,4 +1,7 @@
-// Compares what the server has saved with what was sent.
+// Compares what the server has saved with what was sent. There are three findings:
+// - unsaved: any changed field that does not have its new value, for whatever reason;
+// - ignored: a value that the server has replaced with its own, which causes a warning;
+// - dropped: a feature of newer servers that is missing altogether, which is an error.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
@@ -20,12 +23,12 @@ type Outcome = {
   fields: Fields
 }
 
-/** The changes that the server does not have. `old` is its value. */
+/** The changes that the server does not have. `old` is its value, and `new` is ours. */
 function listUnsaved({before = {}, sent, saved, fields}: Outcome): Difference[] {
-  const compare = (one: Json) =>
+  const compareWithSent = (one: Json) =>
     listDifferences(withoutServerMetadata(one), withoutServerMetadata(sent), fields)
-  const changed = compare(before).map(({field}) => field)
-  return compare(saved).filter(({field}) => changed.includes(field))
+  const changedFields = compareWithSent(before).map(({field}) => field)
+  return compareWithSent(saved).filter(({field}) => changedFields.includes(field))
 }
 
 /**
@@ -51,21 +54,25 @@ export function readSaved<Info extends {config: Json}>(
 }
 
 /** The values that the server has replaced with its own. */
-export function listIgnored(outcome: Outcome): Difference[] {
+export function listIgnoredValues(outcome: Outcome): Difference[] {
   const {sent, saved} = outcome
   const found = listUnsaved(outcome)
     // Without a value, the choice is the server's.
     .filter(({field, new: value}) => value !== undefined || sent[field] === false)
     // Other subjects in a response are those of a simultaneous edit.
     .filter(({field}) => field !== 'subjects')
-  const hasWindow = sent.duplicate_window === 0 && saved.duplicate_window
-  if (hasWindow) found.push({field: 'duplicate_window', old: saved.duplicate_window, new: 0})
+  // The comparison takes 0 as "not set", but a user who sends it wants no duplicate detection.
+  const ignoresZeroWindow = sent.duplicate_window === 0 && saved.duplicate_window
+  if (ignoresZeroWindow) {
+    found.push({field: 'duplicate_window', old: saved.duplicate_window, new: 0})
+  }
   return found
 }
 
-export function warnOfIgnored(title: string, outcome: Outcome, reporter: Reporter): void {
+export function warnOfIgnoredValues(title: string, outcome: Outcome, reporter: Reporter): void {
   const {sent, saved, fields} = outcome
-  for (const difference of listIgnored(outcome)) {
+  for (const difference of listIgnoredValues(outcome)) {
+    // This only formats the two values.
     const {name, old = 'none', new: value} = toReplacedSetting(difference, fields, saved, sent)
     reporter.warn(`${title}: the server ignores ${name} ${value}, and uses ${old}`)
   }
@@ -76,15 +83,16 @@ export function warnOfIgnored(title: string, outcome: Outcome, reporter: Reporte
  *
  * @param result what has happened: `Stream ORDERS was edited, but`
  */
-export function findDropped(
+export function findDroppedFeaturesError(
   result: string,
-  needs: Requirement[],
+  requiredFeatures: Requirement[],
   {saved, fields}: Outcome,
   exitCode: number = ExitCode.Partial,
 ): CliError | undefined {
-  const missing = ignored(needs, configNeeds(saved, fields))
-  if (missing.length === 0) return undefined
-  return new CliError(`${result} the server ignored ${missing.join(', ')}`, {
+  // The features that the request used, and that the saved configuration does not use.
+  const dropped = ignored(requiredFeatures, configNeeds(saved, fields))
+  if (dropped.length === 0) return undefined
+  return new CliError(`${result} the server ignored ${dropped.join(', ')}`, {
     exitCode,
     hint: 'the server is too old for this setting: update the server, or omit the setting',
   })

@@ -1,7 +1,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {CONSUMER, overlay, readConfigFile, STREAM} from '#core/jetstream/change/edit.ts'
+import {applyFileToConfig, CONSUMER, readConfigFile, STREAM} from '#core/jetstream/change/edit.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   configFaults,
@@ -115,7 +115,7 @@ describe('differences', () => {
 })
 
 describe('overlay of a file', () => {
-  const over = (file: object) => overlay(stream, file as never, STREAM, STREAM_FIELDS)
+  const over = (file: object) => applyFileToConfig(stream, file as never, STREAM, STREAM_FIELDS)
 
   test('changes only the fields of a partial file, and reports the others', () => {
     const {config, kept} = over({name: 'RENAMED', max_msgs: 5, description: 'x'})
@@ -172,7 +172,7 @@ describe('overlay of a file', () => {
   })
 
   test('replaces the other kind of filter of a consumer, and keeps its names', () => {
-    const {config} = overlay(
+    const {config} = applyFileToConfig(
       consumer,
       {filter_subject: 'c', name: 'D'} as never,
       CONSUMER,

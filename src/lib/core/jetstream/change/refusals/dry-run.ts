@@ -34,7 +34,7 @@ import {INVALID_STREAM, STREAM_RULES} from './stream-rules.ts'
 type Change = FailedRequest['change']
 
 /** A stream after the changes that were checked so far. */
-type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfig>}
+type StreamWithConsumers = {config: StreamConfig; consumers: Map<string, ConsumerConfig>}
 
 /**
  * Finds out what servers would refuse, with requests that only read. Real runs leave that to the
@@ -42,7 +42,8 @@ type PlannedStream = {config: StreamConfig; consumers: Map<string, ConsumerConfi
  *
  * It covers common mistakes, and is not meant to become a copy of the server: do not add rules.
  *
- * The methods throw the error of the real run: an ApiError, or a CliError for an old server.
+ * The methods change nothing on the server. They throw the error of the real run: an ApiError, or a
+ * CliError for an old server.
  */
 export class DryRun {
   /** Whether to ask which existing streams store a new subject. */
@@ -50,16 +51,19 @@ export class DryRun {
   private readonly api: JetStreamApi
   private readonly version: string
   /** Before 2.10. */
-  private readonly isOld: boolean
+  private readonly hasOldConsumerChecks: boolean
+  /** What the limits of the account leave; undefined if they cannot be read. */
   private readonly room: AccountRoom | undefined
-  private readonly planned = new Map<string, StreamConfig>()
-  private readonly parents = new Map<string, PlannedStream>()
-  private readonly deleted = new Set<string>()
+  /** Created, updated or restored in this dry run. They take the place of those on the server. */
+  private readonly plannedStreams = new Map<string, StreamConfig>()
+  /** The streams whose consumers are known: new streams, and those whose consumers were listed. */
+  private readonly streamsWithConsumers = new Map<string, StreamWithConsumers>()
+  private readonly deletedStreams = new Set<string>()
 
   private constructor(api: JetStreamApi, version: string, room: AccountRoom | undefined) {
     this.api = api
     this.version = version
-    this.isOld = !serverHas(version, 'revisedConsumerChecks')
+    this.hasOldConsumerChecks = !serverHas(version, 'revisedConsumerChecks')
     this.room = room
   }
 
@@ -85,12 +89,12 @@ export class DryRun {
   /** For a stream that does not exist. */
   createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
     const change = {action: 'create', stream: config.name} as const
-    return this.explain(`Stream ${config.name}`, change, config, async () => {
+    return this.checkAsRequest(`Stream ${config.name}`, change, config, async () => {
       await this.checkStream(config, undefined, fields)
       if (config.sealed) {
         throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
       }
-      await this.place(config, undefined)
+      await this.admitStream(config, undefined)
     })
   }
 
@@ -101,18 +105,18 @@ export class DryRun {
   ): Promise<void> {
     checkFirstSequence(before, after)
     const change = {action: 'update', stream: after.name} as const
-    return this.explain(`Stream ${after.name}`, change, after, async () => {
+    return this.checkAsRequest(`Stream ${after.name}`, change, after, async () => {
       await this.checkStream(after, before, fields)
-      const fixed = this.findFixed('stream', before, after, STREAM_FIELDS)
-      if (fixed) throw toRefusal(INVALID_STREAM, `${fixed} cannot be changed`)
+      const immutable = this.findImmutableChange('stream', before, after, STREAM_FIELDS)
+      if (immutable) throw toRefusal(INVALID_STREAM, `${immutable} cannot be changed`)
       await this.checkConsumerLimits(before, after)
-      await this.place(after, before)
+      await this.admitStream(after, before)
     })
   }
 
   restoreStream(config: StreamConfig, consumers: number, size: RestoredSize): Promise<void> {
     const backup = {config, state: {bytes: size.stored}}
-    return this.explain(
+    return this.checkAsRequest(
       `Stream ${config.name}`,
       {action: 'restore', stream: config.name},
       backup,
@@ -121,7 +125,7 @@ export class DryRun {
         // A cluster does not count restored consumers.
         if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
         // Server 2.9 does not look at the size of the archive.
-        await this.place(
+        await this.admitStream(
           config,
           undefined,
           serverHas(this.version, 'checksRestoreSize') ? size : undefined,
@@ -131,7 +135,7 @@ export class DryRun {
   }
 
   deleteStream(name: string): void {
-    this.deleted.add(name)
+    this.deletedStreams.add(name)
     this.room?.release(name)
   }
 
@@ -139,18 +143,19 @@ export class DryRun {
   saveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
     const name = config.name || config.durable_name || '(ephemeral)'
     const change = {action: 'consumer', stream} as const
-    return this.explain(`Consumer ${stream} > ${name}`, change, {config}, async () => {
+    return this.checkAsRequest(`Consumer ${stream} > ${name}`, change, {config}, async () => {
       checkVersion(this.version, configNeeds(config, CONSUMER_FIELDS))
-      const parent = await this.findParent(stream)
+      const parent = await this.findWithConsumers(stream)
       if (!parent) return
 
       const {consumers} = parent
       this.checkConsumer(name, config, parent)
       const before = consumers.get(name)
-      const fixed = before && this.findFixed('consumer', before, config, CONSUMER_FIELDS)
-      if (fixed) throw toRefusal(ErrorCode.ConsumerCreate, `${fixed} cannot be changed`)
+      const immutable =
+        before && this.findImmutableChange('consumer', before, config, CONSUMER_FIELDS)
+      if (immutable) throw toRefusal(ErrorCode.ConsumerCreate, `${immutable} cannot be changed`)
       if (
-        this.isOld &&
+        this.hasOldConsumerChecks &&
         before?.opt_start_time &&
         listDifferences(before, config, CONSUMER_FIELDS).length > 0
       ) {
@@ -166,15 +171,25 @@ export class DryRun {
   }
 
   async deleteConsumer(stream: string, name: string): Promise<void> {
-    const parent = await this.findParent(stream)
+    const parent = await this.findWithConsumers(stream)
     parent?.consumers.delete(name)
   }
 
-  /** Gives a refusal the request of the real run, so that it gets the same hint. */
-  private explain(title: string, change: Change, payload: object, check: () => Promise<void>) {
+  /**
+   * Runs `check`, and attaches the request of the real run to its refusal, so that the error gets
+   * the same hint.
+   *
+   * @param payload has the shape of the body of that request
+   */
+  private checkAsRequest(
+    title: string,
+    change: Change,
+    payload: object,
+    check: () => Promise<void>,
+  ) {
     const checking = check().catch((error) => {
-      const isOwn = error instanceof ApiError && !findFailedRequest(error)
-      throw isOwn ? withRequest(error, {api: this.api, change, payload}) : error
+      const isSimulated = error instanceof ApiError && !findFailedRequest(error)
+      throw isSimulated ? withRequest(error, {api: this.api, change, payload}) : error
     })
     return withErrorPrefix(`${title} would be refused`, checking)
   }
@@ -186,12 +201,17 @@ export class DryRun {
   ) {
     checkVersion(this.version, configNeeds(config, fields, before))
     checkRules(STREAM_RULES, config, this.version)
-    const isScaled = exceeds(config.num_replicas, before?.num_replicas || 1)
-    const guess = isScaled && (await checkReplicasPossible(this.api, config))
-    if (guess) this.api.reporter.warn(`Stream ${config.name}: ${guess}`)
+    const gainsReplicas = exceeds(config.num_replicas, before?.num_replicas || 1)
+    const warning = gainsReplicas && (await checkReplicasPossible(this.api, config))
+    if (warning) this.api.reporter.warn(`Stream ${config.name}: ${warning}`)
   }
 
-  private async place(config: StreamConfig, before: StreamConfig | undefined, size?: RestoredSize) {
+  /** Checks a stream against the other streams and the account, and records it as planned. */
+  private async admitStream(
+    config: StreamConfig,
+    before: StreamConfig | undefined,
+    size?: RestoredSize,
+  ) {
     const stored = listStoredSubjects(before)
     for (const subject of listStoredSubjects(config).filter((one) => !stored.includes(one))) {
       const owner = (await this.listOwners(subject)).find((name) => name !== config.name)
@@ -205,13 +225,18 @@ export class DryRun {
       throw error
     }
 
-    await checkOrigins(config, async (name) => this.planned.get(name) ?? this.findStream(name))
+    await checkOrigins(
+      config,
+      async (name) => this.plannedStreams.get(name) ?? this.findStream(name),
+    )
     this.room?.take(config, !before, size)
-    this.planned.set(config.name, config)
-    const consumers = before ? this.parents.get(config.name)?.consumers : new Map()
-    if (consumers) this.parents.set(config.name, {config, consumers})
+    this.plannedStreams.set(config.name, config)
+    // A new stream has no consumers. Those of an existing one are listed only when they are needed.
+    const consumers = before ? this.streamsWithConsumers.get(config.name)?.consumers : new Map()
+    if (consumers) this.streamsWithConsumers.set(config.name, {config, consumers})
   }
 
+  /** The streams that store a subject, after the changes so far. */
   private async listOwners(subject: string): Promise<string[]> {
     const existing = this.checksOwners
       ? await tryDryRunRequest(
@@ -220,17 +245,19 @@ export class DryRun {
           this.api.reporter,
         )
       : []
-    const planned = [...this.planned.values()].filter((config) =>
+    const planned = [...this.plannedStreams.values()].filter((config) =>
       listStoredSubjects(config).some((one) => overlap(one, subject)),
     )
     return [
-      ...(existing ?? []).filter((name) => !this.planned.has(name) && !this.deleted.has(name)),
+      ...(existing ?? []).filter(
+        (name) => !this.plannedStreams.has(name) && !this.deletedStreams.has(name),
+      ),
       ...planned.map(({name}) => name),
     ]
   }
 
   private async findStream(name: string): Promise<StreamConfig | undefined> {
-    if (this.deleted.has(name)) return undefined
+    if (this.deletedStreams.has(name)) return undefined
     return (
       await tryDryRunRequest(
         `Stream ${name}`,
@@ -241,30 +268,32 @@ export class DryRun {
   }
 
   /** Undefined if the stream cannot be read. */
-  private async findParent(stream: string): Promise<PlannedStream | undefined> {
-    const read = async (): Promise<PlannedStream> => {
-      const config = this.planned.get(stream) ?? (await streamInfo(this.api, stream)).config
+  private async findWithConsumers(stream: string): Promise<StreamWithConsumers | undefined> {
+    const read = async (): Promise<StreamWithConsumers> => {
+      const config = this.plannedStreams.get(stream) ?? (await streamInfo(this.api, stream)).config
       const {items} = await listReachableConsumers(this.api, stream)
-      const own = items.filter(({config}) => !config.direct && !config.sourcing)
-      return {config, consumers: new Map(own.map(({name, config}) => [name, config]))}
+      // Servers do not count the consumers of mirrors and sources for limits or work queues.
+      const ordinary = items.filter(({config}) => !config.direct && !config.sourcing)
+      return {config, consumers: new Map(ordinary.map(({name, config}) => [name, config]))}
     }
 
     const parent =
-      this.parents.get(stream) ??
+      this.streamsWithConsumers.get(stream) ??
       (await tryDryRunRequest(`the consumers of ${stream}`, read(), this.api.reporter))
-    if (parent) this.parents.set(stream, parent)
+    if (parent) this.streamsWithConsumers.set(stream, parent)
     return parent
   }
 
-  private checkConsumer(name: string, config: ConsumerConfig, parent: PlannedStream): void {
+  private checkConsumer(name: string, config: ConsumerConfig, parent: StreamWithConsumers): void {
     const {config: stream, consumers} = parent
-    const {isOld} = this
+    const {hasOldConsumerChecks} = this
     // Server 2.9 does not compare an updated consumer with the others.
-    const isExclusive = stream.retention === 'workqueue' && !(isOld && consumers.has(name))
+    const isExclusive =
+      stream.retention === 'workqueue' && !(hasOldConsumerChecks && consumers.has(name))
     const others = isExclusive ? [...consumers].filter(([other]) => other !== name) : []
     const request = {config, stream, others: others.map(([, other]) => other)}
     checkRules(CONSUMER_RULES, request, this.version)
-    if (isOld) checkRules(OLD_CONSUMER_RULES, request, this.version)
+    if (hasOldConsumerChecks) checkRules(OLD_CONSUMER_RULES, request, this.version)
 
     const limit = this.room?.findLimits(stream).max_ack_pending
     if (exceeds(config.max_ack_pending, limit)) {
@@ -276,11 +305,12 @@ export class DryRun {
   private async checkConsumerLimits(before: StreamConfig, after: StreamConfig): Promise<void> {
     const {consumer_limits: old = {}} = before
     const {consumer_limits: limits = {}} = after
+    // Older servers take a missing limit as 0, so any consumer with a value for it violates it.
     const ignoresUnset = serverHas(this.version, 'mayIgnoreUnsetConsumerLimits')
     const fields = LIMITED_FIELDS.filter((field) => !ignoresUnset || Number(limits[field]) > 0)
     if (fields.every((field) => (limits[field] ?? 0) === (old[field] ?? 0))) return
 
-    const parent = await this.findParent(after.name)
+    const parent = await this.findWithConsumers(after.name)
     const names = [...(parent?.consumers ?? [])]
       .filter(([, config]) => fields.some((field) => (config[field] ?? 0) > (limits[field] ?? 0)))
       .map(([name]) => name)
@@ -304,7 +334,12 @@ export class DryRun {
     }
   }
 
-  private findFixed(kind: 'stream' | 'consumer', before: Json, after: Json, fields: Fields) {
+  private findImmutableChange(
+    kind: 'stream' | 'consumer',
+    before: Json,
+    after: Json,
+    fields: Fields,
+  ) {
     // Servers accept a consumer that has its name, but is no longer durable.
     const found = listDifferences(before, after, fields).filter(
       ({field}) => field !== 'durable_name',

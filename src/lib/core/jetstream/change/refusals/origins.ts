@@ -15,19 +15,24 @@ export async function checkOrigins(
   config: StreamConfig,
   findStream: (name: string) => Promise<StreamConfig | undefined>,
 ): Promise<void> {
-  const streams = [config]
+  // The same breadth-first search as in the server. The loop also visits the streams that it
+  // appends.
+  const queue = [config]
   const visited = new Set<string>()
-  for (const stream of streams) {
+  for (const stream of queue) {
     visited.add(stream.name)
     const localOrigins = listOrigins(stream).filter(({external}) => !external)
     for (const {name, filter_subject: filter} of localOrigins) {
-      const isOwnSubject = !filter || stream.subjects?.some((subject) => overlap(subject, filter))
-      if (visited.has(name) && (stream.mirror || isOwnSubject)) {
+      // Streams may be sources of each other if the filter excludes the stream's own subjects,
+      // because its messages then do not come back.
+      const filterSelectsOwnSubjects =
+        !filter || stream.subjects?.some((subject) => overlap(subject, filter))
+      if (visited.has(name) && (stream.mirror || filterSelectsOwnSubjects)) {
         throw toRefusal(INVALID_STREAM, 'detected cycle')
       }
 
       const origin = visited.has(name) ? undefined : await findStream(name)
-      if (origin) streams.push(origin)
+      if (origin) queue.push(origin)
       if (origin && stream === config) checkMessageSize(config, origin)
     }
   }

@@ -33,12 +33,16 @@ const isLimited = (account: AccountInfo): boolean =>
       Number(limits?.max_streams) > 0,
   )
 
-/** What the limits of an account leave for streams (`checkAllLimits` of the server). */
+/**
+ * What the limits of an account leave for streams (`checkAllLimits` of the server). Storage is
+ * checked twice: the size limits of all streams must fit, and so must the bytes that are stored.
+ */
 export class AccountRoom {
   private readonly account: AccountInfo
   private readonly version: string
   private readonly streams: Map<string, StreamConfig>
-  private readonly restored = new Map<StreamConfig, number>()
+  /** The bytes that each stream passed to `take` will store; 0 unless it is restored. */
+  private readonly restoredBytes = new Map<StreamConfig, number>()
 
   /** @param streams those of the account, if it `isLimited` */
   constructor(account: AccountInfo, version: string, streams: {config: StreamConfig}[]) {
@@ -75,20 +79,22 @@ export class AccountRoom {
     const others = [...this.streams.values()].filter(
       (other) => other.name !== config.name && findTier(this.account, other) === tier,
     )
-    const {max_streams: most = 0} = this.findLimits(config)
-    if (isNew && exceeds(others.length + 1, most)) {
-      const hint = `the account allows ${counted(most, 'stream')}: delete a stream or bucket`
+    const {max_streams: maxStreams = 0} = this.findLimits(config)
+    if (isNew && exceeds(others.length + 1, maxStreams)) {
+      const hint = `the account allows ${counted(maxStreams, 'stream')}: delete a stream or bucket`
       throw toRefusal(ErrorCode.MaximumStreamsLimit, 'maximum number of streams reached', hint)
     }
 
-    // Questions check the same new stream after each answer.
+    // The prompts of `stream add` pass the same new stream after each answer. Its earlier version
+    // must not look like an existing stream to `findReservable`.
     if (isNew) this.release(config.name)
     this.checkSettings(config)
     const kind = findStorageKind(config)
     const alike = others.filter((other) => findStorageKind(other) === kind)
+    // Servers count one byte for a new stream without a size limit, so a full account refuses it.
     this.checkBytes(config, alike, {...size, reserved: Math.max(size.reserved, isNew ? 1 : 0)})
     this.streams.set(config.name, config)
-    this.restored.set(config, size.stored)
+    this.restoredBytes.set(config, size.stored)
   }
 
   private checkSettings(config: StreamConfig): void {
@@ -124,12 +130,16 @@ export class AccountRoom {
           : `it needs ${bytes(needed)}, and ${bytes(Math.max(free, 0))} of ${bytes(limit)} are free${scope}; ${SEE_LIMITS}`,
       )
 
+    // The size limit must fit beside those of the other streams.
     const needed = Math.max(Number(config.max_bytes ?? 0), size.reserved)
-    const free = findReservable(this.account, this.version, config, [...this.streams.values()])
-    if (needed > free) throw refuse(needed, free, each)
+    const reservable = findReservable(this.account, this.version, config, [
+      ...this.streams.values(),
+    ])
+    if (needed > reservable) throw refuse(needed, reservable, each)
     if (size.stored === 0) return
 
-    const restored = others.reduce((sum, one) => sum + (this.restored.get(one) ?? 0), 0)
+    // The restored messages must fit beside the stored ones, and those of earlier restores.
+    const restored = others.reduce((sum, one) => sum + (this.restoredBytes.get(one) ?? 0), 0)
     const unused = findUnused(this.account, config) - restored
     if (size.stored > unused) throw refuse(size.stored, unused)
   }
