@@ -1,3 +1,7 @@
+// Consumers decide what interest streams and work queues keep, so changing one can delete messages.
+// Two kinds of messages stay only until the server next checks the stream (retention.ts):
+// "unwanted" ones, which no consumer selects, and "given up" or "dead" ones, which have reached
+// `max_deliver`.
 import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {covers, matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -54,6 +58,7 @@ export async function estimateConsumerLoss(
   }
 }
 
+/** Whether the server deletes the consumer when it is inactive. */
 export const isTemporaryConsumer = ({durable_name, inactive_threshold}: ConsumerConfig): boolean =>
   !durable_name || Boolean(inactive_threshold)
 
@@ -72,7 +77,7 @@ export function estimateDeletedConsumers({config, state}: StreamInfo, count: num
 
 /**
  * When any consumer of a stream with retention `interest` is deleted, servers delete the messages
- * that no consumer selects, and old ones also those that other consumers gave up on.
+ * that no consumer selects. Old servers also delete those that other consumers gave up on.
  */
 export async function estimateTemporaryConsumer(
   api: JetStreamApi,
@@ -100,17 +105,19 @@ async function estimateUpdate(
 ): Promise<Loss> {
   const {before, after} = operation
   const threshold = after.inactive_threshold || stream.config.consumer_limits?.inactive_threshold
-  const endsSooner =
+  const isDeletedSooner =
     isLower(threshold, before.inactive_threshold) ||
     (isTemporaryConsumer(after) && !isTemporaryConsumer(before))
-  const isMoved = (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
+  // A new replica of a consumer takes the messages that were given up as acknowledged.
+  const changesReplicas = (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
   const losses = [
     await estimateNewFilters(api, operation, stream),
-    isMoved ? await estimateGivenUp(api, stream) : NO_LOSS,
+    changesReplicas ? await estimateGivenUp(api, stream) : NO_LOSS,
   ]
+  // These two can be the same messages, so they are merged. The consumer itself is a further loss.
   return addLosses([
     mergeLosses(losses, stream.state.messages),
-    whenInactive(endsSooner ? 1 : 0, stream),
+    whenInactive(isDeletedSooner ? 1 : 0, stream),
   ])
 }
 
@@ -123,9 +130,9 @@ async function estimateNewFilters(
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
 
   const isInterest = config.retention === 'interest'
-  const isWider = isNarrower(after, before)
-  const losesSubjects = isNarrower(before, after)
-  if (isInterest && (isWider || losesSubjects)) {
+  const gainsSubjects = selectsSubjectsBeyond(after, before)
+  const losesSubjects = selectsSubjectsBeyond(before, after)
+  if (isInterest && (gainsSubjects || losesSubjects)) {
     const unwanted = await estimateUnwanted(api, stream)
     if (unwanted.messages > 0) return unwanted
   }
@@ -142,7 +149,7 @@ async function estimateNewFilters(
 
   // A consumer does not go back for new subjects. The work queue takes their messages as
   // acknowledged when it next checks, as after an election.
-  if (!isWider) return NO_LOSS
+  if (!gainsSubjects) return NO_LOSS
   const {delivered} = await consumerInfo(api, name, consumer)
   if ((delivered?.stream_seq ?? 0) < state.first_seq) return NO_LOSS
   const isAdded = (subject: string) => isSelected(subject) && !wasSelected(subject)
@@ -151,9 +158,10 @@ async function estimateNewFilters(
 
 const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
 
-function isNarrower(before: ConsumerConfig, after: ConsumerConfig): boolean {
-  const selected = listFilters(after)
-  return listFilters(before).some((filter) => !selected.some((other) => covers(other, filter)))
+/** Whether `one` has a filter that no filter of `other` covers. This can be true both ways. */
+function selectsSubjectsBeyond(one: ConsumerConfig, other: ConsumerConfig): boolean {
+  const selected = listFilters(other)
+  return listFilters(one).some((filter) => !selected.some((wider) => covers(wider, filter)))
 }
 
 /**

@@ -15,27 +15,32 @@ const MAX_WAIT_MS = 1000
  * accounts and domains are not seen.
  */
 export async function forecastCopiers(api: JetStreamApi, deleted: string[]): Promise<Forecast[]> {
-  const {streams, gap} = await listStreams(api)
+  const {streams, gap} = await tryToListStreams(api)
   const remaining = streams.filter(({config}) => !deleted.includes(config.name))
   const unchecked = gap && `which streams copy from it: ${gap}`
 
   return deleted.map((stream, i) => ({
     title: `Stream ${stream}`,
     stream,
+    // One listing serves all streams, so its gap is reported only once.
     loss: i === 0 && unchecked ? {...NO_LOSS, unchecked} : NO_LOSS,
     descriptions: describeCopiers(stream, remaining),
   }))
 }
 
-/** The warning for a purge, which does not reach mirrors and sources. */
+/**
+ * The warning for a purge of a key-value bucket, which does not reach its mirrors and the streams
+ * that have it as a source. Undefined if it has no such copies.
+ */
 export async function describeKeptCopies(api: JetStreamApi, stream: string) {
-  const {streams, gap} = await listStreams(api)
+  const {streams, gap} = await tryToListStreams(api)
   const names = findAllCopies(stream, streams)
   if (names.length === 0) {
     return gap && `the values stay in any copies, which were not checked: ${gap}`
   }
 
-  // The marker of one key is a rollup, which a plain stream does not apply.
+  // Purging a single key writes a marker with a rollup header. The marker is copied, and removes
+  // the values of the key in each copy that allows rollups.
   const copies = streams.filter(({config}) => names.includes(config.name))
   const advice = copies.every(({config}) => config.allow_rollup_hdrs)
     ? 'purge single keys to remove them there too'
@@ -54,10 +59,12 @@ function findAllCopies(origin: string, streams: ListedStream[]): string[] {
   return [...names]
 }
 
-async function listStreams(api: JetStreamApi) {
+/** `gap` says why streams may be missing from the list; undefined if it is complete. */
+async function tryToListStreams(api: JetStreamApi) {
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)
   try {
     const listing = await api.with({timeout}).safetyCheck((api) => listReachableStreams(api))
+    // The request was refused, or --minimal-requests has omitted it.
     if (!listing) return {streams: [], gap: describeRefusal(api, 'list streams')}
 
     const names = listUnreachable(listing).map(([name]) => name)

@@ -1,3 +1,6 @@
+// A forecast is the loss that a command announces before its request. Its `recheck` runs after the
+// user has answered a prompt, and throws if the forecast no longer holds. The estimates use
+// `safetyCheck` requests: if one is refused or omitted, the forecast says what was not checked.
 import {ifFound, type JetStreamApi} from '../api/api.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
@@ -37,7 +40,9 @@ export async function forecastLoss(
 
   const recheck = async () => {
     const checking = api.with({need: 'safetyCheck'})
-    // The server itself refuses a stream that was created meanwhile.
+    // A reset and a new stream have no earlier configuration to compare, and the server itself
+    // refuses a stream that was created meanwhile. Any other operation must read its configuration
+    // again, so only its estimate uses `checking`.
     if (operation.action === 'reset' || isNewStream) {
       checkAsAnnounced(await estimate(checking), loss)
     } else await checkUnchanged(api, operation, loss, checking)
@@ -102,6 +107,7 @@ export function forecastDeletedConsumers(
     ...NO_LOSS,
     unchecked: 'whether this deletes messages: the stream cannot be read',
   }
+  // The command itself says that it deletes the consumers, so their positions are no further loss.
   const loss = info ? {...estimateDeletedConsumers(info, count), positions: 0} : unknown
   return toForecast(`Stream ${stream}`, {stream, action: 'delete'}, loss)
 }

@@ -15,7 +15,7 @@ import {serverMetadata} from '../config/metadata.ts'
 
 /** The longest time between two Raft snapshots. */
 const SNAPSHOT_MS = 180_000
-/** From this size on, the consumers have moved before the messages are copied. */
+/** From this size on, copying takes so long that a leaving leader loses its consumers meanwhile. */
 const LARGE_BYTES = 40_000_000
 const SAFE_WAY = 'follow "Move an interest stream" in `nats help servers`'
 export const MOVE_WARNING = `adding or moving a replica can delete unread messages, because of a server fault with interest retention. To avoid that, first ${SAFE_WAY}`
@@ -45,16 +45,18 @@ export function judgeMove(stream: MovedStream, move: Move, version: string): Ris
   if (!isClustered || !serverHas(version, 'losesInterestInMoves')) return undefined
 
   const replicas = config.num_replicas || 1
-  const isMeasured =
+  // Only the versions that lost messages in nearly every trial get more than a warning.
+  const isKnownToLose =
     serverHas(version, 'movesConsumersLate') && !serverHas(version, 'mayHaveFixedMoves')
   if (replacesHalf(config, move)) {
     const age = serverClock({ts}) - Date.parse(state.last_ts ?? '')
     const isRecent = state.messages > 0 && age < SNAPSHOT_MS
-    return isMeasured && replicas > 1 && isRecent ? 'certain' : 'possible'
+    // With one replica, only messages that arrive in the first seconds of the move are at risk.
+    return isKnownToLose && replicas > 1 && isRecent ? 'certain' : 'possible'
   }
 
   if (move.kind !== 'evacuate' || move.server !== cluster?.leader) return undefined
-  return isMeasured && (state.bytes ?? 0) >= LARGE_BYTES ? 'leader' : 'possible'
+  return isKnownToLose && (state.bytes ?? 0) >= LARGE_BYTES ? 'leader' : 'possible'
 }
 
 /** Whether at most half of the new servers may have the stream already. */
@@ -68,8 +70,10 @@ function replacesHalf(before: Settings, move: Move): boolean {
   // Nothing is lost if the same update ends the interest retention.
   if (retention !== 'interest') return false
   // The server chooses all servers anew for another placement, but not for a removed one.
-  const isPlaced = [before.placement, {}].every((old) => !sameValue(placement ?? {}, old ?? {}))
-  return isPlaced || wanted >= 2 * replicas
+  const getsNewPlacement = [before.placement, {}].every(
+    (old) => !sameValue(placement ?? {}, old ?? {}),
+  )
+  return getsNewPlacement || wanted >= 2 * replicas
 }
 
 /**

@@ -22,9 +22,10 @@ import {type CopyOrigin, estimateCopies} from './copies.ts'
  */
 const MAX_WAIT_MS = 1000
 
-/** The mirror and the sources of a stream. */
+/** The origins of a stream: the stream that it mirrors, and its sources. */
 export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
   const {mirror, sources} = config ?? {}
+  // The filter drops a mirror that is absent, null or empty.
   return [mirror, ...(sources ?? [])].filter(isNamed)
 }
 
@@ -52,25 +53,29 @@ export async function estimateOriginLoss(
   info: StreamInfo | undefined,
 ): Promise<Loss> {
   const added = listAddedOrigins(after, before)
+  // What the opposite change would add is removed, unless it is added again with other settings.
   const removed = listAddedOrigins(before, after).filter(
-    (old) => !added.some((one) => isSame(one, old)),
+    (old) => !added.some((one) => isSameOrigin(one, old)),
   )
   const target = action === 'update' && info ? {...info, config: after} : undefined
   const losses: Loss[] = []
 
-  for (const source of distinct(added)) {
+  for (const source of distinctOrigins(added)) {
     const estimate = async (found: CopyOrigin) => {
-      const sources = added.filter((other) => isSame(other, source))
+      const sources = added.filter((other) => isSameOrigin(other, source))
       const pushedOut = target ? await estimateCopies(api, target, sources, found) : NO_LOSS
-      return addLosses([pushedOut, attribute(await estimateAdded(found, source), source)])
+      return addLosses([
+        pushedOut,
+        attributeToOrigin(await estimateAddedOrigin(found, source), source),
+      ])
     }
-    losses.push(await examine(api, source, estimate))
+    losses.push(await estimateAtOrigin(api, source, estimate))
   }
 
-  for (const source of distinct(removed)) {
+  for (const source of distinctOrigins(removed)) {
     losses.push(
-      await examine(api, source, async (found) =>
-        attribute(await estimateRemoved(found, source, info), source),
+      await estimateAtOrigin(api, source, async (found) =>
+        attributeToOrigin(await estimateRemovedOrigin(found, source, info), source),
       ),
     )
   }
@@ -78,22 +83,29 @@ export async function estimateOriginLoss(
   return addLosses(losses)
 }
 
-const isSame = (one: StreamSource, other: StreamSource): boolean =>
+/** Whether both copy from the same stream, whatever their filters are. */
+const isSameOrigin = (one: StreamSource, other: StreamSource): boolean =>
   one.name === other.name && one.external?.api === other.external?.api
 
 /** A stream can have several sources with the same origin. */
-const distinct = (origins: StreamSource[]): StreamSource[] =>
-  origins.filter((origin, i) => origins.findIndex((other) => isSame(origin, other)) === i)
+const distinctOrigins = (origins: StreamSource[]): StreamSource[] =>
+  origins.filter((origin, i) => origins.findIndex((other) => isSameOrigin(origin, other)) === i)
 
-const attribute = (loss: Loss, {name, external}: StreamSource): Loss =>
+/** Records that the origin loses the messages, unless it is in another account or domain. */
+const attributeToOrigin = (loss: Loss, {name, external}: StreamSource): Loss =>
   loss.messages > 0 && !external?.api ? {...loss, otherStreams: [name]} : loss
 
+/** The API of the account or domain that has the origin. */
 export const toOriginApi = (api: JetStreamApi, {external}: StreamSource): JetStreamApi =>
   external?.api
     ? api.with({prefix: external.api, timeout: Math.min(api.timeout, MAX_WAIT_MS)})
     : api
 
-async function examine(
+/**
+ * Reads an origin, and passes it to `estimate`. One that does not exist loses nothing, and one that
+ * cannot be read is reported as unchecked.
+ */
+async function estimateAtOrigin(
   api: JetStreamApi,
   {name, external}: StreamSource,
   estimate: (found: CopyOrigin) => Promise<Loss>,
@@ -105,7 +117,7 @@ async function examine(
     return origin ? await estimate({origin, originApi}) : NO_LOSS
   } catch (error) {
     if (!(error instanceof CliError)) throw error
-    // Buckets always have the retention policy `limits`.
+    // The usual system streams are buckets, which always have the retention policy `limits`.
     if (isSystemStream(name)) return NO_LOSS
     return {
       ...NO_LOSS,
@@ -118,34 +130,42 @@ async function examine(
  * A stream that mirrors a work queue, or has it as a source, removes the messages from the work
  * queue.
  */
-async function estimateAdded({origin, originApi}: CopyOrigin, source: StreamSource): Promise<Loss> {
+async function estimateAddedOrigin(
+  {origin, originApi}: CopyOrigin,
+  source: StreamSource,
+): Promise<Loss> {
   const name = formatOrigin(source)
   if (origin.config.retention === 'workqueue') {
     return lossOfAtMost(origin.state.messages, `messages from work queue ${name}`)
   }
-  return estimateDead(originApi, origin, name)
+  return estimateEndOfConsumer(originApi, origin, name)
 }
 
 /** A stream with retention `interest` deletes what it kept only for the copy. */
-async function estimateRemoved(
+async function estimateRemovedOrigin(
   {origin, originApi}: CopyOrigin,
   source: StreamSource,
   copy: StreamInfo | undefined,
 ): Promise<Loss> {
   const name = formatOrigin(source)
   if (origin.config.retention !== 'interest') return NO_LOSS
-  const dead = await estimateDead(originApi, origin, name)
-  if (dead.messages > 0) return dead
+  const givenUp = await estimateEndOfConsumer(originApi, origin, name)
+  if (givenUp.messages > 0) return givenUp
 
   const states = [copy?.mirror ?? [], copy?.sources ?? []].flat()
-  const lag = states.find((state) => isSame(state, source))?.lag ?? 0
+  const lag = states.find((state) => isSameOrigin(state, source))?.lag ?? 0
   return lossOfAtMost(
     minInteger(lag, origin.state.messages),
     `messages of ${name} that are not copied yet`,
   )
 }
 
-async function estimateDead(api: JetStreamApi, origin: StreamInfo, name: string): Promise<Loss> {
+/** What an interest stream loses when the consumer that copies from it is deleted. */
+async function estimateEndOfConsumer(
+  api: JetStreamApi,
+  origin: StreamInfo,
+  name: string,
+): Promise<Loss> {
   const {messages} = await estimateTemporaryConsumer(api, origin)
   return lossOfAtMost(messages, `messages of ${name} that consumers gave up on`)
 }

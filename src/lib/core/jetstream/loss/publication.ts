@@ -1,3 +1,5 @@
+// New messages can make the limits of a stream delete older ones. This file estimates that for each
+// stream that they reach: first for the limit per subject, and then for max_msgs and max_bytes.
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
@@ -85,6 +87,10 @@ export function estimatePublication(
   )
 }
 
+/**
+ * The new messages of one stream, with the subjects that they get there. Their `size` also includes
+ * what is added on the way, and `estimateOverhead`. `isCertain` is false if some may not arrive.
+ */
 type Arrival = {added: Publication[]; isCertain: boolean}
 /** Messages with the bytes that count for max_bytes. */
 type Amount = {messages: number; bytes: number}
@@ -97,6 +103,7 @@ function estimateOverhead({storage}: StreamConfig, subject: string): number {
 
 /** The bytes that a message occupies in a stream, at least. */
 export function storedSize({storage}: StreamConfig, subject: string, size: number): number {
+  // The numbers are what the server counts for each message besides its subject, headers and body.
   return (storage === 'memory' ? 16 : 30) + Buffer.byteLength(subject) + size
 }
 
@@ -140,42 +147,52 @@ async function estimateEffect(
     bytes: Number(state.bytes) - freed.bytes,
   }
 
-  const bySubject = await applySubjectLimit(api, stream, added, removedBySubject)
+  const bySubject = await estimateSubjectLimit(api, stream, added, removedBySubject)
   const {kept} = bySubject
   const excessMessages = excess(existing.messages + bySubject.growth, config.max_msgs)
   const excessBytes = excess(existing.bytes + kept.bytes, config.max_bytes)
-  const subjectLimit: Limit[] = bySubject.isReached ? ['max_msgs_per_subject'] : []
-  const streamLimits: Limit[] = []
-  if (excessMessages > 0) streamLimits.push('max_msgs')
-  if (excessBytes > 0) streamLimits.push('max_bytes')
+  const reachedSubjectLimit: Limit[] = bySubject.isReached ? ['max_msgs_per_subject'] : []
+  const reachedStreamLimits: Limit[] = []
+  if (excessMessages > 0) reachedStreamLimits.push('max_msgs')
+  if (excessBytes > 0) reachedStreamLimits.push('max_bytes')
 
   // Consumers of work queues and interest streams can make room in the meantime.
   const isExact = isCertain && bySubject.isExact && config.retention === 'limits'
   if (config.discard === 'new') {
-    const replaces = !config.discard_new_per_subject
-    const [refusesAt] = replaces ? streamLimits : [...streamLimits, ...subjectLimit]
-    const forBytes = await countOverfilled(api, stream, excessBytes)
-    const deleted = Math.min(existing.messages, (replaces ? bySubject.deleted : 0) + forBytes)
-    const limits = replaces ? subjectLimit : []
-    if (forBytes > 0) limits.push('max_bytes')
+    // The stream refuses new messages at its limits. But at the limit of a subject, a new message
+    // still replaces the oldest one, unless that is turned off.
+    const replacesInSubject = !config.discard_new_per_subject
+    const [refusesAt] = replacesInSubject
+      ? reachedStreamLimits
+      : [...reachedStreamLimits, ...reachedSubjectLimit]
+    const deletedForBytes = await countOverfilled(api, stream, excessBytes)
+    const deleted = Math.min(
+      existing.messages,
+      (replacesInSubject ? bySubject.deleted : 0) + deletedForBytes,
+    )
+    const limits = replacesInSubject ? reachedSubjectLimit : []
+    if (deletedForBytes > 0) limits.push('max_bytes')
     const loss = toLoss(deleted, isExact && !refusesAt)
-    return {stream, loss, limits, dropsNew: replaces && bySubject.dropsNew, refusesAt}
+    return {stream, loss, limits, dropsNew: replacesInSubject && bySubject.dropsNew, refusesAt}
   }
 
-  const forBytes = await countOldest(api, stream, excessBytes)
+  // With `discard: old`, max_msgs and max_bytes both delete from the start of the stream, so the
+  // larger number satisfies both. The limit per subject deletes elsewhere, and is added.
+  const deletedForBytes = await countOldest(api, stream, excessBytes)
   const deleted = Math.min(
     existing.messages,
-    bySubject.deleted + Math.max(excessMessages, forBytes),
+    bySubject.deleted + Math.max(excessMessages, deletedForBytes),
   )
-  const limits = [...subjectLimit, ...streamLimits]
-  const exceedsAlone =
+  const limits = [...reachedSubjectLimit, ...reachedStreamLimits]
+  const newExceedLimits =
     excess(kept.messages, config.max_msgs) > 0 || excess(kept.bytes, config.max_bytes) > 0
 
   return {
     stream,
+    // Sizes are only estimated, and two limits can delete the same messages.
     loss: toLoss(deleted, isExact && excessBytes === 0 && limits.length < 2),
     limits,
-    dropsNew: bySubject.dropsNew || exceedsAlone,
+    dropsNew: bySubject.dropsNew || newExceedLimits,
   }
 }
 
@@ -193,6 +210,7 @@ function toLoss(messages: number, isExact: boolean): Loss {
   return isExact ? {messages, positions: 0} : {messages, positions: 0, estimated: 'older messages'}
 }
 
+/** What max_msgs_per_subject does with the new messages. */
 type SubjectEffect = {
   isReached: boolean
   /** Existing messages that are deleted; the maximum unless `isExact`. */
@@ -205,7 +223,7 @@ type SubjectEffect = {
   growth: number
 }
 
-async function applySubjectLimit(
+async function estimateSubjectLimit(
   api: JetStreamApi,
   stream: StreamInfo,
   publications: Publication[],
@@ -214,6 +232,7 @@ async function applySubjectLimit(
   const {config} = stream
   const added = sumBySubject(config, publications)
   const all = sum(added.values())
+  // This is the effect without a limit. The loop below corrects it, subject by subject.
   const effect = {
     isReached: false,
     deleted: 0,
@@ -228,6 +247,7 @@ async function applySubjectLimit(
 
   const subjects = [...added.keys()]
   const counts = await countBySubject(api, stream, subjects)
+  // Without exact subjects and their counts, each new message can replace at most one old one.
   if (!counts || subjects.some(hasWildcard)) {
     const deleted = counts
       ? countReplaceable(config, counts, subjects, all.messages)
@@ -296,16 +316,21 @@ async function countOldest(
   if (bytes === 0) return 0
   if (bytes >= state.bytes) return Number(state.messages)
 
-  const smallest = storedSize(config, '.', 0)
-  // Other streams are read with a request for each message, or a consumer changes what they keep.
-  if (bytes > MAX_READ_BYTES || config.retention !== 'limits') return Math.ceil(bytes / smallest)
+  // A subject has at least one character.
+  const smallestMessage = storedSize(config, '.', 0)
+  // Work queues and interest streams are not read: gets need a request for each message, and a
+  // consumer can make them delete messages.
+  if (bytes > MAX_READ_BYTES || config.retention !== 'limits') {
+    return Math.ceil(bytes / smallestMessage)
+  }
 
   let count = 0
-  let left = bytes
+  let bytesLeft = bytes
   const message: Receiver['message'] = ({subject, headers, body}) => {
     count++
-    left -= storedSize(config, subject, headers.length + body.length)
-    return left <= 0
+    bytesLeft -= storedSize(config, subject, headers.length + body.length)
+    // True stops the reading.
+    return bytesLeft <= 0
   }
 
   const slice = {
@@ -315,5 +340,5 @@ async function countOldest(
     end: state.last_seq,
   }
   await api.ifPermitted((api) => readSlice(api, slice, {message}, {reporter: SILENT}))
-  return count + Math.ceil(Math.max(0, left) / smallest)
+  return count + Math.ceil(Math.max(0, bytesLeft) / smallestMessage)
 }

@@ -19,7 +19,8 @@ import {startOfLast} from '../read/last.ts'
 import {readSlice} from '../read/reader.ts'
 import {countMessages} from '../read/subjects.ts'
 
-const countGaps = ({state}: StreamInfo): Integer =>
+/** How many sequences between the first and the last one have no message. */
+const countDeletedSequences = ({state}: StreamInfo): Integer =>
   minus(plus(minus(state.last_seq, state.first_seq), 1), state.messages)
 
 /**
@@ -51,9 +52,11 @@ export async function correctSelection(
 }
 
 /**
- * Without a filter, older servers keep the last sequences instead of the last messages. In a memory
- * stream, 2.9 also refuses the sequence of a deleted message, and 2.10 keeps a wrong first sequence
- * if no message follows it.
+ * Whether the server has one of two faults with this purge. Both need a purge without a filter.
+ * - For `keep`, it keeps the last sequences instead of the last messages: in file streams before
+ *   2.10, and in memory streams before 2.15.
+ * - For the `seq` of a deleted message in a memory stream, 2.9 refuses the purge, and 2.10 keeps a
+ *   wrong first sequence if no message follows it.
  */
 async function isMisread(
   api: JetStreamApi,
@@ -63,14 +66,15 @@ async function isMisread(
   const {config, state, ts} = info
   if (filter !== '>') return false
 
-  const hasGaps = countGaps(info) > 0
-  const keepsSome = keep ? hasGaps && keep < state.messages : false
+  const hasGaps = countDeletedSequences(info) > 0
+  const keepIsMiscounted = keep ? hasGaps && keep < state.messages : false
   // File streams are right since 2.10, which is also the first version that reports its time.
-  if (config.storage !== 'memory') return keepsSome && !ts
+  if (config.storage !== 'memory') return keepIsMiscounted && !ts
 
-  const mayBeDeleted = seq ? (hasGaps || seq < state.first_seq) && seq <= state.last_seq : false
+  const seqMayBeDeleted = seq ? (hasGaps || seq < state.first_seq) && seq <= state.last_seq : false
   return (
-    (keepsSome || mayBeDeleted) && !(await jetstreamHas(api, 'purgesMemoryWithGaps', 'ifPermitted'))
+    (keepIsMiscounted || seqMayBeDeleted) &&
+    !(await jetstreamHas(api, 'purgesMemoryWithGaps', 'ifPermitted'))
   )
 }
 
@@ -81,38 +85,45 @@ async function findStartByGaps(
   {seq, keep = 0}: PurgeSelection,
 ): Promise<Integer | undefined> {
   if (seq && seq <= known.state.first_seq) return known.state.first_seq
-  if (!canListDeleted(api, countGaps(known), known.state.last_seq)) return undefined
+  if (!canListDeleted(api, countDeletedSequences(known), known.state.last_seq)) return undefined
   const info = readStreamInfo(
     await api.request(`STREAM.INFO.${known.config.name}`, {deleted_details: true}),
   )
-  const gaps = (info.state.deleted ?? []).toSorted(compareValues)
+  const deleted = (info.state.deleted ?? []).toSorted(compareValues)
   // Server 2.9, which reports no time, never lists the last sequence of a memory stream.
   const omitsLast = !info.ts && info.config.storage === 'memory'
-  if (omitsLast && gaps.length < countGaps(info)) gaps.push(info.state.last_seq)
-  if (gaps.length !== countGaps(info)) return undefined
+  if (omitsLast && deleted.length < countDeletedSequences(info)) deleted.push(info.state.last_seq)
+  if (deleted.length !== countDeletedSequences(info)) return undefined
 
-  if (seq) return gaps.reduce((start, gap) => (gap === start ? plus(start, 1) : start), seq)
+  if (seq) {
+    // Move on to the next stored message. One pass is enough, because the list is sorted.
+    return deleted.reduce((start, sequence) => (sequence === start ? plus(start, 1) : start), seq)
+  }
 
+  // Begin with the last `keep` sequences, and take one more for each deleted one among them. Going
+  // backwards also counts those that the range reaches only as it grows.
   let start = plus(minus(info.state.last_seq, keep), 1)
-  for (const gap of gaps.reverse()) {
-    if (gap >= start) start = minus(start, 1)
+  for (const sequence of deleted.reverse()) {
+    if (sequence >= start) start = minus(start, 1)
   }
   return start
 }
 
+/** The first sequence to keep, found by reading messages. The empty lists mean "all subjects". */
 async function findStartByReading(
   api: JetStreamApi,
   {config: {name, storage}, state}: StreamInfo,
   {seq, keep}: PurgeSelection,
 ): Promise<Integer> {
-  const findNext = async (from: Integer) => {
+  const findNextStored = async (from: Integer) => {
     const message = await getNextMessage(api, name, [], from)
     return minInteger(message?.seq ?? Infinity, plus(state.last_seq, 1))
   }
-  if (seq) return findNext(seq)
+  if (seq) return findNextStored(seq)
 
   const start = await startOfLast(api, name, [], Number(keep), await stateFromLeader(api, name))
-  return storage === 'memory' ? findNext(start) : start
+  // Only memory streams mishandle the sequence of a deleted message.
+  return storage === 'memory' ? findNextStored(start) : start
 }
 
 /** The number of messages that a purge deletes. */

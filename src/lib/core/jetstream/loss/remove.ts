@@ -21,6 +21,7 @@ export function describeStreamContent(info: StreamInfo | undefined): string {
  * A stream that is to be deleted. `info` is missing if it cannot be reached, or if the user may not
  * see it. `content` follows its name in a preview or question.
  *
+ * @param need with `safetyCheck` or `optional`, --minimal-requests omits the request
  * @throws ApiError (3) if it does not exist
  */
 export async function inspectForRemoval(
@@ -32,7 +33,9 @@ export async function inspectForRemoval(
     const info = await streamInfo(api.with({need}), name, Math.min(api.timeout, MAX_WAIT_MS))
     return {info, content: describeStreamContent(info)}
   } catch (error) {
-    if (isNotFound(error) && !(await isReserved(api, name))) throw error
+    if (isNotFound(error) && !(await isNameReserved(api, name))) throw error
+    // No other error may prevent the deletion. The stream is down if it is offline, does not
+    // respond, or has a temporary error such as a missing leader.
     if (!isUnreachable(error) && !isTemporary(error)) return {content: ''}
     const status = isOffline(error) ? 'offline' : 'offline or slow'
     return {content: ` (${status}, content unknown)`, isDown: true}
@@ -40,14 +43,19 @@ export async function inspectForRemoval(
 }
 
 /** After a failed restore, a cluster of 2.10 keeps the name of a stream that no server has. */
-async function isReserved(api: JetStreamApi, name: string): Promise<boolean> {
+async function isNameReserved(api: JetStreamApi, name: string): Promise<boolean> {
   const server = api.connection.info
+  // A single server that answers the API itself has no such names.
   if (server?.jetstream && !server.cluster && !api.isForeign) return false
   const names = await api.optional((api) => streamNames(api)).catch(() => undefined)
   return names?.includes(name) ?? false
 }
 
-/** For `preview`: whether the server has shown a stream or consumer, if only as offline. */
+/**
+ * For the dry run of a deletion, after the stream or consumer was looked up: true if the server has
+ * answered that request, if only with "offline". `unknown` if it was refused, omitted or
+ * unanswered.
+ */
 export function isRemovable(api: JetStreamApi, stream: string, consumer?: string) {
   const subject = consumer ? `CONSUMER.INFO.${stream}.${consumer}` : `STREAM.INFO.${stream}`
   return api.permissions.hasAnswered(`${api.prefix}.${subject}`) || ('unknown' as const)
@@ -66,6 +74,8 @@ export async function removeStream(
   shown: StreamInfo | undefined,
   announcement: Announcement,
 ): Promise<StreamInfo | undefined> {
+  // What the user saw must be checked even with --minimal-requests. Otherwise the state is only
+  // reported.
   const {info} = await inspectForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
   if (shown && info) checkAsShown(shown, info)
   await deleteStream(api, name, announcement)

@@ -22,10 +22,10 @@ import {listServers} from '../cluster/move/peers.ts'
 import {estimateMove} from './retention.ts'
 
 /** Until a stream has noticed that its leader has crashed, nobody responds. */
-const ASKING = {timeout: ELECTION_MS + 4000, interval: 100}
-const MAX_WAIT_MS = 2000
+const RETRY_UNTIL_ELECTED = {timeout: ELECTION_MS + 4000, interval: 100}
+const FIRST_TIMEOUT_MS = 2000
 /** The only follower of a busy stream is often behind for a moment. */
-const SAMPLING = {timeout: 1000, interval: 100}
+const POLL_UNTIL_CURRENT = {timeout: 1000, interval: 100}
 /** An empty new replica is `current` for less than this. Followers answer their leader this often. */
 const CONFIRM_MS = 1000
 
@@ -34,6 +34,7 @@ export type ReplicaForecast = Forecast & {
   isOnlyCopy: boolean
   /** Undefined if the stream cannot be read. */
   info?: StreamInfo
+  /** Why the loss could not be found out. */
   failure?: CliError
 }
 
@@ -51,21 +52,24 @@ export async function forecastRemovedReplica(
   peer: string,
   force = false,
 ): Promise<ReplicaForecast> {
-  const describe = (loss: Loss) => toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss)
+  const forecastOf = (loss: Loss) => toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss)
   const isSilent = (error: unknown) => isUnreachable(error) || isTemporary(error)
   const ask = () =>
-    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * MAX_WAIT_MS)), {
-      ...ASKING,
+    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * FIRST_TIMEOUT_MS)), {
+      ...RETRY_UNTIL_ELECTED,
       shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
     })
-  const isAlone = ({cluster}: StreamInfo) => listFollowers(cluster).length === 0
+  const hasNoFollowers = ({cluster}: StreamInfo) => listFollowers(cluster).length === 0
   const read = () =>
-    poll(ask, {...SAMPLING, until: (info) => isAlone(info) || !hasOnlyCopy(info.cluster, peer)})
+    poll(ask, {
+      ...POLL_UNTIL_CURRENT,
+      until: (info) => hasNoFollowers(info) || !hasOnlyCopy(info.cluster, peer),
+    })
 
   let info: StreamInfo | undefined
   try {
     let latest = await read()
-    const isLeader = !isAlone(latest) && isPeer(latest.cluster?.leader, peer)
+    const isLeader = !hasNoFollowers(latest) && isPeer(latest.cluster?.leader, peer)
     if (isLeader && !hasOnlyCopy(latest.cluster, peer)) {
       await delay(CONFIRM_MS)
       latest = await read()
@@ -74,20 +78,21 @@ export async function forecastRemovedReplica(
     if (hasOnlyCopy(info.cluster, peer)) {
       const {messages, consumer_count: positions} = info.state
       // A replica that is not current may still have them.
-      const loss = isAlone(info) ? {messages} : lossOfAtMost(messages, 'messages')
-      return {...describe({...loss, positions}), isOnlyCopy: true, info}
+      const loss = hasNoFollowers(info) ? {messages} : lossOfAtMost(messages, 'messages')
+      return {...forecastOf({...loss, positions}), isOnlyCopy: true, info}
     }
 
     const consumers = await findLostConsumers(api, info, peer)
     return {
-      ...describe({...(await estimateMove(api, info)), ...consumers}),
+      ...forecastOf({...(await estimateMove(api, info)), ...consumers}),
       isOnlyCopy: false,
       info,
     }
   } catch (error) {
     if (isNotFound(error) || !(error instanceof CliError)) throw error
     const loss = {...NO_LOSS, unchecked: `what is lost: ${error.message}`}
-    return {...describe(loss), isOnlyCopy: !info && isSilent(error), info, failure: error}
+    // If the stream itself does not respond, no other server is known to have its messages.
+    return {...forecastOf(loss), isOnlyCopy: !info && isSilent(error), info, failure: error}
   }
 }
 

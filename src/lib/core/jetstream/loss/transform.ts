@@ -3,9 +3,10 @@ import {hasWildcard, overlap} from '#core/message/subject.ts'
 import {subjectMapping} from '#core/message/subject-mapping.ts'
 import type {Transform} from '../api/streams.ts'
 
-const WILDCARD = /^(?:\$(\d+)|\{\{\s*wildcard\s*\(\s*(\d+)\s*\)\s*\}\})$/i
-const ONE_TOKEN = /^\{\{\s*(partition|random|left|right)\s*\(/i
-const RANDOM = /\{\{\s*random\s*\(/i
+/** A token of a destination that repeats a `*` of the source: `$1` or `{{wildcard(1)}}`. */
+const WILDCARD_REFERENCE = /^(?:\$(\d+)|\{\{\s*wildcard\s*\(\s*(\d+)\s*\)\s*\}\})$/i
+const ONE_TOKEN_FUNCTION = /^\{\{\s*(partition|random|left|right)\s*\(/i
+const RANDOM_FUNCTION = /\{\{\s*random\s*\(/i
 
 const mappings = new WeakMap<Transform, (subject: string) => string | undefined>()
 
@@ -22,16 +23,22 @@ export function applyTransform(transform: Transform, subject: string): string | 
 
   const mapped = hasWildcard(subject)
     ? undefined
-    : compile(transform, source, transform.dest)(subject)
+    : findMapping(transform, source, transform.dest)(subject)
   return (
     mapped ?? transformPattern(source.split('.'), transform.dest.split('.'), subject.split('.'))
   )
 }
 
-function compile(transform: Transform, source: string, destination: string) {
+/**
+ * The cached function that maps a subject without wildcards. That function returns undefined if it
+ * cannot predict the result.
+ */
+function findMapping(transform: Transform, source: string, destination: string) {
   let mapping = mappings.get(transform)
   try {
-    mapping ??= RANDOM.test(destination) ? () => undefined : subjectMapping(source, destination)
+    mapping ??= RANDOM_FUNCTION.test(destination)
+      ? () => undefined
+      : subjectMapping(source, destination)
   } catch (error) {
     // Newer servers can have more functions.
     if (!(error instanceof UsageError)) throw error
@@ -42,17 +49,26 @@ function compile(transform: Transform, source: string, destination: string) {
   return mapping
 }
 
-function transformPattern(source: string[], destination: string[], pattern: string[]): string {
+/**
+ * Builds a pattern that covers every result of a transform, token by token: `a.*.*` to `b.$2.$1`
+ * turns `a.x.*` into `b.*.x`.
+ *
+ * @param subject the tokens of the subject to transform, which can be wildcards
+ */
+function transformPattern(source: string[], destination: string[], subject: string[]): string {
   const result: string[] = []
   for (const token of destination) {
     const position = findWildcard(source, token)
     if (token === '>') {
-      const rest = pattern.slice(source.length - 1)
+      // The source also ends with `>`, which stands for the tokens of the subject from there on.
+      const rest = subject.slice(source.length - 1)
       result.push(...(rest.length > 0 ? rest : ['>']))
     } else if (position !== undefined) {
-      const matched = pattern[position] ?? '>'
+      // A `*` of the source takes exactly one token, even where the subject has a `>` or ends with
+      // it.
+      const matched = subject[position] ?? '>'
       result.push(matched === '>' ? '*' : matched)
-    } else if (ONE_TOKEN.test(token)) {
+    } else if (ONE_TOKEN_FUNCTION.test(token)) {
       result.push('*')
     } else if (token.startsWith('{{')) {
       // The other functions create any number of tokens.
@@ -69,8 +85,9 @@ function transformPattern(source: string[], destination: string[], pattern: stri
  * a token.
  */
 function findWildcard(source: string[], token: string): number | undefined {
-  const [, short, long] = WILDCARD.exec(token) ?? []
+  const [, short, long] = WILDCARD_REFERENCE.exec(token) ?? []
   const positions = source.flatMap((part, i) => (part === '*' ? [i] : []))
+  // For any other token the index is NaN, which gives undefined.
   return positions[Number(short ?? long) - 1]
 }
 
