@@ -53,7 +53,9 @@ export async function askQuestions<Options extends object, Question extends {opt
     let objectedTo: Options | undefined
     for (;;) {
       const candidate = {...before}
-      Object.assign(candidate, {[question.option]: await ask(question, candidate)})
+      // `ask` may set related options in the copy, which is dropped if the question is repeated.
+      const answer = await ask(question, candidate)
+      Object.assign(candidate, {[question.option]: answer})
       const objections = await findNewObjections(candidate).catch(showInvalidAnswer)
       // Undefined means that the answer is invalid, and an empty list that it is fine.
       if (!objections) continue

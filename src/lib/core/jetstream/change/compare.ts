@@ -138,12 +138,13 @@ export async function compareConsumer(
   const hasServerDefault = async ({field, old: value}: Difference) => {
     if (field === 'priority_timeout') return value === PINNED_TTL && Boolean(after.priority_groups)
     if (field === 'max_ack_pending') return value === (await proposeMaxPending(api, stream))
+    if (field === 'inactive_threshold') {
+      const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
+      return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
+    }
     // The ack policy flow_control makes the server set flow_control and idle_heartbeat. max_batch
     // also ends here: its default is a limit that users cannot see, so it counts as changed.
-    if (field !== 'inactive_threshold') return config.ack_policy === 'flow_control'
-
-    const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
-    return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
+    return config.ack_policy === 'flow_control'
   }
 
   const found: Difference[] = []

@@ -270,21 +270,21 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   const {stream_name: stream, ...rest} = document
   const hasStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
   const withoutStream = hasStream ? rest : document
-  const written = isObject(document.config) ? document.config : withoutStream
-  const {config, dropped} = dropIgnoredFields(written, fields)
+  const nested = isObject(document.config) ? document.config : undefined
+  const {config, dropped} = dropIgnoredFields(nested ?? withoutStream, fields)
   if (dropped.length > 0) {
     reporter.inform(
       `${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`,
     )
   }
 
-  const hasName = written !== withoutStream && typeof document.name === 'string'
+  const hasName = nested && typeof document.name === 'string'
   return {
     path,
     config: withoutPastPause(withoutServerMetadata(normalise(config, fields))),
     name: hasName ? (document.name as string) : undefined,
     // The output of `consumer info --json` can be used for any stream.
-    stream: hasStream && written === withoutStream && !followsGoClient() ? stream : undefined,
+    stream: hasStream && !nested && !followsGoClient() ? stream : undefined,
   }
 }
 

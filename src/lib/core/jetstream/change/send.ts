@@ -254,10 +254,7 @@ export async function updateSubjects(
   for (let updates = 0; ; updates++) {
     const info = await streamInfo(api, name)
     const {subjects: present = []} = info.config
-    // A three-way merge: keep a subject that either side has added, or that neither has removed.
-    const subjects = [...new Set([...wanted, ...present])].filter(
-      (one) => !old.includes(one) || (wanted.includes(one) && present.includes(one)),
-    )
+    const subjects = mergeSubjects(old, wanted, present)
     if (updates > 0 && sameValue(subjects.toSorted(), present.toSorted())) return info
     // No subject is left if others have removed all those that the user wanted to keep.
     if (updates === MAX_SUBJECT_UPDATES || (subjects.length === 0 && wanted.length > 0)) {
@@ -265,6 +262,13 @@ export async function updateSubjects(
     }
     await updateStream(api, info.config, {config: {...info.config, subjects}}, announcement)
   }
+}
+
+/** A three-way merge of our change (`old` to `wanted`) with that of others (`old` to `present`). */
+function mergeSubjects(old: string[], wanted: string[], present: string[]): string[] {
+  const isAdded = (subject: string) => !old.includes(subject)
+  const isKeptByBoth = (subject: string) => wanted.includes(subject) && present.includes(subject)
+  return [...new Set([...wanted, ...present])].filter((one) => isAdded(one) || isKeptByBoth(one))
 }
 
 export const createOverwrittenError = (title: string, fields: string[]): CliError =>
@@ -305,7 +309,8 @@ export async function putConsumer(
   const findDroppedError = () =>
     findDroppedFeaturesError(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
 
-  // The response to the first update of a restored consumer has its old configuration.
+  // The response to the first update of a restored consumer has its old configuration. So before
+  // anything is reported, read the consumer again, and judge that configuration instead.
   if (findDroppedError() || listIgnoredValues(outcome).length > 0) {
     info = (await api.ifPermitted((api) => consumerInfo(api, stream, name))) ?? info
     outcome.saved = info.config
