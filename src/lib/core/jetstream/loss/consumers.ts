@@ -123,37 +123,53 @@ async function estimateUpdate(
 
 async function estimateNewFilters(
   api: JetStreamApi,
-  {stream: name, consumer, before, after}: ConsumerUpdate,
+  update: ConsumerUpdate,
   stream: StreamInfo,
 ): Promise<Loss> {
   const {config, state} = stream
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
+  return config.retention === 'interest'
+    ? estimateInterestFilters(api, update, stream)
+    : estimateWorkQueueFilters(api, update, stream)
+}
 
-  const isInterest = config.retention === 'interest'
+/** Any change of the selection can delete unwanted messages, and a dropped subject adds to them. */
+async function estimateInterestFilters(
+  api: JetStreamApi,
+  {before, after}: ConsumerUpdate,
+  stream: StreamInfo,
+): Promise<Loss> {
   const gainsSubjects = selectsSubjectsBeyond(after, before)
   const losesSubjects = selectsSubjectsBeyond(before, after)
-  if (isInterest && (gainsSubjects || losesSubjects)) {
+  if (gainsSubjects || losesSubjects) {
     const unwanted = await estimateUnwanted(api, stream)
     if (unwanted.messages > 0) return unwanted
   }
+  if (!losesSubjects) return NO_LOSS
+  return lossOfAtMost(await countSelected(api, stream, selectedOnlyBy(before, after)), NO_INTEREST)
+}
 
-  const wasSelected = matcher(listFilters(before))
-  const isSelected = matcher(listFilters(after))
-  if (isInterest) {
-    const isDropped = (subject: string) => wasSelected(subject) && !isSelected(subject)
-    return lossOfAtMost(
-      losesSubjects ? await countSelected(api, stream, isDropped) : 0,
-      NO_INTEREST,
-    )
-  }
-
-  // A consumer does not go back for new subjects. The work queue takes their messages as
-  // acknowledged when it next checks, as after an election.
+/**
+ * A consumer does not go back for new subjects. The work queue takes their messages as acknowledged
+ * when it next checks, as after an election.
+ */
+async function estimateWorkQueueFilters(
+  api: JetStreamApi,
+  {stream: name, consumer, before, after}: ConsumerUpdate,
+  stream: StreamInfo,
+): Promise<Loss> {
+  const gainsSubjects = selectsSubjectsBeyond(after, before)
   if (!gainsSubjects) return NO_LOSS
   const {delivered} = await consumerInfo(api, name, consumer)
-  if ((delivered?.stream_seq ?? 0) < state.first_seq) return NO_LOSS
-  const isAdded = (subject: string) => isSelected(subject) && !wasSelected(subject)
-  return lossOfAtMost(await countSelected(api, stream, isAdded), SKIPPED)
+  if ((delivered?.stream_seq ?? 0) < stream.state.first_seq) return NO_LOSS
+  return lossOfAtMost(await countSelected(api, stream, selectedOnlyBy(after, before)), SKIPPED)
+}
+
+/** Returns the test for the subjects that `one` selects, and `other` does not. */
+function selectedOnlyBy(one: ConsumerConfig, other: ConsumerConfig) {
+  const isSelected = matcher(listFilters(one))
+  const isSelectedByOther = matcher(listFilters(other))
+  return (subject: string) => isSelected(subject) && !isSelectedByOther(subject)
 }
 
 const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
