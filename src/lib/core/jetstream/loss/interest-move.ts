@@ -70,10 +70,9 @@ function replacesHalf(before: Settings, move: Move): boolean {
   // Nothing is lost if the same update ends the interest retention.
   if (retention !== 'interest') return false
   // The server chooses all servers anew for another placement, but not for a removed one.
-  const getsNewPlacement = [before.placement, {}].every(
-    (old) => !sameValue(placement ?? {}, old ?? {}),
-  )
-  return getsNewPlacement || wanted >= 2 * replicas
+  const changesPlacement = !sameValue(placement ?? {}, before.placement ?? {})
+  const hasPlacement = !sameValue(placement ?? {}, {})
+  return (changesPlacement && hasPlacement) || wanted >= 2 * replicas
 }
 
 /**

@@ -21,13 +21,13 @@ import {toServerHash} from '../cluster/hash.ts'
 import {listServers} from '../cluster/move/peers.ts'
 import {estimateMove} from './retention.ts'
 
-/** Until a stream has noticed that its leader has crashed, nobody responds. */
 const RETRY_UNTIL_ELECTED = {timeout: ELECTION_MS + 4000, interval: 100}
 const FIRST_TIMEOUT_MS = 2000
-/** The only follower of a busy stream is often behind for a moment. */
 const POLL_UNTIL_CURRENT = {timeout: 1000, interval: 100}
-/** An empty new replica is `current` for less than this. Followers answer their leader this often. */
+/** An empty new replica is reported as `current` for less than this. */
 const CONFIRM_MS = 1000
+/** Followers answer their leader this often. */
+const HEARTBEAT_MS = 1000
 
 export type ReplicaForecast = Forecast & {
   /** Whether no other server is known to have all messages. */
@@ -53,28 +53,9 @@ export async function forecastRemovedReplica(
   force = false,
 ): Promise<ReplicaForecast> {
   const forecastOf = (loss: Loss) => toForecast(`Stream ${stream}`, {stream, action: 'move'}, loss)
-  const isSilent = (error: unknown) => isUnreachable(error) || isTemporary(error)
-  const ask = () =>
-    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * FIRST_TIMEOUT_MS)), {
-      ...RETRY_UNTIL_ELECTED,
-      shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
-    })
-  const hasNoFollowers = ({cluster}: StreamInfo) => listFollowers(cluster).length === 0
-  const read = () =>
-    poll(ask, {
-      ...POLL_UNTIL_CURRENT,
-      until: (info) => hasNoFollowers(info) || !hasOnlyCopy(info.cluster, peer),
-    })
-
   let info: StreamInfo | undefined
   try {
-    let latest = await read()
-    const isLeader = !hasNoFollowers(latest) && isPeer(latest.cluster?.leader, peer)
-    if (isLeader && !hasOnlyCopy(latest.cluster, peer)) {
-      await delay(CONFIRM_MS)
-      latest = await read()
-    }
-    info = latest
+    info = await readConfirmedState(api, stream, peer, force)
     if (hasOnlyCopy(info.cluster, peer)) {
       const {messages, consumer_count: positions} = info.state
       // A replica that is not current may still have them.
@@ -96,6 +77,38 @@ export async function forecastRemovedReplica(
   }
 }
 
+const isSilent = (error: unknown) => isUnreachable(error) || isTemporary(error)
+const hasNoFollowers = ({cluster}: StreamInfo) => listFollowers(cluster).length === 0
+
+/** Reads a stream until its state shows reliably whether `peer` has the only copy. */
+async function readConfirmedState(
+  api: JetStreamApi,
+  stream: string,
+  peer: string,
+  force: boolean,
+): Promise<StreamInfo> {
+  // Until a stream has noticed that its leader has crashed, nobody responds.
+  const ask = () =>
+    retry((attempt) => streamInfo(api, stream, Math.min(api.timeout, attempt * FIRST_TIMEOUT_MS)), {
+      ...RETRY_UNTIL_ELECTED,
+      shouldRetry: (error) => !force && isSilent(error) && !isOffline(error),
+    })
+  // The only follower of a busy stream is often behind for a moment.
+  const read = () =>
+    poll(ask, {
+      ...POLL_UNTIL_CURRENT,
+      until: (info) => hasNoFollowers(info) || !hasOnlyCopy(info.cluster, peer),
+    })
+
+  const info = await read()
+  const isLeader = !hasNoFollowers(info) && isPeer(info.cluster?.leader, peer)
+  if (!isLeader || hasOnlyCopy(info.cluster, peer)) return info
+
+  // The follower that seems to be current may be a new, empty one, so look a second time.
+  await delay(CONFIRM_MS)
+  return read()
+}
+
 /**
  * What is lost if a stream, or one of its consumers, moves to another server.
  *
@@ -114,19 +127,25 @@ export async function forecastMove(
 const isPeer = (server: string | undefined, peer: string): boolean =>
   server !== undefined && (server === peer || toServerHash(server) === peer)
 
+/** Whether `peer` has a replica, and no other server is known to have all messages. */
 function hasOnlyCopy(cluster: ClusterInfo | undefined, peer: string): boolean {
-  // The server refuses to remove anything else.
+  // The server refuses to remove a peer that is not a member, so nothing is lost then.
   const isMember =
     listServers(cluster).some((name) => isPeer(name, peer)) ||
     listFollowers(cluster).some((replica) => replica.peer === peer)
   if (!cluster?.name || !isMember) return false
+  // A leader has all messages.
   if (cluster.leader && !isPeer(cluster.leader, peer)) return false
-  // A follower that has crashed stays `current` for some seconds.
-  return !listFollowers(cluster)
-    .filter(({active = 0}) => !cluster.leader || active < CONFIRM_MS * NS_PER_MS)
-    .some(
-      ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),
-    )
+
+  // A follower that has crashed stays `current` for some seconds, so its leader must have just
+  // heard from it.
+  const aliveFollowers = listFollowers(cluster).filter(
+    ({active = 0}) => !cluster.leader || active < HEARTBEAT_MS * NS_PER_MS,
+  )
+  const hasOtherCopy = aliveFollowers.some(
+    ({name, current, offline, pending}) => current && !offline && !pending && !isPeer(name, peer),
+  )
+  return !hasOtherCopy
 }
 
 /** Consumers can have fewer replicas than their stream. */
