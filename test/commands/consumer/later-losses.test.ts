@@ -27,6 +27,16 @@ test('a wider filter skips the waiting jobs of a work queue', async () => {
   expect(await warningsOf('consumer edit W C --filter w.a --filter w.c')).not.toContain('WARNING')
 })
 
+test('so does `consumer add` if it replaces the filter with none', async () => {
+  await client.createStream('Q', {retention: 'workqueue'})
+  await nats('consumer add Q C --pull --filter q.a --defaults')
+  await client.storeNumbers('q.b', 5)
+  await client.storeNumbers('q.a', 1)
+  await nats('consumer next Q C')
+
+  expect(await warningsOf('consumer add Q C --pull --defaults')).toMatch(/skips.*at most 5\n/)
+})
+
 test('allow_msg_ttl deletes copies that have a TTL', async () => {
   await client.createStream('O', {allow_msg_ttl: true})
   await client.createStream('ARCHIVE', {sources: [{name: 'O'}]})

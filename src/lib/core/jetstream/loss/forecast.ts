@@ -62,9 +62,21 @@ export async function forecastNewStream(
   return isHarmless ? toForecast(title, operation, NO_LOSS) : forecastLoss(api, title, operation)
 }
 
-/** Whether saving a consumer with this configuration can make the server delete messages. */
+const hasFilter = (config: ConsumerConfig): boolean =>
+  Boolean(config.filter_subject || config.filter_subjects?.length)
+
+/**
+ * Whether this configuration alone shows that saving a consumer can delete messages: a filter can
+ * replace another selection, and a temporary consumer is deleted later.
+ */
 export const mayCauseLoss = (config: ConsumerConfig): boolean =>
-  Boolean(config.filter_subject || config.filter_subjects?.length) || isTemporaryConsumer(config)
+  hasFilter(config) || isTemporaryConsumer(config)
+
+/** Removing a filter and changing the replicas can delete messages, too. */
+const mayUpdateCauseLoss = (before: ConsumerConfig, after: ConsumerConfig): boolean =>
+  mayCauseLoss(after) ||
+  hasFilter(before) ||
+  (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
 
 /** Creating a consumer that exists updates it. */
 export async function forecastSavedConsumer(
@@ -77,9 +89,7 @@ export async function forecastSavedConsumer(
   const title = `Consumer ${stream} > ${name ?? '(ephemeral)'}`
   const subject = {kind: 'consumer', stream, consumer: name ?? ''} as const
   const creation = {...subject, action: 'create', after: config} as const
-  if (!mayCauseLoss(config)) return toForecast(title, creation, NO_LOSS)
-
-  if (existing) {
+  if (existing && mayUpdateCauseLoss(existing.config, config)) {
     return forecastLoss(api, title, {
       ...subject,
       action: 'update',
