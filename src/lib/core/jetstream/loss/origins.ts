@@ -34,8 +34,8 @@ export function listAddedOrigins(
   config: StreamConfig | undefined,
   other: StreamConfig | undefined,
 ): StreamSource[] {
-  // A start at 1 selects the same messages as no start.
-  const withStart = (origin: StreamSource) => ({opt_start_seq: 1, ...origin})
+  // A start at 0 or 1 selects the same messages as no start.
+  const withStart = (one: StreamSource) => ({...one, opt_start_seq: one.opt_start_seq || 1})
   const others = listOrigins(other).map(withStart)
   return listOrigins(config).filter((one) => !others.some((old) => sameValue(withStart(one), old)))
 }
