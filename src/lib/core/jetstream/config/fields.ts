@@ -224,7 +224,7 @@ const shorten = (text: string) =>
 /** Paths of the fields that no known server version has: `placement.foo`. */
 export function unknownFields(config: Json, fields: Fields, path = ''): string[] {
   return Object.entries(config).flatMap(([name, value]) => {
-    const field = fields[name]
+    const field = Object.hasOwn(fields, name) ? fields[name] : undefined
     if (!field) return [path + name]
     return nestedObjects(value, field.kind).flatMap(({fields: inner, object, place}) =>
       unknownFields(object, inner, `${path}${name}${place}.`),

@@ -331,6 +331,11 @@ test('unknownFields finds unknown fields at any depth', () => {
   ).toEqual([])
 })
 
+test('unknownFields also finds the names of members of all objects', () => {
+  const config = {constructor: 1, placement: {toString: 1}}
+  expect(unknownFields(config, STREAM_FIELDS)).toEqual(['constructor', 'placement.toString'])
+})
+
 describe('configNeeds', () => {
   const needs = (config: object, fields: Fields = STREAM_FIELDS, before?: object) =>
     configNeeds(config as never, fields, before as never).map(
