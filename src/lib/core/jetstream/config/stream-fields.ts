@@ -72,7 +72,7 @@ export const STREAM_FIELDS = {
     kind: 'texts',
     flag: 'subjects',
     about: 'Subjects that the stream stores',
-    unset: ({name, mirror, sources}: Json) => (mirror || sources ? [] : [name]),
+    unset: ({name, mirror, sources}: Json) => (mirror || !isZero(sources) ? [] : [name]),
   },
   num_replicas: {kind: {least: 0, most: 5}, flag: 'replicas', unset: 1},
   storage: {kind: {oneOf: ['file', 'memory']}, flag: 'storage', unset: 'file'},

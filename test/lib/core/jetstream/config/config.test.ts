@@ -336,6 +336,11 @@ test('unknownFields also finds the names of members of all objects', () => {
   expect(unknownFields(config, STREAM_FIELDS)).toEqual(['constructor', 'placement.toString'])
 })
 
+test('a stream with an empty list of sources has its name as its subject', () => {
+  const saved = {name: 'A', subjects: ['A']}
+  expect(listDifferences(saved, {name: 'A', sources: []}, STREAM_FIELDS)).toEqual([])
+})
+
 describe('configNeeds', () => {
   const needs = (config: object, fields: Fields = STREAM_FIELDS, before?: object) =>
     configNeeds(config as never, fields, before as never).map(
