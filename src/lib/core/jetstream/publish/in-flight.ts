@@ -1,3 +1,6 @@
+// The bookkeeping of `StreamPublisher`. A message is in flight from its first attempt until it is
+// stored or refused. Meanwhile it either waits for an answer, or is held: its last attempt has
+// failed or got no answer, and the recovery decides whether to send it again.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {CliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -12,27 +15,28 @@ export const getMessageId = ({headers}: {headers?: HeaderList}): string | undefi
   headers?.find(([name]) => name === 'Nats-Msg-Id')?.[1] || undefined
 
 export type PendingMessage<T> = {
+  /** Counts the messages of a publisher from 1. It is no sequence of a stream. */
   readonly number: number
   readonly item: T
-  readonly block?: Uint8Array
+  readonly headerBlock?: Uint8Array
   readonly id?: string
   readonly size: number
   /** When it was first sent, and when last (performance.now()). */
   readonly firstSent: number
-  sent: number
-  /** Waits to be sent again. */
-  held: boolean
+  lastSent: number
+  /** Whether it waits to be sent again. */
+  isHeld: boolean
   isResent: boolean
   /** It was sent again after later ones had been stored. */
-  isBehind: boolean
-  /** Set once it may have been stored without an acknowledgement. */
-  unknown?: UnknownOutcomeError
+  isResentOutOfOrder: boolean
+  /** Set once it is unknown whether the message is stored: the error if that stays unknown. */
+  unknownOutcome?: UnknownOutcomeError
   /** An attempt had no answer, so the duplicate that the stream reports may be this message. */
-  mayBeStored?: boolean
-  /** Why the server did not store it. */
+  hadUnansweredAttempt?: boolean
+  /** Why the server did not store it at the last attempt; undefined for "no responders". */
   error?: CliError
   /** Held because the stream is about to store another message with the same id. */
-  isKnown?: boolean
+  isIdInProcess?: boolean
   /** The responses to its last attempt, if several streams may respond. */
   responses?: PublishOutcome[]
 }
@@ -46,27 +50,30 @@ const MAX_MESSAGES = 4096
 /** The messages without an acknowledgement, in the order in which they were first sent. */
 export class InFlight<T extends Outgoing> {
   /** The number of messages that wait to be sent again. */
-  held = 0
-  /** Number of the last stored message. */
-  lastStored = 0
+  heldCount = 0
+  /** The highest `number` of a stored message; 0 until one is stored. */
+  lastStoredNumber = 0
   /**
    * For each stream: the sequence of the last message that was stored before all messages in
    * flight, and the highest sequence.
    */
-  readonly sequences = new Map<string, {before?: Integer; highest: Integer}>()
+  readonly sequences = new Map<string, {beforeInFlight?: Integer; highest: Integer}>()
   /** How many messages are stored after others that were sent later. */
   reordered = 0
-  /** The messages that were stored when they were sent again, each with the sequence before it. */
-  private resent: {ack: PubAck; after: Integer}[] = []
+  /**
+   * The messages that were stored when they were sent again, each with the `beforeInFlight` of that
+   * time. They are kept for `countReordered`, until a message is stored at its first attempt.
+   */
+  private resentAcks: {ack: PubAck; after: Integer}[] = []
   private readonly messages = new Map<number, PendingMessage<T>>()
   private bytes = 0
-  private last = 0
+  private lastNumber = 0
   private readonly link: Link
   private readonly maxLocalBytes: number | undefined
   /** The window of the link, as it was at the last `resize`. */
   private maxBytes: number
   /** The oldest message that waits for an answer, and when it was last sent. */
-  private head = {number: 0, sent: 0}
+  private head = {number: 0, lastSent: 0}
   private readonly headWait: ResponseWait
 
   constructor(connection: NatsConnection, maxLocalBytes?: number) {
@@ -76,7 +83,7 @@ export class InFlight<T extends Outgoing> {
     this.headWait = new ResponseWait(connection)
   }
 
-  /** Adapts the limit to the link, which would take too long for each message. */
+  /** Adapts the limit on bytes to the speed of the link. Too slow to be called for each message. */
   resize(): void {
     this.maxBytes = this.link.sendWindowUpTo(this.maxLocalBytes)
   }
@@ -90,7 +97,7 @@ export class InFlight<T extends Outgoing> {
   }
 
   /** Whether there is room for many messages, which are then sent in one write. */
-  get roomy(): boolean {
+  get hasRoomForMany(): boolean {
     return this.messages.size <= MAX_MESSAGES / 2 && this.bytes <= this.maxBytes / 2
   }
 
@@ -106,21 +113,21 @@ export class InFlight<T extends Outgoing> {
     return this.messages.has(number)
   }
 
-  add(item: T, block: Uint8Array | undefined): PendingMessage<T> {
-    const size = item.data.length + (block?.length ?? 0)
+  add(item: T, headerBlock: Uint8Array | undefined): PendingMessage<T> {
+    const size = item.data.length + (headerBlock?.length ?? 0)
     const now = performance.now()
-    const number = ++this.last
+    const number = ++this.lastNumber
     const message = {
       number,
       item,
-      block,
+      headerBlock,
       id: getMessageId(item),
       size,
       firstSent: now,
-      sent: now,
-      held: false,
+      lastSent: now,
+      isHeld: false,
       isResent: false,
-      isBehind: false,
+      isResentOutOfOrder: false,
     }
     this.messages.set(number, message)
     this.bytes += size
@@ -130,54 +137,68 @@ export class InFlight<T extends Outgoing> {
   remove(message: PendingMessage<T>): void {
     this.messages.delete(message.number)
     this.bytes -= message.size
-    if (message.held) this.held--
-    message.held = false
+    if (message.isHeld) this.heldCount--
+    message.isHeld = false
   }
 
-  stored(message: PendingMessage<T>, ack: PubAck | undefined): void {
-    const [oldest] = this.messages.keys()
+  /** @param ack undefined for a message that waits for the rest of its atomic batch */
+  markStored(message: PendingMessage<T>, ack: PubAck | undefined): void {
+    const [oldestNumber] = this.messages.keys()
     this.remove(message)
-    this.lastStored = Math.max(this.lastStored, message.number)
-    if (ack?.duplicate && message.unknown) this.countReordered(message, ack)
+    this.lastStoredNumber = Math.max(this.lastStoredNumber, message.number)
+    if (ack?.duplicate && message.unknownOutcome) this.countReordered(message, ack)
     if (!ack || ack.duplicate) return
 
-    const known = this.sequences.get(ack.stream) ?? {highest: ack.seq}
-    if (message.isBehind) this.reordered++
-    else if (message.isResent) this.resent.push({ack, after: known.before ?? 0})
-    else if (this.resent.length > 0) this.resent = []
+    const range = this.sequences.get(ack.stream) ?? {highest: ack.seq}
+    if (message.isResentOutOfOrder) this.reordered++
+    else if (message.isResent) this.resentAcks.push({ack, after: range.beforeInFlight ?? 0})
+    else if (this.resentAcks.length > 0) this.resentAcks = []
 
-    if (oldest === message.number) known.before = ack.seq
-    if (ack.seq > known.highest) known.highest = ack.seq
-    this.sequences.set(ack.stream, known)
+    if (oldestNumber === message.number) range.beforeInFlight = ack.seq
+    if (ack.seq > range.highest) range.highest = ack.seq
+    this.sequences.set(ack.stream, range)
   }
 
   /**
-   * A message whose acknowledgement was lost may be stored after later ones, or before those that
-   * were sent again.
+   * The acknowledgement of a duplicate shows where an attempt without an answer was stored. That
+   * can be after later messages, or before earlier ones that were sent again.
    */
-  private countReordered({isBehind}: PendingMessage<T>, {stream, seq}: PubAck): void {
-    const {resent, sequences} = this
-    if (isBehind && seq > (sequences.get(stream)?.highest ?? seq)) this.reordered++
+  private countReordered({isResentOutOfOrder}: PendingMessage<T>, {stream, seq}: PubAck): void {
+    const {resentAcks, sequences} = this
+    if (isResentOutOfOrder && seq > (sequences.get(stream)?.highest ?? seq)) this.reordered++
 
-    const index = resent.findIndex(
+    // The first one that is stored after this message, and all that follow it, are out of order.
+    const index = resentAcks.findIndex(
       ({ack, after}) => ack.stream === stream && after < seq && seq < ack.seq,
     )
-    if (index >= 0) this.reordered += resent.splice(index).length
+    if (index >= 0) this.reordered += resentAcks.splice(index).length
   }
 
+  /** Sets a message aside for the recovery. The `unknownOutcome` of an earlier attempt is kept. */
   hold(
     message: PendingMessage<T>,
-    why: Pick<PendingMessage<T>, 'error' | 'unknown' | 'isKnown'>,
+    why: Pick<PendingMessage<T>, 'error' | 'unknownOutcome' | 'isIdInProcess'>,
   ): void {
-    const {error, unknown, isKnown} = why
-    if (unknown && !isKnown) message.mayBeStored = true
-    if (!message.held) this.held++
-    Object.assign(message, {held: true, error, unknown: unknown ?? message.unknown, isKnown})
+    const {error, unknownOutcome, isIdInProcess} = why
+    if (unknownOutcome && !isIdInProcess) message.hadUnansweredAttempt = true
+    if (!message.isHeld) this.heldCount++
+    Object.assign(message, {
+      isHeld: true,
+      error,
+      unknownOutcome: unknownOutcome ?? message.unknownOutcome,
+      isIdInProcess,
+    })
   }
 
+  /** Ends the hold of a message, which the caller sends again at once. */
   release(message: PendingMessage<T>): void {
-    this.held--
-    Object.assign(message, {held: false, isResent: true, error: undefined, sent: performance.now()})
+    this.heldCount--
+    Object.assign(message, {
+      isHeld: false,
+      isResent: true,
+      error: undefined,
+      lastSent: performance.now(),
+    })
   }
 
   /**
@@ -185,30 +206,30 @@ export class InFlight<T extends Outgoing> {
    * milliseconds. Then, if a later message was stored, all messages before that one; otherwise all
    * that were sent at least `timeout` milliseconds ago. Call it regularly.
    */
-  *late(timeout: number): Generator<PendingMessage<T>> {
-    const {lastStored} = this
+  *listOverdue(timeout: number): Generator<PendingMessage<T>> {
+    const {lastStoredNumber} = this
     const now = performance.now()
-    let first = true
-    let stalled = false
+    let isHead = true
+    let isStalled = false
 
     for (const message of this.messages.values()) {
-      if (message.held) continue
+      if (message.isHeld) continue
 
-      if (first) {
-        const {number, sent} = message
-        if (number !== this.head.number || sent > this.head.sent) this.restartHead(message)
+      if (isHead) {
+        const {number, lastSent} = message
+        if (number !== this.head.number || lastSent > this.head.lastSent) this.restartHead(message)
         if (!this.headWait.exceeds(timeout)) return
-        stalled = message.number > lastStored
+        isStalled = message.number > lastStoredNumber
       }
 
-      first = false
-      if (stalled ? now - message.sent < timeout : message.number > lastStored) return
+      isHead = false
+      if (isStalled ? now - message.lastSent < timeout : message.number > lastStoredNumber) return
       yield message
     }
   }
 
-  private restartHead({number, sent}: PendingMessage<T>): void {
-    this.head = {number, sent}
+  private restartHead({number, lastSent}: PendingMessage<T>): void {
+    this.head = {number, lastSent}
     this.headWait.restart()
   }
 }
@@ -228,12 +249,15 @@ export class PublishCondition {
     this.wake()
   }
 
-  /** Resolves to whether `done` became true within `limit` milliseconds. */
-  until(done: () => boolean, limit = Number.POSITIVE_INFINITY): Promise<boolean> {
-    const end = performance.now() + limit
+  /**
+   * Resolves to whether the condition was met in time. There is no timer: only a `wake` notices
+   * that the time is over.
+   */
+  until(isMet: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const end = performance.now() + limitMs
     return new Promise((resolve, reject) => {
       const check = () => {
-        const isDone = done()
+        const isDone = isMet()
         if (!isDone && !this.failure && performance.now() < end) return
         this.checks.delete(check)
         if (this.failure) reject(this.failure)

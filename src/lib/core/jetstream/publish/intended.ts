@@ -1,3 +1,9 @@
+// A message reaches the streams of all connected JetStream domains, so it can get several
+// responses, and the nearest stream responds first. Only the response of the intended domain should
+// count: the domain of the command's API. The local domain is that of the connected server.
+// An acknowledgement names its domain, but an error does not. A response from another domain can
+// also be the right one: for a mirror, an import or `default_js_domain`. In these cases a survey
+// asks the intended and the local domain which subjects their streams store.
 import {delay} from '#core/base/timer.ts'
 import {covers} from '#core/message/subject.ts'
 import {hasErrorCode, type JetStreamApi, readDomain} from '../api/api.ts'
@@ -7,26 +13,32 @@ import type {Permissions} from '../api/permissions.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import type {PubAck, PublishOutcome} from './outcome.ts'
 
-/** The domain behind an API, and subjects of its streams. Each is undefined if it is not known. */
+/**
+ * The domain behind an API, and subjects of its streams. Each is undefined if it is not known. The
+ * name is empty for a server without a domain.
+ */
 type Domain = {name?: string; subjects?: string[]}
 
 /** What is known about the streams for similar subjects. */
 type Survey = {
   intended: Domain
-  /** That of the connected server. */
+  /** Only requested if the API may be that of another domain or account. */
   local: Domain
-  /** The other domains that have acknowledged messages. */
-  others: Set<string>
+  /** The domains besides the intended one that are known to store the messages. */
+  otherDomains: Set<string>
 }
 
 /** A refusal does not name its domain, and can arrive before the local stream has stored. */
 const LOCAL_ACK_MS = 250
 
-/** Servers keep the subjects of keys within one domain. */
-const KEY = /(^|\.)\$KV\./
+/** Servers keep the subjects of keys within one domain, so the first response counts. */
+const KEY_SUBJECT = /(^|\.)\$KV\./
 
-/** Each command has its own permissions, so it looks and warns once for all its messages. */
-const known = new WeakMap<Permissions, Map<string, IntendedStream>>()
+/**
+ * A command surveys and warns only once for all its messages. Its `Permissions` serve as the key,
+ * because all APIs of one command share that object.
+ */
+const byCommand = new WeakMap<Permissions, Map<string, IntendedStream>>()
 
 /**
  * @param isInDomain whether the command has found its stream through this API, as for a bucket.
@@ -37,64 +49,64 @@ export function getIntendedStream(
   api: JetStreamApi,
   isInDomain = false,
 ): IntendedStream | undefined {
-  const own = isInDomain && !api.isForeign ? (getOwnDomain(api) ?? '') : undefined
-  const domain = readDomain(api.prefix) ?? own
+  const localDomain = isInDomain && !api.isForeign ? (getOwnDomain(api) ?? '') : undefined
+  const domain = readDomain(api.prefix) ?? localDomain
   if (domain === undefined) return undefined
 
-  const streams = known.get(api.permissions) ?? new Map<string, IntendedStream>()
+  const streams = byCommand.get(api.permissions) ?? new Map<string, IntendedStream>()
   const key = `${api.prefix} ${isInDomain}`
   const stream = streams.get(key) ?? new IntendedStream(api, domain, isInDomain)
-  known.set(api.permissions, streams.set(key, stream))
+  byCommand.set(api.permissions, streams.set(key, stream))
   return stream
 }
 
-/**
- * A message reaches the streams of all connected domains, and the nearest one responds first. This
- * finds the response of the stream in the domain of the API. It sends requests only after an error
- * or a response from elsewhere, which can be right: for a mirror, an import or `default_js_domain`.
- */
+/** Chooses among the responses to a message, and warns of other streams that store it. */
 export class IntendedStream {
   private readonly api: JetStreamApi
   private readonly isInDomain: boolean
   /** Empty for a server without a domain. */
-  private domain: string
+  private intendedDomain: string
+  /** Whether the intended domain has acknowledged any message. */
   private hasAcknowledged = false
+  /** By subject filter. A promise stands for a survey in progress, which then replaces it. */
   private readonly surveys = new Map<string, Survey | Promise<unknown>>()
-  private readonly warned = new Set<string>()
+  private readonly warnedStreams = new Set<string>()
 
   constructor(api: JetStreamApi, domain: string, isInDomain: boolean) {
     this.api = api
-    this.domain = domain
+    this.intendedDomain = domain
     this.isInDomain = isInDomain
   }
 
   /**
-   * Calls `settle` if one of the responses to a message counts.
+   * Calls `settle` if one of the responses to a message counts. To be called after each response,
+   * with the same growing list. If none ever counts, the caller's timeout ends the wait.
    *
-   * @returns a promise if it has to wait, or to look at the streams first
+   * @returns a promise if the choice is made later, after a short wait or a survey
    */
   choose(
     subject: string,
     responses: PublishOutcome[],
     settle: (outcome: PublishOutcome) => void,
   ): Promise<void> | undefined {
-    const own = KEY.test(subject) ? responses[0] : this.findOwn(responses)
-    if (own) {
-      settle(own)
+    const response = KEY_SUBJECT.test(subject) ? responses[0] : this.acceptIntended(responses)
+    if (response) {
+      settle(response)
       return undefined
     }
 
-    const refusal = this.isLocal && responses.find(({kind}) => kind !== 'stored')
+    const refusal = this.isIntendedLocal && responses.find(({kind}) => kind !== 'stored')
     if (refusal) {
       return delay(LOCAL_ACK_MS).then(() => {
-        if (!this.findOwn(responses)) settle(refusal)
+        // If the acknowledgement has arrived meanwhile, its own call has settled the message.
+        if (!this.acceptIntended(responses)) settle(refusal)
       })
     }
 
-    const survey = this.survey(subject)
+    const survey = this.getOrStartSurvey(subject)
     if (survey instanceof Promise) return survey.then(() => this.choose(subject, responses, settle))
 
-    const chosen = this.chooseOther(subject, responses, survey)
+    const chosen = this.chooseBySurvey(subject, responses, survey)
     if (chosen) settle(chosen)
     return undefined
   }
@@ -104,63 +116,88 @@ export class IntendedStream {
     if (this.hasAcknowledged && outcome.kind === 'stored') this.warnOfCopy(outcome.ack)
   }
 
-  private findOwn(responses: PublishOutcome[]): PublishOutcome | undefined {
-    const own = responses.find(
-      (outcome) => outcome.kind === 'stored' && getDomain(outcome.ack) === this.domain,
+  /**
+   * Returns the acknowledgement of the intended domain, and then warns of those of other domains.
+   * Without one, returns a response that counts wherever it comes from, if there is any.
+   */
+  private acceptIntended(responses: PublishOutcome[]): PublishOutcome | undefined {
+    const acknowledgement = responses.find(
+      (outcome) => outcome.kind === 'stored' && getDomain(outcome.ack) === this.intendedDomain,
     )
-    if (own) {
+    if (acknowledgement) {
       this.hasAcknowledged = true
       for (const outcome of responses) this.noteLate(outcome)
-      return own
+      return acknowledgement
     }
 
-    const isOnly = this.isLocal && this.domain === ''
-    return responses.find((outcome) => outcome.kind !== 'stored' && (isOnly || isEmpty(outcome)))
+    // If the connected server is the intended one and has no domain, every error counts.
+    const isOnlyDomain = this.isIntendedLocal && this.intendedDomain === ''
+    return responses.find(
+      (outcome) => outcome.kind !== 'stored' && (isOnlyDomain || isEmptyResponse(outcome)),
+    )
   }
 
-  private get isLocal(): boolean {
-    return this.domain === (getOwnDomain(this.api) ?? '')
+  private get isIntendedLocal(): boolean {
+    return this.intendedDomain === (getOwnDomain(this.api) ?? '')
   }
 
-  private chooseOther(subject: string, responses: PublishOutcome[], survey: Survey) {
-    const {local, others} = survey
+  /**
+   * Chooses among responses of which none is an acknowledgement of the intended domain, and adds
+   * their domains to the survey. Returns undefined to wait for another response.
+   */
+  private chooseBySurvey(subject: string, responses: PublishOutcome[], survey: Survey) {
+    const {local, otherDomains} = survey
     const acks = responses.flatMap((outcome) => (outcome.kind === 'stored' ? outcome.ack : []))
-    if (!this.expectsOwn(subject, survey, acks)) {
+    if (!this.expectsIntendedResponse(subject, survey, acks)) {
       const [ack] = acks
       if (ack && !this.isInDomain) {
-        this.warnOnce(ack, `acknowledged "${subject}", but no stream in domain ${this.domain} did`)
+        this.warnOnce(
+          ack,
+          `acknowledged "${subject}", but no stream in domain ${this.intendedDomain} did`,
+        )
       }
       return responses[0]
     }
 
     for (const ack of acks) {
       this.warnOfCopy(ack)
-      others.add(getDomain(ack))
+      otherDomains.add(getDomain(ack))
     }
-    if (local.name !== undefined && local.name !== this.domain && stores(local, subject)) {
-      others.add(local.name)
+    if (
+      local.name !== undefined &&
+      local.name !== this.intendedDomain &&
+      hasStreamFor(local, subject)
+    ) {
+      otherDomains.add(local.name)
     }
 
-    // An error does not name its domain, so it counts when all domains have responded.
-    if (responses.length <= others.size) return undefined
+    // With more responses than other domains, one of the errors is that of the intended domain.
+    if (responses.length <= otherDomains.size) return undefined
     return responses.findLast(({kind}) => kind !== 'stored')
   }
 
-  /** Whether the intended domain has a stream for the subject. */
-  private expectsOwn(subject: string, {intended, local}: Survey, acks: PubAck[]): boolean {
-    const hasStream = stores(intended, subject)
+  /** Whether the intended domain seems to have a stream for the subject. */
+  private expectsIntendedResponse(
+    subject: string,
+    {intended, local}: Survey,
+    acks: PubAck[],
+  ): boolean {
+    const hasStream = hasStreamFor(intended, subject)
     if (hasStream === false) return false
     if (hasStream && intended.name !== undefined) return true
 
     // An import can have the prefix of a domain that does not exist.
-    const own = getOwnDomain(this.api) ?? ''
+    const localDomain = getOwnDomain(this.api) ?? ''
     const isImported =
-      stores(local, subject) === false && acks.every((ack) => getDomain(ack) === own)
+      hasStreamFor(local, subject) === false && acks.every((ack) => getDomain(ack) === localDomain)
     return (hasStream ?? this.isInDomain) && this.api.isForeign && !isImported
   }
 
-  /** One for each bucket or first token, because a search for each subject would be too slow. */
-  private survey(subject: string): Survey | Promise<unknown> {
+  /**
+   * There is one survey for each object store (`$O.FILES.>`) or first token (`orders.>`), because
+   * one for each subject would be too slow.
+   */
+  private getOrStartSurvey(subject: string): Survey | Promise<unknown> {
     const filter = subject.replace(/^((\$O\.)?[^.]+)\..+/, '$1.>')
     const survey = this.surveys.get(filter) ?? this.readSurvey(filter)
     this.surveys.set(filter, survey)
@@ -168,45 +205,47 @@ export class IntendedStream {
   }
 
   private async readSurvey(filter: string): Promise<void> {
-    // The messages must not become overdue meanwhile.
+    // The messages must not become overdue meanwhile. --minimal-requests omits these requests.
     const api = this.api.with({timeout: this.api.timeout / 2, need: 'safetyCheck'})
     const [intended, local] = await Promise.all([
-      lookAt(api, filter),
-      api.isForeign ? lookAt(api.with({prefix: '$JS.API'}), filter) : {},
+      inspectDomain(api, filter),
+      api.isForeign ? inspectDomain(api.with({prefix: '$JS.API'}), filter) : {},
     ])
-    this.domain = intended.name ?? this.domain
-    this.surveys.set(filter, {intended, local, others: new Set()})
+    // Acknowledgements have the name that the server reports, which can differ from the prefix.
+    this.intendedDomain = intended.name ?? this.intendedDomain
+    this.surveys.set(filter, {intended, local, otherDomains: new Set()})
   }
 
   private warnOfCopy(ack: PubAck): void {
-    if (getDomain(ack) === this.domain) return
+    if (getDomain(ack) === this.intendedDomain) return
     this.warnOnce(
       ack,
-      `also stores the messages for the stream ${describePlace(this.domain)}; use different bucket names and subjects in each domain`,
+      `also stores the messages for the stream ${describeDomain(this.intendedDomain)}; use different bucket names and subjects in each domain`,
     )
   }
 
   private warnOnce(ack: PubAck, text: string): void {
-    const stream = `stream ${ack.stream} ${describePlace(getDomain(ack))}`
-    if (this.warned.has(stream)) return
+    const stream = `stream ${ack.stream} ${describeDomain(getDomain(ack))}`
+    if (this.warnedStreams.has(stream)) return
 
-    this.warned.add(stream)
+    this.warnedStreams.add(stream)
     this.api.reporter.warn(`${stream} ${text}`)
   }
 }
 
 const getDomain = ({domain}: PubAck): string => domain ?? ''
 
-const describePlace = (domain: string) => (domain ? `in domain ${domain}` : 'without a domain')
+const describeDomain = (domain: string) => (domain ? `in domain ${domain}` : 'without a domain')
 
 /** No responders, or a part of a batch, whose commit has the acknowledgement. */
-const isEmpty = (outcome: PublishOutcome): boolean =>
+const isEmptyResponse = (outcome: PublishOutcome): boolean =>
   outcome.kind === 'accepted' || (outcome.kind === 'unavailable' && !outcome.error)
 
-const stores = ({subjects}: Domain, subject: string): boolean | undefined =>
+/** Undefined if the streams of the domain are not known. */
+const hasStreamFor = ({subjects}: Domain, subject: string): boolean | undefined =>
   subjects?.some((pattern) => covers(pattern, subject))
 
-async function lookAt(api: JetStreamApi, filter: string): Promise<Domain> {
+async function inspectDomain(api: JetStreamApi, filter: string): Promise<Domain> {
   const [name, subjects] = await Promise.all([
     api.request<{domain?: string}>('INFO').then(
       ({domain = ''}) => domain,

@@ -27,7 +27,7 @@ const MAX_PAUSE_MS = 500
 type Options = {
   /** For the hint of an UnknownOutcomeError: shows whether the message is stored. */
   statusCommand?: string
-  /** See `getIntendedStream`. */
+  /** Whether the stream was found through this API, so that other domains do not count. */
   isInDomain?: boolean
 }
 
@@ -46,7 +46,7 @@ export async function publishOne(
   const headers = encodedHeaders(createHeaderBlock(message, api.connection.info!.max_payload))
   const hint = statusCommand && `check what is stored: ${statusCommand}`
   const intended = getIntendedStream(api, isInDomain)
-  const end = performance.now() + api.timeout
+  const deadline = performance.now() + api.timeout
 
   for (let pause = MIN_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
     const outcome = await requestAck(api, message, intended, headers, hint)
@@ -60,9 +60,10 @@ export async function publishOne(
       )
     }
 
+    // Another attempt cannot help if no stream stores the subject.
     const stream = await findStreamBySubject(api, message.subject, false)
     if (stream instanceof CliError) throw stream
-    if (performance.now() + pause > end) {
+    if (performance.now() + pause > deadline) {
       throw outcome.error ?? createSilentStreamError(api, message.subject)
     }
 
@@ -70,6 +71,11 @@ export async function publishOne(
   }
 }
 
+/**
+ * Sends a message once, and waits for the answer.
+ *
+ * @param intended chooses among the responses of several domains; without it, the first one counts
+ */
 async function requestAck(
   api: JetStreamApi,
   message: Outgoing,
@@ -96,16 +102,21 @@ async function requestAck(
 
   const {subject, data} = message
   const responses: PublishOutcome[] = []
-  const read = (reply: Msg, choose: (outcome: PublishOutcome) => void) => {
+  const onResponse = (reply: Msg, settle: (outcome: PublishOutcome) => void) => {
     const frame = {body: Buffer.from(reply.data), headers: Buffer.from(headerBlock(reply) ?? '')}
     const outcome = readOutcome(frame, api)
     responses.push(outcome)
-    if (intended) void intended.choose(subject, responses, choose)
-    else choose(outcome)
+    if (intended) void intended.choose(subject, responses, settle)
+    else settle(outcome)
   }
 
   try {
-    const request = (connection as Connection).requestAmong(subject, data, {headers, timeout}, read)
+    const request = (connection as Connection).requestAmong(
+      subject,
+      data,
+      {headers, timeout},
+      onResponse,
+    )
     return await Promise.race([request, lost])
   } catch (error) {
     const cause = ((error as Error).cause ?? error) as Error
@@ -114,6 +125,7 @@ async function requestAck(
     if (cause.name !== 'TimeoutError') throw error
 
     checkLiveness(connection)
+    // The subject of a key can name another domain, which the error then mentions.
     throw new AckTimeoutError(resolveSubject(api, message.subject).api, started, hint)
   } finally {
     stopWatching()
@@ -121,23 +133,24 @@ async function requestAck(
 }
 
 /** How long to wait for another write, and how often to check (ms). */
-const LIMIT = 1000
-const INTERVAL = 10
+const CONFLICT_WAIT_MS = 1000
+const CONFLICT_INTERVAL_MS = 10
 
 /**
  * Writes a value that expects a revision. A replicated stream also refuses it while another write
- * to the subject is being replicated, so the write is repeated until the revision changes.
+ * to the subject is being replicated. So a refused write is repeated as long as the stream still
+ * has the expected revision.
  *
- * @param current reads the current revision, 0 for none
+ * @param readRevision returns 0 for none
  */
 export function compareAndSet<T>(
   expected: Integer | undefined,
   write: () => Promise<T>,
-  current: () => Promise<Integer>,
+  readRevision: () => Promise<Integer>,
 ): Promise<T> {
   return retry(write, {
-    timeout: LIMIT,
-    interval: INTERVAL,
-    shouldRetry: async (error) => isWrongSequence(error) && (await current()) === expected,
+    timeout: CONFLICT_WAIT_MS,
+    interval: CONFLICT_INTERVAL_MS,
+    shouldRetry: async (error) => isWrongSequence(error) && (await readRevision()) === expected,
   })
 }

@@ -26,8 +26,9 @@ export type PubAck = {
 /**
  * The answer to a message. `unavailable`: not stored, but may be stored later, because there were
  * no responders, or the stream has no leader or is overloaded. `pending`: another message with the
- * same id is being stored. `refused`: not stored, and will not be. `accepted`: waits for the rest
- * of its atomic batch.
+ * same id is being stored. `refused`: another attempt would not help; the message is not stored,
+ * except perhaps with an UnclearAnswerError. `accepted`: an empty response, as for a message that
+ * waits for the rest of its atomic batch.
  */
 export type PublishOutcome =
   | {kind: 'stored'; ack: PubAck}
@@ -47,30 +48,33 @@ export function readOutcome(
   if (body.length === 0) {
     const status = /^NATS\/1\.0 (\d+)/.exec(headers.toString('latin1', 0, 32))?.[1]
     if (status === '503') return {kind: 'unavailable'}
-    return status ? unclear(`the response has the status ${status}`) : {kind: 'accepted'}
+    return status ? toUnclearOutcome(`the response has the status ${status}`) : {kind: 'accepted'}
   }
 
   const answer = tryJson(body.toString())
-  if (!isObject(answer)) return unclear(NO_STREAM)
+  if (!isObject(answer)) return toUnclearOutcome(NOT_FROM_STREAM)
 
   if (isObject(answer.error)) {
     const error = new ApiError(answer.error)
     if (error.errCode === IN_PROCESS) return {kind: 'pending'}
     if (typeof answer.stream === 'string') error.stream = answer.stream
     if (api && error.errCode === ErrorCode.StreamStoreFailed && error.stream !== undefined) {
+      // Attaches the API and the stream to the error, for `explainApiError`.
       withRequest(error, {api, change: {action: 'store', stream: error.stream}})
     }
     return {kind: isTemporary(error) ? 'unavailable' : 'refused', error}
   }
 
-  if (typeof answer.stream !== 'string' || !isInteger(answer.seq)) return unclear(NO_STREAM)
+  if (typeof answer.stream !== 'string' || !isInteger(answer.seq)) {
+    return toUnclearOutcome(NOT_FROM_STREAM)
+  }
   if (answer.duplicate === true && answer.seq === 0) return {kind: 'pending'}
   return {kind: 'stored', ack: answer as PubAck}
 }
 
-const NO_STREAM = 'the answer does not come from a stream'
+const NOT_FROM_STREAM = 'the answer does not come from a stream'
 
-function unclear(why: string): PublishOutcome {
+function toUnclearOutcome(why: string): PublishOutcome {
   return {kind: 'refused', error: new UnclearAnswerError(`the message may not be stored: ${why}`)}
 }
 
@@ -124,11 +128,11 @@ function createNoStreamError(api: JetStreamApi, subject: string): CliError {
   const remedy =
     'check the subject with `nats stream ls` and `nats stream info STREAM`, or create a stream with `nats stream add`'
   // Messages also reach the streams of other domains, but only while those are connected.
-  const own = api.isForeign ? undefined : getOwnDomain(api)
+  const localDomain = api.isForeign ? undefined : getOwnDomain(api)
   return createNoResponseError(
     withDomain(`no stream stores "${subject}"`, api.prefix),
-    own
-      ? `if its stream is outside the domain ${own}, check the leaf node connection; otherwise ${remedy}`
+    localDomain
+      ? `if its stream is outside the domain ${localDomain}, check the leaf node connection; otherwise ${remedy}`
       : remedy,
   )
 }
@@ -158,12 +162,17 @@ const MAX_WAIT_MS = 1000
 /**
  * Finds the stream that stores a subject, after a message was not acknowledged.
  *
- * @param exists whether there probably is one, so that a failed search does not mean that there is
- *   none
- * @returns an error if there is none; undefined if it is unknown
+ * @param probablyExists whether a failed search says nothing. Otherwise the message had no
+ *   responders, so that a search that is refused or has none either is taken for "no stream".
+ * @returns an error if there is no such stream; undefined if that is unknown
  */
-export async function findStreamBySubject(own: JetStreamApi, target: string, exists: boolean) {
-  const {api, subject} = resolveSubject(own, target)
+export async function findStreamBySubject(
+  commandApi: JetStreamApi,
+  published: string,
+  probablyExists: boolean,
+) {
+  // The subject of a key can begin with the API prefix of another domain, which is then asked.
+  const {api, subject} = resolveSubject(commandApi, published)
   try {
     const {streams, missing} = await api.asOptional.request<StreamPage>(
       'STREAM.LIST',
@@ -179,61 +188,62 @@ export async function findStreamBySubject(own: JetStreamApi, target: string, exi
   } catch (error) {
     const {exitCode} = error as CliError
     // A server that has just restarted may not reach the others yet.
-    if (exists || (exitCode !== ExitCode.NoResponders && exitCode !== ExitCode.Auth)) {
+    if (probablyExists || (exitCode !== ExitCode.NoResponders && exitCode !== ExitCode.Auth)) {
       return undefined
     }
 
-    const domain = subject === target ? undefined : readDomain(api.prefix)
+    const domain = subject === published ? undefined : readDomain(api.prefix)
     if (domain) {
-      return createNoResponseError(`nothing answers on "${target}"`, suggestUnreachable(domain))
+      return createNoResponseError(`nothing answers on "${published}"`, suggestUnreachable(domain))
     }
     return exitCode === ExitCode.Auth ? createNoStreamError(api, subject) : (error as CliError)
   }
 }
 
 export type StreamLookup = {
-  /** The result of the last search, if there was one. */
+  /** The result of the last search, if there was one. An error means that there is no stream. */
   get(subject: string): SubjectStream | CliError | undefined
   /** Whether a stream is known to exist for every subject. */
   isCertain: boolean
-  /** See `findStreamBySubject`. */
-  find(subject: string, exists: boolean): Promise<SubjectStream | CliError | undefined>
-  /** Forgets the streams that were found: they may be gone. */
-  refresh(): void
+  /** Like `findStreamBySubject`, but sends no request if the result is known. */
+  find(subject: string, probablyExists: boolean): Promise<SubjectStream | CliError | undefined>
+  /** Forgets the streams that were found, which may be gone. "No stream" stays remembered. */
+  forgetStreams(): void
 }
 
 /**
  * Remembers which stream stores which subject.
  *
- * @param only the stream of all subjects, if that is known
+ * @param onlyStream the stream of all subjects, if that is known
  */
-export function streamLookup(api: JetStreamApi, only?: SubjectStream): StreamLookup {
-  const known = new Map<string, SubjectStream | CliError | undefined>()
-  let found: SubjectStream[] = []
-  const get = (subject: string) => only ?? known.get(subject)
+export function createStreamLookup(api: JetStreamApi, onlyStream?: SubjectStream): StreamLookup {
+  const bySubject = new Map<string, SubjectStream | CliError | undefined>()
+  let foundStreams: SubjectStream[] = []
+  const get = (subject: string) => onlyStream ?? bySubject.get(subject)
 
   /** A search for each of many subjects would take a round trip each. */
-  const findAmongKnown = (subject: string) =>
-    found.find(({config}) => config?.subjects?.some((pattern) => covers(pattern, subject)))
+  const findAmongFound = (subject: string) =>
+    foundStreams.find(({config}) => config?.subjects?.some((pattern) => covers(pattern, subject)))
 
-  const search = async (subject: string, exists: boolean) => {
-    const stream = await findStreamBySubject(api, subject, exists)
-    if (stream && !(stream instanceof CliError)) found.push(stream)
+  const search = async (subject: string, probablyExists: boolean) => {
+    const stream = await findStreamBySubject(api, subject, probablyExists)
+    if (stream && !(stream instanceof CliError)) foundStreams.push(stream)
     return stream
   }
 
   return {
     get,
-    isCertain: only !== undefined,
-    async find(subject, exists) {
-      const stream = get(subject) ?? findAmongKnown(subject) ?? (await search(subject, exists))
-      known.set(subject, stream)
+    isCertain: onlyStream !== undefined,
+    async find(subject, probablyExists) {
+      const stream =
+        get(subject) ?? findAmongFound(subject) ?? (await search(subject, probablyExists))
+      bySubject.set(subject, stream)
       return stream
     },
-    refresh() {
-      found = []
-      for (const [subject, stream] of known) {
-        if (!(stream instanceof CliError)) known.delete(subject)
+    forgetStreams() {
+      foundStreams = []
+      for (const [subject, stream] of bySubject) {
+        if (!(stream instanceof CliError)) bySubject.delete(subject)
       }
     },
   }

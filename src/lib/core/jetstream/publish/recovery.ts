@@ -32,14 +32,16 @@ type RecoveryOptions<T extends Outgoing> = {
   api: JetStreamApi
   inFlight: InFlight<T>
   streams: StreamLookup
+  /** The publisher wakes it after each answer, and regularly. */
   condition: PublishCondition
   /** Whether anything may be sent again now. */
-  retry(): boolean
+  mayRetry(): boolean
   /** Whether a message may be stored after others that were sent later. */
   outOfOrder: boolean
   isConnected(): boolean
   publish(message: PendingMessage<T>): void
-  stored(message: PendingMessage<T>, ack: PubAck): void
+  reportStored(message: PendingMessage<T>, ack: PubAck): void
+  /** Gives up a message. Without `why`, the publisher reports why the last attempt failed. */
   refuse(message: PendingMessage<T>, why?: CliError): void
 }
 
@@ -48,12 +50,13 @@ type RecoveryOptions<T extends Outgoing> = {
  * refuses the others. It runs when all messages in flight are held.
  *
  * A message is held if the stream could not take it, or if its acknowledgement is missing. In the
- * second case it is `unknown`: it may be stored, so only its ID makes it safe to send again.
+ * second case it has an `unknownOutcome`: it may be stored, so only its ID makes it safe to send
+ * again. A message is superseded if a later one is stored already.
  *
  * Each round of `resendAll` has these steps, and their order matters:
  *
  * 1. Wait for the connection.
- * 2. Look in the stream for messages that later ones have overtaken.
+ * 2. Look in the stream for superseded messages, which may be stored after all.
  * 3. Refuse what is not safe to send again.
  * 4. Send the oldest message alone. If it is answered, send the rest. Otherwise pause, and repeat.
  */
@@ -63,11 +66,11 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     inFlight,
     streams,
     condition,
-    retry,
+    mayRetry,
     outOfOrder,
     isConnected,
     publish,
-    stored,
+    reportStored,
     refuse,
   } = options
 
@@ -77,7 +80,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
   async function run(): Promise<void> {
     isRunning = true
-    streams.refresh()
+    streams.forgetStreams()
     extendTime()
 
     try {
@@ -91,7 +94,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
   /** Restarts the time limit: at the start, after progress, and after a reconnect. */
   function extendTime(): void {
-    const hasStream = inFlight.lastStored > 0 || streams.isCertain
+    const hasStream = inFlight.lastStoredNumber > 0 || streams.isCertain
     deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
 
@@ -99,20 +102,20 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   async function resendAll(): Promise<void> {
     for (let pause = MIN_PAUSE_MS; inFlight.size > 0; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
       await condition.until(isConnected, deadline - performance.now())
-      await findOvertakenInStream()
+      await findSupersededInStream()
       await refuseUnsafe()
       const [oldest] = inFlight
       if (!oldest) return
 
-      if ((await resendOne(oldest)) && (await waitForAnswer(oldest))) {
+      if ((await resendOrRefuse(oldest)) && (await waitForAnswer(oldest))) {
         extendTime()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
-        if (next?.unknown && !outOfOrder && hasTimeForOneByOne()) continue
-        for (const message of inFlight) if (!(await resendOne(message))) break
+        if (next?.unknownOutcome && !outOfOrder && hasTimeForOneByOne()) continue
+        for (const message of inFlight) if (!(await resendOrRefuse(message))) break
         return
       }
 
@@ -131,18 +134,20 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Whether sending a message again would store it after a later one. If the stream has another
    * message with its id, it is not stored again.
    */
-  const wasOvertaken = ({number, isKnown}: PendingMessage<T>) =>
-    number < inFlight.lastStored && !outOfOrder && !isKnown
+  const isSuperseded = ({number, isIdInProcess}: PendingMessage<T>) =>
+    number < inFlight.lastStoredNumber && !outOfOrder && !isIdInProcess
 
   /**
    * Looks in the streams for superseded messages: a new leader does not acknowledge what the old
    * one stored.
    */
-  async function findOvertakenInStream(): Promise<void> {
+  async function findSupersededInStream(): Promise<void> {
     // They can only lie between the last message before those in flight and the highest sequence.
-    for (const [stream, {before: after, highest: before}] of inFlight.sequences) {
+    for (const [stream, {beforeInFlight: after, highest: before}] of inFlight.sequences) {
       const missing = [...inFlight].flatMap((message) =>
-        message.unknown && message.id && wasOvertaken(message) ? [{id: message.id, message}] : [],
+        message.unknownOutcome && message.id && isSuperseded(message)
+          ? [{id: message.id, message}]
+          : [],
       )
       if (missing.length === 0 || after === undefined) continue
 
@@ -150,7 +155,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       const found = await findIds(api, stream, {after, before}, ids, isInTime)
       for (const {id, message} of missing) {
         const ack = found.get(id)
-        if (ack && inFlight.has(message)) stored(message, ack)
+        if (ack && inFlight.has(message)) reportStored(message, ack)
       }
     }
   }
@@ -158,34 +163,34 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   /** Refuses what must not be sent again, or everything when there is no time left. */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
   async function refuseUnsafe(): Promise<void> {
-    const inTime = isInTime()
-    // One error for all, so that they are reported as one range. It includes the time of the recovery.
+    const hasTime = isInTime()
+    // Messages with the same error are reported as one range. The time includes the recovery.
     let timedOut: AckTimeoutError | undefined
     for (const message of inFlight) {
-      if (message.unknown instanceof AckTimeoutError) {
+      if (message.unknownOutcome instanceof AckTimeoutError) {
         timedOut ??= new AckTimeoutError(api, message.firstSent)
-        message.unknown = timedOut
+        message.unknownOutcome = timedOut
       }
-      const {unknown, id, error} = message
-      const isSuperseded = wasOvertaken(message)
+      const {unknownOutcome, id, error} = message
+      const wouldReorder = isSuperseded(message)
       // It is safe to send again if it is certainly not stored, or has an ID.
-      if (inTime && retry() && !isSuperseded && (!unknown || id)) continue
+      if (hasTime && mayRetry() && !wouldReorder && (!unknownOutcome || id)) continue
 
-      if (unknown) {
-        const why = `${unknown.why}, and later messages are stored already`
+      if (unknownOutcome) {
+        const why = `${unknownOutcome.why}, and later messages are stored already`
         refuse(
           message,
-          isSuperseded && id
-            ? new UnknownOutcomeError(why, unknown.exitCode, SUPERSEDED_HINT)
-            : unknown,
+          wouldReorder && id
+            ? new UnknownOutcomeError(why, unknownOutcome.exitCode, SUPERSEDED_HINT)
+            : unknownOutcome,
         )
       } else {
-        const stream = inTime
-          ? await streams.find(message.item.subject, inFlight.lastStored > 0)
+        const stream = hasTime
+          ? await streams.find(message.item.subject, inFlight.lastStoredNumber > 0)
           : undefined
         refuse(
           message,
-          isSuperseded && !(stream instanceof CliError) ? new SupersededError(error) : undefined,
+          wouldReorder && !(stream instanceof CliError) ? new SupersededError(error) : undefined,
         )
       }
     }
@@ -196,23 +201,26 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * answered.
    */
   async function waitForAnswer(message: PendingMessage<T>): Promise<boolean> {
-    await condition.until(() => message.held || !inFlight.has(message))
-    return !message.held
+    await condition.until(() => message.isHeld || !inFlight.has(message))
+    return !message.isHeld
   }
 
   /**
-   * Sends a message again, or refuses it if that could store it twice. Returns false if neither is
-   * possible yet.
+   * Sends a message again, or refuses it if it has no stream or could be stored twice. Returns
+   * false if neither is possible yet.
    */
-  async function resendOne(message: PendingMessage<T>): Promise<boolean> {
-    const stream = await streams.find(message.item.subject, inFlight.lastStored > 0)
+  async function resendOrRefuse(message: PendingMessage<T>): Promise<boolean> {
+    const stream = await streams.find(message.item.subject, inFlight.lastStoredNumber > 0)
     // A message that is published without a connection is lost. One that may be stored has to wait
     // until the duplicate window of its stream is known.
-    if (!isConnected() || (message.unknown && !stream && !message.isKnown)) return false
+    if (!isConnected() || (message.unknownOutcome && !stream && !message.isIdInProcess)) {
+      return false
+    }
 
+    // The stream must still know the ID when the message arrives, which can take the whole timeout.
     const age = performance.now() - message.firstSent
     const isPastDuplicateWindow =
-      message.unknown &&
+      message.unknownOutcome &&
       stream &&
       'duplicateWindow' in stream &&
       age + api.timeout > stream.duplicateWindow
@@ -220,7 +228,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
     if (stream instanceof CliError || isPastDuplicateWindow) {
       refuse(message)
     } else {
-      message.isBehind = message.number < inFlight.lastStored
+      message.isResentOutOfOrder = message.number < inFlight.lastStoredNumber
       inFlight.release(message)
       publish(message)
     }

@@ -1,3 +1,7 @@
+// `publish --jetstream`, imports and uploads publish through this file: with thousands of messages
+// in flight, in order, and with retries only where they cannot store a duplicate.
+// A message whose attempt has failed or got no answer is held, and no new one is sent meanwhile.
+// Once all messages in flight are held, the recovery sends them again or refuses them.
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
@@ -15,12 +19,12 @@ import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
+  createStreamLookup,
   type PubAck,
   type PublishOutcome,
   readOutcome,
   type StreamLookup,
   type SubjectStream,
-  streamLookup,
   UnknownOutcomeError,
   withSubject,
 } from './outcome.ts'
@@ -42,7 +46,7 @@ type StreamPublisherOptions<T> = {
    * @param wasRepeated whether the stream has refused it after an attempt without an answer
    */
   onRefused(item: T, error: CliError, wasRepeated?: boolean): void
-  /** Called after all answers that arrived together: a good moment to write. */
+  /** Called after all answers that arrived together, and regularly: a good moment to write. */
   onBatchEnd?(): void
   /** Whether messages may be sent again now; the default is yes. */
   retry?(): boolean
@@ -50,7 +54,7 @@ type StreamPublisherOptions<T> = {
   outOfOrder?: boolean
   /** The stream that stores all messages, if it is known. */
   stream?: SubjectStream
-  /** See `getIntendedStream`. */
+  /** Whether the stream was found through this API, so that other domains do not count. */
   isInDomain?: boolean
   /** The bytes that may be in flight on a local network, instead of the default of the link. */
   maxLocalBytes?: number
@@ -77,18 +81,19 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private readonly inbox: string
   private readonly inFlight: InFlight<T>
   private readonly streams: StreamLookup
+  /** Chooses among the answers of several domains. Without it, the first answer counts. */
   private readonly intended: IntendedStream | undefined
   private readonly condition = new PublishCondition()
   private readonly recovery: ReturnType<typeof createRecovery>
   private readonly cleanups: (() => void)[] = []
   private connected = true
-  private flushing = false
+  private isFlushScheduled = false
   /** Whether an answer arrived since the last tick. */
-  private heard = false
+  private hasNewAnswer = false
   /** Since when no answer arrived (performance.now()). */
   private quietSince = 0
-  /** Whether a PING without an answer was sent because no acknowledgements arrived. */
-  private pinging = false
+  /** Whether a PING checks a silent server. No new message is sent until the PONG. */
+  private isAwaitingPong = false
   /** Set if this user may not receive answers. */
   private inboxDenied: CliError | undefined
 
@@ -97,7 +102,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.api = api
     this.options = options
     this.inFlight = new InFlight(connection, options.maxLocalBytes)
-    this.streams = streamLookup(api, options.stream)
+    this.streams = createStreamLookup(api, options.stream)
     this.intended = getIntendedStream(api, options.isInDomain)
 
     const {retry = () => true, outOfOrder = false} = options
@@ -106,28 +111,28 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       inFlight: this.inFlight,
       streams: this.streams,
       condition: this.condition,
-      retry,
+      mayRetry: retry,
       outOfOrder,
       isConnected: () => this.connected,
       publish: (message) => this.publish(message),
-      stored: (message, ack) => this.stored(message, ack),
+      reportStored: (message, ack) => this.reportStored(message, ack),
       refuse: (message, why) => this.refuse(message, why),
     })
     this.inbox = `${inboxPrefix(connection)}.${nuid.next()}.`
 
     const subscription = tapSubscription(connection, `${this.inbox}*`, {
-      message: (frame) => this.answered(readReplyNumber(frame, this.inbox.length), frame),
+      message: (frame) => this.onAnswer(readReplyNumber(frame, this.inbox.length), frame),
       chunk: () => this.wake(),
       error: (thrown) =>
-        isDenied(thrown) ? this.denied(thrown as Error) : this.condition.fail(thrown),
+        isDenied(thrown) ? this.onDenied(thrown as Error) : this.condition.fail(thrown),
     })
 
     const timer = setCheckInterval(() => this.tick(), TICK_MS)
     this.cleanups.push(
       watchConnection(connection, {
-        lost: () => this.lost(),
-        renewed: () => this.renewed(),
-        refused: (error) => this.denied(error),
+        lost: () => this.onConnectionLost(),
+        renewed: () => this.onReconnected(),
+        refused: (error) => this.onDenied(error),
       }),
       () => clearInterval(timer),
       () => subscription.unsubscribe(),
@@ -138,10 +143,10 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   get full(): boolean {
     return (
       this.inFlight.full ||
-      this.inFlight.held > 0 ||
+      this.inFlight.heldCount > 0 ||
       this.recovery.isRunning() ||
       !this.connected ||
-      this.pinging
+      this.isAwaitingPong
     )
   }
 
@@ -186,6 +191,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {timeout} = this.api
     const isAborted = () => signal?.aborted === true
 
+    // Only the wait for the connection has a time limit, and each new outage restarts it.
     do {
       if (!(await this.condition.until(() => this.connected || isAborted(), timeout))) {
         throw new CliError(`no connection to a server for ${goDuration(timeout)}`, {
@@ -194,7 +200,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
         })
       }
       await this.condition.until(
-        () => (this.inFlight.roomy && !this.full) || isAborted() || !this.connected,
+        () => (this.inFlight.hasRoomForMany && !this.full) || isAborted() || !this.connected,
       )
     } while (!this.connected && !isAborted())
   }
@@ -219,25 +225,25 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   }
 
   private publish(message: PendingMessage<T>): void {
-    const {number, item, block} = message
+    const {number, item, headerBlock} = message
     if (this.intended) message.responses = []
     const {connection} = this.api
     connection.publish(item.subject, item.data, {
-      headers: encodedHeaders(block),
+      headers: encodedHeaders(headerBlock),
       reply: this.inbox + number,
     })
-    if (this.flushing) return
+    if (this.isFlushScheduled) return
 
-    this.flushing = true
+    this.isFlushScheduled = true
     // The server reports permission violations before it answers this PING.
     queueMicrotask(() => {
-      this.flushing = false
+      this.isFlushScheduled = false
       connection.flush().catch(() => {})
     })
   }
 
-  private answered(number: number, frame: Frame): void {
-    this.heard = true
+  private onAnswer(number: number, frame: Frame): void {
+    this.hasNewAnswer = true
     const {inFlight, intended} = this
     const message = inFlight.get(number)
     const outcome = readOutcome(frame, this.api)
@@ -245,10 +251,10 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       intended?.noteLate(outcome)
     } else if (intended && message.responses) {
       message.responses.push(outcome)
-      const lookup = intended.choose(message.item.subject, message.responses, (chosen) => {
+      const laterChoice = intended.choose(message.item.subject, message.responses, (chosen) => {
         if (inFlight.has(message)) this.settle(message, chosen)
       })
-      lookup?.then(
+      laterChoice?.then(
         () => this.wake(),
         (error) => this.condition.fail(error),
       )
@@ -260,41 +266,48 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private settle(message: PendingMessage<T>, outcome: PublishOutcome): void {
     const {inFlight, options} = this
     if (outcome.kind === 'unavailable') {
+      // A remembered error means that no stream stores the subject.
       if (this.streams.get(message.item.subject) instanceof CliError) this.refuse(message)
       else inFlight.hold(message, {error: outcome.error})
     } else if (outcome.kind === 'pending') {
-      const unknown = new UnknownOutcomeError(
+      const unknownOutcome = new UnknownOutcomeError(
         'another message with the same ID is still being processed',
         ExitCode.Timeout,
       )
-      inFlight.hold(message, {unknown, isKnown: true})
+      inFlight.hold(message, {unknownOutcome, isIdInProcess: true})
     } else if (outcome.kind === 'refused') {
       inFlight.remove(message)
-      options.onRefused(message.item, outcome.error, message.mayBeStored)
+      options.onRefused(message.item, outcome.error, message.hadUnansweredAttempt)
     } else {
-      this.stored(message, outcome.kind === 'stored' ? outcome.ack : undefined)
+      this.reportStored(message, outcome.kind === 'stored' ? outcome.ack : undefined)
     }
   }
 
-  private stored(message: PendingMessage<T>, ack: PubAck | undefined): void {
-    this.inFlight.stored(message, ack)
-    this.options.onStored(message.item, ack, ack?.duplicate === true && !message.mayBeStored)
+  private reportStored(message: PendingMessage<T>, ack: PubAck | undefined): void {
+    this.inFlight.markStored(message, ack)
+    this.options.onStored(
+      message.item,
+      ack,
+      ack?.duplicate === true && !message.hadUnansweredAttempt,
+    )
   }
 
+  /** Gives up a message, with `why` or else with the reason for which its last attempt failed. */
   private refuse(message: PendingMessage<T>, why?: CliError): void {
-    const {item, unknown, error} = message
+    const {item, unknownOutcome, error} = message
     const stream = this.streams.get(item.subject)
     this.inFlight.remove(message)
     const notStored =
       stream instanceof CliError
         ? stream
         : (error ?? createSilentStreamError(this.api, item.subject))
-    const reason = why ?? unknown ?? notStored
+    const reason = why ?? unknownOutcome ?? notStored
+    // Attaches the subject to the error, for the search for a hint.
     if (reason instanceof AckTimeoutError) withSubject(reason, this.api, item.subject)
     this.options.onRefused(item, reason)
   }
 
-  private denied(denial: Error & {operation?: string; subject?: string}): void {
+  private onDenied(denial: Error & {operation?: string; subject?: string}): void {
     const error = toCliError(denial)
     if (denial.operation === 'subscription') this.inboxDenied = error
     for (const message of this.inFlight) {
@@ -303,51 +316,54 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.wake()
   }
 
-  private lost(): void {
+  private onConnectionLost(): void {
     this.connected = false
-    const unknown = new UnknownOutcomeError(
+    const unknownOutcome = new UnknownOutcomeError(
       'the connection broke before the acknowledgement',
       ExitCode.Unreachable,
     )
-    for (const message of this.inFlight) if (!message.held) this.inFlight.hold(message, {unknown})
+    for (const message of this.inFlight) {
+      if (!message.isHeld) this.inFlight.hold(message, {unknownOutcome})
+    }
     this.wake()
   }
 
-  private renewed(): void {
+  private onReconnected(): void {
     this.connected = true
     this.recovery.extendTime()
     this.wake()
   }
 
+  /** Sends a PING if answers have stopped, well before the timeout, and holds overdue messages. */
   private tick(): void {
     const {inFlight} = this
     const {timeout, connection} = this.api
     const now = performance.now()
 
-    if (this.heard || inFlight.size === 0) {
-      this.heard = false
+    if (this.hasNewAnswer || inFlight.size === 0) {
+      this.hasNewAnswer = false
       this.quietSince = now
-    } else if (now - this.quietSince > timeout / 4 && !this.pinging) {
+    } else if (now - this.quietSince > timeout / 4 && !this.isAwaitingPong) {
       this.quietSince = now
-      this.pinging = true
+      this.isAwaitingPong = true
       const end = () => {
-        this.pinging = false
+        this.isAwaitingPong = false
         this.wake()
       }
       connection.flush().then(end, end)
     }
 
-    for (const message of inFlight.late(timeout)) {
-      const unknown = new AckTimeoutError(this.api, message.firstSent)
-      inFlight.hold(message, {unknown})
+    for (const message of inFlight.listOverdue(timeout)) {
+      const unknownOutcome = new AckTimeoutError(this.api, message.firstSent)
+      inFlight.hold(message, {unknownOutcome})
     }
 
     this.wake()
   }
 
   /**
-   * To be called after each change: checks the conditions that are waited for, and starts the
-   * recovery once all messages in flight are held.
+   * To be called after each change: adapts the window, calls `onBatchEnd`, starts the recovery once
+   * all messages in flight are held, and checks the conditions that are waited for.
    */
   private wake(): void {
     const {inFlight, recovery} = this
@@ -358,7 +374,8 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       this.condition.fail(thrown)
     }
 
-    if (!recovery.isRunning() && inFlight.held > 0 && inFlight.held === inFlight.size) {
+    if (!recovery.isRunning() && inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size) {
+      // A failure of `condition` also ends the recovery. Those who wait on it get that error.
       const end = () => this.wake()
       recovery.run().then(end, end)
     }
@@ -370,9 +387,9 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 const ZERO = 48
 
 /** The number behind the prefix of a reply subject, or 0, which no message has. */
-function readReplyNumber({chunk, subjectStart, subjectEnd}: Frame, prefix: number): number {
+function readReplyNumber({chunk, subjectStart, subjectEnd}: Frame, prefixLength: number): number {
   let number = 0
-  for (let i = subjectStart + prefix; i < subjectEnd; i++) {
+  for (let i = subjectStart + prefixLength; i < subjectEnd; i++) {
     const digit = chunk[i]! - ZERO
     if (digit < 0 || digit > 9) return 0
     number = 10 * number + digit

@@ -167,24 +167,24 @@ describe('InFlight', () => {
   })
 
   test('finds messages that wait too long for their acknowledgement', async () => {
-    expect([...flights.late(1000)]).toEqual([])
-    for (const flight of flights) flight.sent -= 2000
+    expect([...flights.listOverdue(1000)]).toEqual([])
+    for (const flight of flights) flight.lastSent -= 2000
 
     // The wait of a message counts from the moment when it became the oldest one, which was just
     // now.
-    expect([...flights.late(1000)]).toEqual([])
-    await expect.poll(() => [...flights.late(1)]).toEqual([first, second, third])
-    flights.lastStored = 2
-    expect([...flights.late(1)]).toEqual([first, second])
+    expect([...flights.listOverdue(1000)]).toEqual([])
+    await expect.poll(() => [...flights.listOverdue(1)]).toEqual([first, second, third])
+    flights.lastStoredNumber = 2
+    expect([...flights.listOverdue(1)]).toEqual([first, second])
   })
 
   test('is full with many messages, or with large ones', () => {
-    expect([flights.full, flights.roomy, flights.size]).toEqual([false, true, 3])
+    expect([flights.full, flights.hasRoomForMany, flights.size]).toEqual([false, true, 3])
     const large = flights.add({subject: 's', data: Buffer.alloc(4 * 1024 * 1024)}, undefined)
-    expect([flights.full, flights.roomy]).toEqual([true, false])
+    expect([flights.full, flights.hasRoomForMany]).toEqual([true, false])
     flights.hold(large, {})
-    expect(flights.held).toBe(1)
+    expect(flights.heldCount).toBe(1)
     flights.remove(large)
-    expect([flights.full, flights.roomy, flights.held]).toEqual([false, true, 0])
+    expect([flights.full, flights.hasRoomForMany, flights.heldCount]).toEqual([false, true, 0])
   })
 })

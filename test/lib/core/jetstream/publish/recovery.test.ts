@@ -22,7 +22,8 @@ test('a message is not sent again if the connection is lost during the search fo
   }, 10)
   onTestFinished(() => clearInterval(ticks))
 
-  const stored = (message: PendingMessage<Outgoing>) => inFlight.stored(message, undefined)
+  const reportStored = (message: PendingMessage<Outgoing>) =>
+    inFlight.markStored(message, undefined)
   const recovery = createRecovery({
     api: new JetStreamApi(connection, {timeout: 5000}),
     inFlight,
@@ -30,21 +31,21 @@ test('a message is not sent again if the connection is lost during the search fo
     streams: {
       isCertain: false,
       get: () => undefined,
-      refresh() {},
+      forgetStreams() {},
       async find() {
         searches++
         if (searches === 1) isConnected = false
         return {duplicateWindow: 120_000}
       },
     },
-    retry: () => true,
+    mayRetry: () => true,
     outOfOrder: false,
     isConnected: () => isConnected,
     publish(message) {
       sent.push(isConnected)
-      stored(message)
+      reportStored(message)
     },
-    stored,
+    reportStored,
     refuse: () => {},
   })
   inFlight.hold(inFlight.add({subject: 's', data: new Uint8Array()}, undefined), {})
