@@ -1,3 +1,7 @@
+// A message is acknowledged only once the reader of stdout has taken it, so that `| head -1` does
+// not consume the messages that it never reads. Messages that were written together form a block.
+// A block first waits until it counts as read. Its acknowledgements are then sent as one batch,
+// which is kept until the server has confirmed it.
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
@@ -22,10 +26,13 @@ const LATE_MS = 1000
 const RETRY_MS = 250
 /** The default capacity of a pipe on Linux. */
 const PIPE_BYTES = 64 * 1024
-/** Replaces EXIT_MS while the consumer has more messages, which may wait for these acknowledgements. */
-const SHORT_EXIT_MS = 5
+/**
+ * The time that a reader gets to exit while the consumer has more messages. It is shorter than
+ * EXIT_MS, because those messages may wait for these acknowledgements.
+ */
+const BUSY_EXIT_MS = 5
 
-/** Acknowledgements that were sent together. The server confirms the last one. */
+/** Acknowledgements that were sent together. The server answers the last on `confirmation`. */
 type Batch = {replies: string[]; confirmation: string; wait: ResponseWait}
 
 /** Messages that were written together to stdout. */
@@ -74,7 +81,7 @@ export class Acknowledger {
   private readonly kind: Acknowledgement
   private readonly inbox: string
   private readonly subscription: Subscription
-  private readonly retries: NodeJS.Timeout
+  private readonly retryTimer: NodeJS.Timeout
   private unconfirmed: Batch[] = []
   private readonly reader: PipeReader | undefined
   private readonly isRequested: boolean
@@ -83,10 +90,10 @@ export class Acknowledger {
    * Blocks that may still be in the pipe: the output position of their ends, and what to call when
    * they are read.
    */
-  private unread: {end: number; release: () => void}[] = []
-  /** Acknowledgements that wait for the reader of stdout. */
-  private readonly waiting = new Set<Promise<void>>()
-  private batches = 0
+  private blocksInPipe: {end: number; release: () => void}[] = []
+  /** One promise for each block that is not acknowledged yet, because it may not be read. */
+  private readonly unsent = new Set<Promise<void>>()
+  private batchCount = 0
   private onConfirmed: () => void = () => {}
   private readonly stopWatching: () => void
   /** Rejects with a PermissionViolationError if this user may not acknowledge. */
@@ -107,7 +114,7 @@ export class Acknowledger {
         else void this.dropIfNeedless(subject)
       },
     })
-    this.retries = setInterval(() => this.resendLate(), RETRY_MS)
+    this.retryTimer = setInterval(() => this.resendLate(), RETRY_MS)
 
     const {failed, fail} = deferredRejection()
     this.refused = failed
@@ -117,19 +124,23 @@ export class Acknowledger {
     })
   }
 
-  /** To be called before anything is written to the output. */
+  /**
+   * To be called before anything is written to the output. Where only a write shows that the reader
+   * has exited, the `taken` of each block then also waits for such a write.
+   */
   prepare(output: OutputStream): void {
     if (!this.isRequested && this.reader?.needsProbe) output.probeReader()
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
   sendWhenRead(block: AckBlock): void {
-    const {waiting} = this
-    const sending: Promise<void> = this.read(block)
+    const {unsent} = this
+    const sending: Promise<void> = this.waitUntilRead(block)
       .then(() => this.send(block.replies))
+      // If the output is closed, the messages stay unacknowledged.
       .catch(() => {})
-      .finally(() => waiting.delete(sending))
-    waiting.add(sending)
+      .finally(() => unsent.delete(sending))
+    unsent.add(sending)
   }
 
   /**
@@ -139,17 +150,20 @@ export class Acknowledger {
    *
    * @throws OutputClosed
    */
-  private async read({replies, taken, end, pending}: AckBlock): Promise<void> {
+  private async waitUntilRead({replies, taken, end, pending}: AckBlock): Promise<void> {
     if (taken) await taken
-    while (this.unread[0] && this.unread[0].end <= end - PIPE_BYTES) this.unread.shift()!.release()
+    while (this.blocksInPipe[0] && this.blocksInPipe[0].end <= end - PIPE_BYTES) {
+      this.blocksInPipe.shift()!.release()
+    }
+    // There is no wait for a single message, or if the system does not report the exit of a reader.
     if (this.isRequested || replies.length < 2 || !this.reader?.isWatched) return
-    const passed = new Promise<void>((release) => this.unread.push({end, release}))
-    await Promise.race([passed, this.reader.stays(pending > 0 ? SHORT_EXIT_MS : EXIT_MS)])
+    const pushedOut = new Promise<void>((release) => this.blocksInPipe.push({end, release}))
+    await Promise.race([pushedOut, this.reader.stays(pending > 0 ? BUSY_EXIT_MS : EXIT_MS)])
   }
 
   private send(replies: string[]): void {
     if (replies.length === 0) return
-    const confirmation = `${this.inbox}.${++this.batches}`
+    const confirmation = `${this.inbox}.${++this.batchCount}`
     const batch = {replies, confirmation, wait: new ResponseWait(this.connection)}
     this.unconfirmed.push(batch)
     this.transmit(batch)
@@ -169,6 +183,7 @@ export class Acknowledger {
     }
   }
 
+  /** Treats a batch as confirmed if its consumer needs no acknowledgements. */
   private async dropIfNeedless(subject: string): Promise<void> {
     const last = this.unconfirmed.find(({confirmation}) => confirmation === subject)?.replies.at(-1)
     if (last && (await this.needsNone?.(last))) this.confirm(subject)
@@ -183,28 +198,30 @@ export class Acknowledger {
    */
   async finish(work: Promise<void>, {timeout, confirmed, reporter}: FinishOptions): Promise<void> {
     const ends = [work, this.refused, ...(this.reader ? [this.reader.gone] : [])]
-    const [done] = await Promise.allSettled([Promise.race(ends)])
-    const [settled] = await Promise.allSettled([
-      this.connection.isClosed() ? undefined : this.settled(timeout()),
+    // Each step may fail without skipping the next. The error of the work takes precedence.
+    const [workResult] = await Promise.allSettled([Promise.race(ends)])
+    const [confirmResult] = await Promise.allSettled([
+      this.connection.isClosed() ? undefined : this.waitForConfirmations(timeout()),
     ])
     this.close()
-    if (settled.status === 'fulfilled' && !this.connection.isClosed()) confirmed?.()
+    if (confirmResult.status === 'fulfilled' && !this.connection.isClosed()) confirmed?.()
 
-    if (done.status === 'rejected') {
-      if (settled.status === 'rejected' && settled.reason !== done.reason) {
-        reporter.inform(settled.reason.message)
+    if (workResult.status === 'rejected') {
+      if (confirmResult.status === 'rejected' && confirmResult.reason !== workResult.reason) {
+        reporter.inform(confirmResult.reason.message)
       }
-      throw done.reason
+      throw workResult.reason
     }
 
-    if (settled.status === 'rejected') throw settled.reason
+    if (confirmResult.status === 'rejected') throw confirmResult.reason
   }
 
-  private async settled(timeout: number): Promise<void> {
-    // There is no time to wait for the regular retry.
+  /** @throws CliError (6) if no batch is confirmed for `timeout` milliseconds */
+  private async waitForConfirmations(timeout: number): Promise<void> {
+    // A short timeout leaves no time for the regular retry, and is not extended on a slow link.
     const isUrgent = timeout < LATE_MS
     if (isUrgent) this.resend()
-    await Promise.all(this.waiting)
+    await Promise.all(this.unsent)
     while (this.unconfirmed.length > 0) {
       const before = this.unconfirmed.length
       const progress = new Promise<void>((resolve) => {
@@ -214,14 +231,15 @@ export class Acknowledger {
       await (isUrgent
         ? waitAtMost(timeout, answer)
         : new ResponseWait(this.connection).within(timeout, answer))
-      if (this.unconfirmed.length === before) throw this.unsettled()
+      if (this.unconfirmed.length === before) throw this.createUnconfirmedError()
     }
 
+    // The confirmations show that the server has processed everything that was sent.
     noteAnswer(this.connection)
   }
 
   private close(): void {
-    clearInterval(this.retries)
+    clearInterval(this.retryTimer)
     this.reader?.close()
     this.stopWatching()
     if (!this.connection.isClosed()) this.subscription.unsubscribe()
@@ -247,7 +265,7 @@ export class Acknowledger {
     this.onConfirmed()
   }
 
-  private unsettled(): CliError {
+  private createUnconfirmedError(): CliError {
     const missing = this.unconfirmed.reduce((sum, {replies}) => sum + replies.length, 0)
     return new CliError(`${counted(missing, 'acknowledgement')} not confirmed`, {
       exitCode: ExitCode.Timeout,

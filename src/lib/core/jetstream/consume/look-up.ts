@@ -17,24 +17,25 @@ const DEFAULT_PIN_MS = 120_000
 /** The consumer, or why there is no information: deleted, no response, not permitted. */
 export type ConsumerStatus = ConsumerInfo | 'gone' | 'silent' | 'denied'
 
-export type LookUp = {
+export type ConsumerLookup = {
   /** `ORDERS > DISPATCH` */
   name: string
   look(): Promise<ConsumerStatus>
   /**
-   * Like `look`, for a reader that has waited in vain.
+   * Like `look`, for a reader that has waited in vain. Also checks whether a message that the
+   * consumer has delivered was too large to arrive.
    *
    * @throws OversizedMessageError if a message cannot pass a leaf node connection
    */
-  lookForCause(): Promise<ConsumerStatus>
-  /** Why the last status was `silent` or `denied`. */
-  error?: unknown
+  lookAndCheckSize(): Promise<ConsumerStatus>
+  /** The error behind the latest status `silent` or `denied`. */
+  lastError?: unknown
   /**
    * The error for a deleted consumer.
    *
    * @param received appended to the message: how many messages arrived before
    */
-  gone(received?: string): NotFoundError
+  createDeletedError(received?: string): NotFoundError
 }
 
 /**
@@ -44,34 +45,37 @@ export type LookUp = {
 export function createConsumerLookup(
   api: JetStreamApi,
   {stream_name: stream, name: consumer}: ConsumerInfo,
-): LookUp {
+): ConsumerLookup {
   const name = `${stream} > ${consumer}`
   const timeout = Math.min(api.timeout, MAX_WAIT_MS)
   const look = async (): Promise<ConsumerStatus> => {
     try {
+      // Unlike an optional request, this one is also sent with --minimal-requests.
       return await consumerInfo(api.with({need: 'ifPermitted'}), stream, consumer, timeout)
     } catch (error) {
       if (isNotFound(error)) return 'gone'
-      lookUp.error = error
+      lookUp.lastError = error
       return api.isDeniedOrNotImported(error) ? 'denied' : 'silent'
     }
   }
 
-  /** The last delivery whose size was checked. */
-  let checked: Integer | undefined
-  const lookForCause = async () => {
+  /** The consumer sequence at the last check of sizes, which is repeated only after a delivery. */
+  let checkedDelivery: Integer | undefined
+  const lookAndCheckSize = async () => {
     const info = await look()
+    // Only an unacknowledged message with a body can be too large, and only for a leaf node.
     if (typeof info === 'string' || !info.num_ack_pending || info.config.headers_only) return info
-    if (!mayCrossLeaf(api) || checked === info.delivered?.consumer_seq) return info
+    if (!mayCrossLeaf(api) || checkedDelivery === info.delivered?.consumer_seq) return info
 
-    checked = info.delivered?.consumer_seq
+    checkedDelivery = info.delivered?.consumer_seq
     const {checkUnacknowledged} = await import('./oversized.ts')
     await checkUnacknowledged(api.asOptional, info)
     return info
   }
 
-  const gone = (received = '') => new NotFoundError(`consumer ${name} was deleted${received}`)
-  const lookUp: LookUp = {name, look, lookForCause, gone}
+  const createDeletedError = (received = '') =>
+    new NotFoundError(`consumer ${name} was deleted${received}`)
+  const lookUp: ConsumerLookup = {name, look, lookAndCheckSize, createDeletedError}
   return lookUp
 }
 
@@ -83,6 +87,7 @@ export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promis
   const answers = new Map<string, Promise<boolean>>()
   return (reply) => {
     const tokens = reply.split('.')
+    // `$JS.ACK.stream.consumer.…`, or the long form `$JS.ACK.domain.account.stream.consumer.…`.
     const [stream = '', consumer = ''] = tokens.slice(tokens.length > SHORT_TOKENS ? 4 : 2)
     const key = `${stream}.${consumer}`
 
@@ -97,7 +102,7 @@ export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promis
   }
 }
 
-type Late = {
+type LateMessages = {
   received: number
   count: number
   /** How long none has arrived: `5s` */
@@ -106,7 +111,7 @@ type Late = {
 }
 
 /** The error if messages did not arrive in time, with the probable reason. */
-export function lateError({received, count, time, info}: Late): CliError {
+export function createLateError({received, count, time, info}: LateMessages): CliError {
   const message =
     received > 0
       ? `received only ${formatNumber(received)} of ${formatNumber(count)} messages, then none for ${time}`
@@ -118,13 +123,13 @@ export function lateError({received, count, time, info}: Late): CliError {
   })
 }
 
-function explainDelay(info: Late['info']): string {
+function explainDelay(info: LateMessages['info']): string {
   if (info === 'denied') return 'raise --timeout to wait longer'
   if (info === 'silent') return 'the consumer does not answer either: it may have no leader'
 
   // Ignore the missing client: that is this program, which has stopped waiting.
   const problem = consumerProblems(info).find(({check}) => check !== 'no-client')
-  // A reader also waits for a job in progress, which is no problem of the consumer.
+  // Max ack pending explains the wait even where it is normal, and so not among the problems.
   if (problem || (info.num_pending && isAtMaxAckPending(info))) {
     const evidence = problem?.evidence ?? describeBlocked(info)
     const remedy = isAtMaxAckPending(info) ? `; ${suggestUnblocking(info)}` : ''
@@ -165,9 +170,10 @@ export function describeKeptPin(info: ConsumerInfo): string {
 /** A hint for a consumer that has no messages because of its filters; otherwise undefined. */
 export async function explainFilters(
   api: JetStreamApi,
-  info: Late['info'],
+  info: LateMessages['info'],
 ): Promise<string | undefined> {
   if (typeof info === 'string' || info.num_pending || info.num_ack_pending) return undefined
+  // Nobody would read the hint, so it is not worth a request.
   if (isStderrDiscarded()) return undefined
 
   const {stream_name: stream, name, config} = info

@@ -12,25 +12,26 @@ const MAX_SEQUENCES = 1000
 
 /**
  * Reads the headers of the last unacknowledged messages of a consumer, to see whether one is too
- * large to arrive through a leaf node. Each redelivery would close that connection again.
+ * large to arrive through a leaf node. Each redelivery would close that connection again. Without
+ * bodies, the server adds a header with the size of each message.
  *
  * @throws OversizedMessageError
  */
 export async function checkUnacknowledged(api: JetStreamApi, info: ConsumerInfo): Promise<void> {
   const {stream_name: stream, config, delivered, ack_floor: floor} = info
   const end = delivered?.stream_seq ?? 0
-  const sequence = maxInteger(plus(floor?.stream_seq ?? 0, 1), minus(end, MAX_SEQUENCES))
-  const message: Receiver['message'] = (frame, {sequence}) =>
+  const start = maxInteger(plus(floor?.stream_seq ?? 0, 1), minus(end, MAX_SEQUENCES))
+  const checkSize: Receiver['message'] = (frame, {sequence}) =>
     refuseOversized(api, stream, frame, sequence)
 
   try {
     const state = await stateFromLeader(api, stream)
-    // With other retention policies, a consumer can delete messages.
+    // `readSlice` creates a temporary consumer, which can delete messages with other retentions.
     if (state.retention !== 'limits' || !mayCrossLeaf(api, state)) return
-    const slice = {stream, state, subjects: listFilters(config), start: {sequence}, end}
-    await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter: SILENT})
+    const slice = {stream, state, subjects: listFilters(config), start: {sequence: start}, end}
+    await readSlice(api, {...slice, headersOnly: true}, {message: checkSize}, {reporter: SILENT})
   } catch (error) {
-    // The caller deals with all other problems.
+    // `readSlice` passes on what `checkSize` throws. The caller deals with all other problems.
     if (error instanceof OversizedMessageError) throw error
   }
 }

@@ -1,3 +1,8 @@
+// Receives from an existing pull consumer. Acknowledging is left to the receiver: one that prints
+// acknowledges a message once the reader of stdout has taken it (acknowledger.ts).
+// `receiveAll` sends a request, waits until `endRequest` is called, and handles the outcome. The
+// socket calls `message` for each frame, and `chunk` after all frames of one read: these end a
+// request that is filled or gets a status. A timer calls `checkProgress`, which ends a lost one.
 import {createInbox, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import {serverHas} from '#core/base/server-versions.ts'
@@ -21,12 +26,12 @@ import {Delivery} from '../read/protocol/delivery.ts'
 import {allowsByteLimit, PullRequests, planRequest, readPin} from '../read/protocol/request.ts'
 import {type PullStatus, readStatus} from '../read/protocol/status.ts'
 import {
+  type ConsumerLookup,
   createConsumerLookup,
+  createLateError,
   describeKeptPin,
   explainFilters,
   isAtEnd,
-  type LookUp,
-  lateError,
 } from './look-up.ts'
 
 const RETRY_MS = 250
@@ -38,7 +43,7 @@ const OUTAGE_MS = 30_000
 const DRAIN_REQUEST_MS = 1000
 /** The same if it may reach max ack pending, where the server does not answer `no_wait`. */
 const BLOCKED_REQUEST_MS = 100
-const UNSEEN_HINT =
+const NO_LOOKUP_HINT =
   'this user is not permitted to look up the consumer: check its name, or create it with `nats consumer add`'
 
 export type PullOptions = {
@@ -65,7 +70,7 @@ export type PullOptions = {
 }
 
 /** How requests ended: with all messages, with a status, or without any response. */
-type Outcome = PullStatus | 'filled' | 'lost'
+type RequestOutcome = PullStatus | 'filled' | 'lost'
 
 /**
  * Receives messages from a pull consumer, many with each request. Requests that are lost (no
@@ -79,26 +84,32 @@ export class Pull implements Listener {
   private readonly receiver: Receiver
   private readonly options: PullOptions
   private readonly delivery = new Delivery()
+  /** The user's timeout: how much longer to wait for a message. */
   private readonly waitLimit: WaitLimit
-  private readonly lookUp: LookUp
+  private readonly lookUp: ConsumerLookup
+  /** Reports a lasting outage from time to time, and with `untilEmpty` gives up. */
   private readonly outage: Outage
   private readonly ackWaitMs: number
   private readonly blockedRequestMs: number
   private subscription: Subscription | undefined
   private requests: PullRequests | undefined
+  /** The ID of the current subscription. Frames of earlier ones can still arrive. */
   private sid = -1
   /** What the current chunk of the socket contained for this subscription. */
-  private news: 'nothing' | 'status' | 'message' = 'nothing'
-  private readonly silence: ResponseWait
-  /** The requests count as lost after this many milliseconds without a response. */
+  private chunkContent: 'nothing' | 'status' | 'message' = 'nothing'
+  /** The time since the last request or frame. */
+  private readonly responseWait: ResponseWait
+  /** Milliseconds without a frame after which a request is lost; Infinity while none is open. */
   private maxSilence = Infinity
   /** Whether the next request can have more bytes, if no message fits into this one. */
-  private canGrow = false
+  private canGrowWindow = false
   /** `received` when the consumer last had no more messages. */
   private receivedWhenEmpty = -1
-  private over = false
+  /** The receiver has asked to stop, the consumer is empty, or `run` has ended. */
+  private isFinished = false
   private isDeleted = false
-  private end: (how: Outcome) => void = () => {}
+  /** Ends the wait for the open request. Each request replaces this function. */
+  private endRequest: (outcome: RequestOutcome) => void = () => {}
   private readonly failure = deferredRejection()
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PullOptions) {
@@ -108,7 +119,7 @@ export class Pull implements Listener {
     this.options = options
     this.ackWaitMs = Number(info.config.ack_wait ?? Infinity) / NS_PER_MS
     this.blockedRequestMs = Math.min(BLOCKED_REQUEST_MS, this.ackWaitMs / 4)
-    this.silence = new ResponseWait(api.connection)
+    this.responseWait = new ResponseWait(api.connection)
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
     this.outage = new Outage({
@@ -129,16 +140,16 @@ export class Pull implements Listener {
     try {
       await whileConnected(connection, Promise.race([this.receiveAll(), this.failure.failed]), {
         interrupt: this.options.interrupt,
-        check: () => this.check(),
-        lost: () => void this.waitLimit.silence(),
+        check: () => this.checkProgress(),
+        lost: () => void this.waitLimit.beginOutage(),
         renewed: () => {
-          this.waitLimit.contact()
-          this.end('lost')
+          this.waitLimit.noteResponse()
+          this.endRequest('lost')
         },
         refused: (error) => error.subject === this.requests?.subject && this.failure.fail(error),
       })
     } finally {
-      this.over = true
+      this.isFinished = true
       this.sid = -1
       if (!connection.isClosed()) this.subscription?.unsubscribe()
       if (this.requests?.pin && !this.isDeleted) {
@@ -147,16 +158,16 @@ export class Pull implements Listener {
     }
   }
 
-  private check(): void {
+  private checkProgress(): void {
     const {connection} = this.api
     if (!isConnected(connection)) {
-      if (this.options.drain?.aborted) this.end('lost')
+      if (this.options.drain?.aborted) this.endRequest('lost')
       const error = createDisconnectedError()
       this.outage.report(error)
       if (this.waitLimit.left <= 0 && !this.receiver.busy) throw error
-    } else if (this.silence.exceeds(this.maxSilence)) {
+    } else if (this.responseWait.exceeds(this.maxSilence)) {
       checkLiveness(connection)
-      this.end('lost')
+      this.endRequest('lost')
     } else if (this.isRequestOverdue) {
       getLink(connection).explainDelay(
         'the consumer may have sent messages that are still on their way',
@@ -164,37 +175,38 @@ export class Pull implements Listener {
     }
   }
 
+  /** Whether the timeout is over, but the open request may still deliver messages. */
   private get isRequestOverdue(): boolean {
     return this.maxSilence < Infinity && this.waitLimit.left < -NOTICE_MS && !this.receiver.busy
   }
 
   private async receiveAll(): Promise<void> {
     this.subscribe()
-    let firstRequest = 0
+    let firstDeliveryAt = 0
     while (this.wantsMore) {
-      if (this.received === 0) firstRequest = performance.now()
-      else if (this.options.untilBlocked && this.isRedeliveryDue(firstRequest)) return
+      if (this.received === 0) firstDeliveryAt = performance.now()
+      else if (this.options.untilBlocked && this.isRedeliveryDue(firstDeliveryAt)) return
 
-      const how = await this.request()
+      const outcome = await this.request()
       const {busy} = this.receiver
       if (busy) {
         await busy
         // The time spent waiting for a slow reader of stdout does not count as time without
         // messages.
-        this.waitLimit.progress()
+        this.waitLimit.restart()
       }
 
-      if (this.wantsMore) await this.react(how)
+      if (this.wantsMore) await this.handleOutcome(outcome)
     }
   }
 
   /** Whether the ack wait of a message from that time would end during another request. */
-  private isRedeliveryDue(delivered: number): boolean {
-    return performance.now() + this.blockedRequestMs >= delivered + this.ackWaitMs
+  private isRedeliveryDue(deliveredAt: number): boolean {
+    return performance.now() + this.blockedRequestMs >= deliveredAt + this.ackWaitMs
   }
 
   private get wantsMore(): boolean {
-    return this.received < this.options.count && !this.over && !this.options.drain?.aborted
+    return this.received < this.options.count && !this.isFinished && !this.options.drain?.aborted
   }
 
   private subscribe(): void {
@@ -206,12 +218,13 @@ export class Pull implements Listener {
     this.sid = this.subscription.getID()
   }
 
-  private request(): Promise<Outcome> {
+  private request(): Promise<RequestOutcome> {
     const {api, info, options} = this
     const {max_payload: maxPayload, version} = api.connection.info!
     // If a redelivery does not fit into a request, server 2.9 repeats another message instead.
     const limitsBytes =
       allowsByteLimit(info.config) && serverHas(version, 'redeliversWithByteLimit')
+    // A request must suit the speed of the link: by its bytes, or else by its number of messages.
     const window = limitsBytes ? this.requests!.window : undefined
     const fitting = limitsBytes ? Infinity : this.requests!.fitting
     const {body, times, maxSilence} = planRequest(info.config, {
@@ -224,59 +237,67 @@ export class Pull implements Listener {
       maxPayload,
       window,
       noWait: options.untilEmpty && !options.untilBlocked,
+      // The import of another account may let only one response through for each request.
       single: api.isForeign,
     })
     this.maxSilence = maxSilence
-    this.canGrow = window !== undefined && body.max_bytes === window
+    this.canGrowWindow = window !== undefined && body.max_bytes === window
 
     return new Promise((resolve) => {
-      this.end = (how) => {
+      this.endRequest = (outcome) => {
         this.maxSilence = Infinity
-        resolve(how)
+        resolve(outcome)
       }
       this.requests!.send(body, times)
-      this.silence.restart()
+      this.responseWait.restart()
     })
   }
 
   message(frame: Frame): void {
     const {requests} = this
     // Surplus messages are not acknowledged, so the server delivers them again.
-    if (!requests || frame.sid !== this.sid || this.over || this.received >= this.options.count) {
+    if (
+      !requests ||
+      frame.sid !== this.sid ||
+      this.isFinished ||
+      this.received >= this.options.count
+    ) {
       return
     }
 
     if (this.delivery.read(frame)) {
-      this.news = 'message'
+      this.chunkContent = 'message'
       this.received++
       requests.took(frame)
       if (this.info.config.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
-      if (this.receiver.message(frame, this.delivery)) this.over = true
+      if (this.receiver.message(frame, this.delivery)) this.isFinished = true
       return
     }
 
-    if (this.news === 'nothing') this.news = 'status'
-    const status = readStatus(frame, this.canGrow ? undefined : requests.batch)
+    if (this.chunkContent === 'nothing') this.chunkContent = 'status'
+    // With the batch size, a first message that is too large counts as a refusal. That is wrong as
+    // long as a larger request can follow.
+    const status = readStatus(frame, this.canGrowWindow ? undefined : requests.batch)
     if (status?.meaning !== 'retry') this.outage.end()
     if (!status || status.meaning === 'alive') return
 
     requests.ended(status)
-    if (requests.expected === 0) this.end(status)
+    if (requests.expected === 0) this.endRequest(status)
   }
 
   chunk(): void {
-    const {news} = this
-    if (news === 'nothing') return
+    const {chunkContent} = this
+    if (chunkContent === 'nothing') return
 
-    this.news = 'nothing'
-    this.silence.restart()
-    if (news === 'status') return
+    this.chunkContent = 'nothing'
+    this.responseWait.restart()
+    if (chunkContent === 'status') return
 
     this.outage.end()
-    this.waitLimit.progress()
+    this.waitLimit.restart()
     this.receiver.chunk?.()
     this.receiver.busy?.catch(this.failure.fail)
-    if (this.requests?.expected === 0 || this.over) this.end('filled')
+    if (this.requests?.expected === 0 || this.isFinished) this.endRequest('filled')
   }
 
   error(thrown: unknown): void {
@@ -288,41 +309,53 @@ export class Pull implements Listener {
    *
    * @throws CliError if there must not be another one
    */
-  private async react(how: Outcome): Promise<void> {
-    if (how === 'filled') return
-    if (how === 'lost') return this.retry('has stopped responding')
+  private async handleOutcome(outcome: RequestOutcome): Promise<void> {
+    if (outcome === 'filled') return
+    if (outcome === 'lost') return this.prepareRetry('has stopped responding')
 
-    const {meaning, code, description} = how
-    if (meaning === 'gone') throw this.gone()
-    if (meaning === 'refused') throw this.refused(description, code)
+    const {meaning, code, description} = outcome
+    if (meaning === 'gone') throw this.noteDeleted()
+    if (meaning === 'refused') throw this.createRefusedError(description, code)
     if (meaning === 'retry') {
-      if (code === 503) await this.checkAbsent()
-      return this.retry(code === 503 ? 'has no leader' : `says: ${description}`)
+      if (code === 503) await this.throwIfAbsent()
+      return this.prepareRetry(code === 503 ? 'has no leader' : `says: ${description}`)
     }
 
-    this.waitLimit.contact()
+    this.waitLimit.noteResponse()
     if (meaning === 'expired' && this.options.untilEmpty) return this.endIfEmpty()
-    if (this.waitLimit.left <= NEAR_MS) throw await this.late()
+    if (this.waitLimit.left <= NEAR_MS) throw await this.createTimeoutError()
   }
 
   /**
-   * Nothing listens for the requests.
+   * Called when a request has no responders. If the consumer cannot be looked up either, that may
+   * be more than a missing leader.
    *
    * @throws CliError (7) if an imported API is silent, as with a wrong prefix; NotFoundError instead
    *   of waiting forever on a single server, where a consumer cannot lack a leader
    */
-  private async checkAbsent(): Promise<void> {
+  private async throwIfAbsent(): Promise<void> {
     const {api, lookUp, received, options} = this
     const {jetstream, cluster} = api.connection.info!
-    const isFutile = jetstream && !cluster && this.isUnseen && options.timeout === Infinity
-    if (!(api.isForeign || isFutile) || received > 0 || (await lookUp.look()) !== 'denied') return
-    if (!isDenied(lookUp.error)) throw lookUp.error
+    const wouldWaitForever =
+      jetstream && !cluster && this.mayNotExist && options.timeout === Infinity
+    if (
+      !(api.isForeign || wouldWaitForever) ||
+      received > 0 ||
+      (await lookUp.look()) !== 'denied'
+    ) {
+      return
+    }
+    // The status `denied` also covers an API that has no responders.
+    if (!isDenied(lookUp.lastError)) throw lookUp.lastError
     if (api.isForeign) return
-    throw new NotFoundError(`consumer ${lookUp.name} does not exist`, UNSEEN_HINT)
+    throw new NotFoundError(`consumer ${lookUp.name} does not exist`, NO_LOOKUP_HINT)
   }
 
-  /** Whether nothing has shown that the consumer exists: this user may not look it up. */
-  private get isUnseen(): boolean {
+  /**
+   * Whether nothing has shown that the consumer exists. If this user may not look it up, its info
+   * has only the names, without `created`.
+   */
+  private get mayNotExist(): boolean {
     return !this.info.created && !this.waitLimit.hasResponded
   }
 
@@ -334,51 +367,52 @@ export class Pull implements Listener {
     const {received, delivery, receivedWhenEmpty} = this
     this.receivedWhenEmpty = received
     if (received > 0 && delivery.pending === 0) {
-      this.over = true
+      this.isFinished = true
     } else {
       const info = await this.lookUp.look()
-      if (info === 'gone') throw this.gone()
-      if (info === 'denied') this.over = received === 0 || received === receivedWhenEmpty
-      else if (info !== 'silent') this.over = isAtEnd(info, this.options.untilBlocked)
+      if (info === 'gone') throw this.noteDeleted()
+      // Without its info, it is empty if nothing has arrived at all, or since the last call.
+      if (info === 'denied') this.isFinished = received === 0 || received === receivedWhenEmpty
+      else if (info !== 'silent') this.isFinished = isAtEnd(info, this.options.untilBlocked)
     }
 
-    if (!this.over) await delay(RETRY_MS)
+    if (!this.isFinished) await delay(RETRY_MS)
   }
 
   /**
    * Prepares the next request after a lost one, unless the consumer was deleted or there is no time
    * left.
    */
-  private async retry(reason: string): Promise<void> {
+  private async prepareRetry(reason: string): Promise<void> {
     // With another inbox, late messages of the old requests do not count for the next ones.
     this.subscribe()
-    if (this.waitLimit.silence()) {
+    if (this.waitLimit.beginOutage()) {
       this.options.reporter.inform(`Consumer ${this.lookUp.name} ${reason}; retrying`)
     }
 
-    const info = await this.lookUp.lookForCause()
-    if (info === 'gone') throw this.gone()
-    if (this.waitLimit.left <= NEAR_MS) throw await this.late()
+    const info = await this.lookUp.lookAndCheckSize()
+    if (info === 'gone') throw this.noteDeleted()
+    if (this.waitLimit.left <= NEAR_MS) throw await this.createTimeoutError()
 
-    const why = this.isUnseen ? `does not exist, or ${reason}` : reason
+    const why = this.mayNotExist ? `does not exist, or ${reason}` : reason
     const cause = new CliError(`it ${why}`, {exitCode: ExitCode.Timeout})
-    if (!this.over) this.outage.report(info === 'silent' ? this.lookUp.error : cause)
+    if (!this.isFinished) this.outage.report(info === 'silent' ? this.lookUp.lastError : cause)
     await delay(RETRY_MS)
   }
 
-  private async late(): Promise<CliError> {
+  private async createTimeoutError(): Promise<CliError> {
     const {received, options} = this
     const time = formatWaitedTime(options.timeout, this.waitLimit.since)
-    const info = await this.lookUp.lookForCause()
-    if (info === 'gone') return this.gone()
+    const info = await this.lookUp.lookAndCheckSize()
+    if (info === 'gone') return this.noteDeleted()
 
-    const error = lateError({...options, received, time, info})
-    if (this.isUnseen) error.hint = `the consumer may not exist; ${UNSEEN_HINT}`
+    const error = createLateError({...options, received, time, info})
+    if (this.mayNotExist) error.hint = `the consumer may not exist; ${NO_LOOKUP_HINT}`
     else if (received === 0) error.hint = (await explainFilters(this.api, info)) ?? error.hint
     return error
   }
 
-  private refused(description: string, code: number): CliError {
+  private createRefusedError(description: string, code: number): CliError {
     const {stream_name: stream, name, config} = this.info
     const limit = /maxbytes/i.test(description) && config.max_bytes
     return new CliError(`consumer ${this.lookUp.name} refuses: ${description} (${code})`, {
@@ -388,11 +422,12 @@ export class Pull implements Listener {
     })
   }
 
-  private gone(): NotFoundError {
+  /** Notes that the consumer is deleted, and returns the error for that. */
+  private noteDeleted(): NotFoundError {
     this.isDeleted = true
     const {received, options} = this
     const all = options.count === Infinity ? '' : `of ${formatNumber(options.count)} `
-    return this.lookUp.gone(
+    return this.lookUp.createDeletedError(
       received > 0 ? `; ${formatNumber(received)} ${all}messages were received before that` : '',
     )
   }
@@ -404,7 +439,8 @@ export class WaitLimit {
   /** When the present wait began. */
   since = performance.now()
   hasResponded = false
-  private outage: number | undefined
+  /** When the consumer stopped responding; undefined while it responds. */
+  private outageStart: number | undefined
 
   /** @param timeout maximum milliseconds without a message */
   constructor(timeout: number) {
@@ -414,27 +450,27 @@ export class WaitLimit {
   /** Milliseconds left to wait. */
   get left(): number {
     if (this.timeout === Infinity) return Infinity
-    const outageEnd = this.outage === undefined ? 0 : this.outage + OUTAGE_MS
+    const outageEnd = this.outageStart === undefined ? 0 : this.outageStart + OUTAGE_MS
     return Math.max(this.since + this.timeout, outageEnd) - performance.now()
   }
 
   /** Restarts the limit, after a message. */
-  progress(): void {
+  restart(): void {
     this.since = performance.now()
     this.hasResponded = true
-    this.outage = undefined
+    this.outageStart = undefined
   }
 
-  /** The consumer responded. */
-  contact(): void {
-    if (this.outage !== undefined) this.progress()
+  /** The consumer responded without a message. Only after an outage does that restart the limit. */
+  noteResponse(): void {
+    if (this.outageStart !== undefined) this.restart()
     this.hasResponded = true
   }
 
-  /** The consumer does not respond. Returns true if this is the start of an outage. */
-  silence(): boolean {
-    if (!this.hasResponded || this.outage !== undefined) return false
-    this.outage = performance.now()
+  /** Returns false, and does nothing, during an outage or if the consumer has never responded. */
+  beginOutage(): boolean {
+    if (!this.hasResponded || this.outageStart !== undefined) return false
+    this.outageStart = performance.now()
     return true
   }
 }

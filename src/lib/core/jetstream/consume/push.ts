@@ -1,3 +1,7 @@
+// Receives from an existing push consumer. Acknowledging is left to the receiver: one that prints
+// acknowledges a message once the reader of stdout has taken it (acknowledger.ts).
+// The socket calls `message` for each frame, and `chunk` after all frames of one read. A frame is
+// either a message of the stream, or a status such as a heartbeat or flow control.
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -15,7 +19,7 @@ import type {ConsumerInfo} from '../api/consumers.ts'
 import {createDisconnectedError, Outage} from '../api/outage.ts'
 import {Delivery} from '../read/protocol/delivery.ts'
 import {readStatus} from '../read/protocol/status.ts'
-import {createConsumerLookup, type LookUp} from './look-up.ts'
+import {type ConsumerLookup, createConsumerLookup} from './look-up.ts'
 
 /** After this time without a message the consumer is looked up. */
 const SILENCE_MS = 2000
@@ -40,31 +44,36 @@ export class Push implements Listener {
   private readonly receiver: Receiver
   private readonly options: PushOptions
   private readonly delivery = new Delivery()
-  private readonly lookUp: LookUp
+  private readonly lookUp: ConsumerLookup
+  /** Reports a lasting outage from time to time, and with `untilEmpty` finally throws. */
   private readonly outage: Outage
   private readonly subscription: Subscription
   private readonly sid: number
-  private readonly silence: ResponseWait
-  private hasNews = false
-  private hasWarned = false
+  private readonly responseWait: ResponseWait
+  private hasFrameInChunk = false
+  private hasWarnedUnbound = false
   /** Answers to flow control that wait until the messages are processed. */
-  private flow: {subject: string; headers: MsgHdrs}[] = []
-  private last: Pick<Delivery, 'consumerSequence' | 'sequence'> = {consumerSequence: 0, sequence: 0}
-  private over = false
+  private flowAnswers: {subject: string; headers: MsgHdrs}[] = []
+  private lastReceived: Pick<Delivery, 'consumerSequence' | 'sequence'> = {
+    consumerSequence: 0,
+    sequence: 0,
+  }
+  /** Later frames are ignored. A receiver that asks to stop must also end `run`, by a signal. */
+  private isFinished = false
   /**
    * Whether answers to flow control acknowledge the messages (ADR-60). The server then never
    * redelivers by itself.
    */
   private readonly isFlowAcknowledged: boolean
   /** The command that redelivers messages. */
-  private readonly reset: string
+  private readonly resetCommand: string
   private readonly failure = deferredRejection()
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PushOptions) {
     this.api = api
     this.lookUp = createConsumerLookup(api, info)
     this.receiver = receiver
-    this.silence = new ResponseWait(api.connection)
+    this.responseWait = new ResponseWait(api.connection)
     this.options = options
     this.outage = new Outage({
       source: `consumer ${this.lookUp.name}`,
@@ -74,11 +83,11 @@ export class Push implements Listener {
 
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
     this.isFlowAcknowledged = policy === 'flow_control'
-    this.reset = shellLine`nats consumer reset ${info.stream_name} ${info.name}`
+    this.resetCommand = shellLine`nats consumer reset ${info.stream_name} ${info.name}`
 
     if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
       options.reporter.inform(
-        `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} automatically; to redeliver, run: ${this.reset}`,
+        `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} automatically; to redeliver, run: ${this.resetCommand}`,
       )
     }
 
@@ -98,7 +107,7 @@ export class Push implements Listener {
     try {
       await whileConnected(connection, Promise.race([this.drained(), this.failure.failed]), {
         interrupt: this.options.interrupt,
-        check: () => this.check(),
+        check: () => this.checkProgress(),
         refused: (error) => error.subject.startsWith('$JS.FC.') && this.failure.fail(error),
       })
     } finally {
@@ -118,36 +127,38 @@ export class Push implements Listener {
   message(frame: Frame): void {
     if (frame.sid !== this.sid) return
 
-    this.hasNews = true
-    if (this.over) return
+    this.hasFrameInChunk = true
+    if (this.isFinished) return
 
+    // For a message, this fills `delivery` from the reply subject. A status returns false.
     if (this.delivery.read(frame)) {
       const {consumerSequence, sequence} = this.delivery
-      if (this.misses(consumerSequence - 1)) return
-      this.last = {consumerSequence, sequence}
-      this.over = this.receiver.message(frame, this.delivery) === true
+      if (this.failIfLost(consumerSequence - 1)) return
+      this.lastReceived = {consumerSequence, sequence}
+      this.isFinished = this.receiver.message(frame, this.delivery) === true
       return
     }
 
     const {answerTo, delivered = 0} = readStatus(frame) ?? {}
-    if (!this.misses(delivered) && answerTo) {
-      this.flow.push({subject: answerTo, headers: this.position()})
+    if (!this.failIfLost(delivered) && answerTo) {
+      this.flowAnswers.push({subject: answerTo, headers: this.createPositionHeaders()})
     }
   }
 
   /**
-   * Fails if messages were lost that the next answer to flow control would acknowledge.
+   * Makes `run` fail, and returns true, if messages were lost that the next answer to flow control
+   * would acknowledge.
    *
    * @param delivered consumer sequence of the newest message that must have arrived
    */
-  private misses(delivered: number): boolean {
-    const {consumerSequence} = this.last
+  private failIfLost(delivered: number): boolean {
+    const {consumerSequence} = this.lastReceived
     if (!this.isFlowAcknowledged || consumerSequence === 0 || delivered <= consumerSequence) {
       return false
     }
 
-    this.over = true
-    const hint = `redeliver them with: ${this.reset}`
+    this.isFinished = true
+    const hint = `redeliver them with: ${this.resetCommand}`
     this.failure.fail(
       new CliError(`messages from consumer ${this.lookUp.name} were lost in transit`, {hint}),
     )
@@ -155,19 +166,22 @@ export class Push implements Listener {
   }
 
   chunk(): void {
-    if (!this.hasNews) return
+    if (!this.hasFrameInChunk) return
 
-    this.hasNews = false
-    this.silence.restart()
+    this.hasFrameInChunk = false
+    this.responseWait.restart()
     this.outage.end()
-    const {flow, receiver} = this
-    this.flow = []
+    const {flowAnswers, receiver} = this
+    this.flowAnswers = []
 
     const answer = () => {
-      for (const {subject, headers} of flow) this.api.connection.publish(subject, '', {headers})
+      for (const {subject, headers} of flowAnswers) {
+        this.api.connection.publish(subject, '', {headers})
+      }
     }
 
     receiver.chunk?.()
+    // While the receiver is busy, the missing answer keeps the server from sending more.
     const {busy} = receiver
     if (busy) busy.then(answer).catch(this.failure.fail)
     else answer()
@@ -176,8 +190,8 @@ export class Push implements Listener {
   /**
    * With the ack policy flow_control, this acknowledges everything up to the last message (ADR-60).
    */
-  private position(): MsgHdrs {
-    const {consumerSequence, sequence} = this.last
+  private createPositionHeaders(): MsgHdrs {
+    const {consumerSequence, sequence} = this.lastReceived
     const position = headers()
     position.set('Nats-Last-Consumer', String(consumerSequence))
     position.set('Nats-Last-Stream', String(sequence))
@@ -188,20 +202,21 @@ export class Push implements Listener {
     this.failure.fail(thrown)
   }
 
-  private async check(): Promise<void> {
+  /** Called regularly. After a silence, finds out whether the consumer is gone or unreachable. */
+  private async checkProgress(): Promise<void> {
     if (!isConnected(this.api.connection)) return this.outage.report(createDisconnectedError())
-    if (!this.silence.exceeds(SILENCE_MS)) return
+    if (!this.responseWait.exceeds(SILENCE_MS)) return
 
-    this.silence.restart()
+    this.responseWait.restart()
     checkLiveness(this.api.connection)
-    const info = await this.lookUp.lookForCause()
-    if (info === 'gone') throw this.lookUp.gone()
-    if (info === 'silent') return this.outage.report(this.lookUp.error)
+    const info = await this.lookUp.lookAndCheckSize()
+    if (info === 'gone') throw this.lookUp.createDeletedError()
+    if (info === 'silent') return this.outage.report(this.lookUp.lastError)
 
     this.outage.end()
-    if (info === 'denied' || info.push_bound || this.hasWarned) return
+    if (info === 'denied' || info.push_bound || this.hasWarnedUnbound) return
 
-    this.hasWarned = true
+    this.hasWarnedUnbound = true
     this.options.reporter.inform(
       `Consumer ${this.lookUp.name} delivers to ${info.config.deliver_subject}, but its server sees no subscriber. Messages will arrive only if this account imports that subject`,
     )

@@ -1,7 +1,7 @@
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describe, expect, onTestFinished, test, vi} from 'vitest'
 import {readConsumer} from '#core/jetstream/api/consumers.ts'
-import {lateError} from '#core/jetstream/consume/look-up.ts'
+import {createLateError} from '#core/jetstream/consume/look-up.ts'
 import {WaitLimit} from '#core/jetstream/consume/pull.ts'
 import {reportProgress} from '#core/jetstream/consume/replies.ts'
 import {planRequest} from '#core/jetstream/read/protocol/request.ts'
@@ -110,27 +110,27 @@ describe('planRequest', () => {
 describe('WaitLimit', () => {
   test('gives a consumer more time if it becomes unreachable after it has responded', () => {
     const limit = new WaitLimit(1000)
-    expect(limit.silence()).toBe(false)
+    expect(limit.beginOutage()).toBe(false)
     expect(limit.left).toBeLessThanOrEqual(1000)
-    limit.progress()
-    expect(limit.silence()).toBe(true)
-    expect(limit.silence()).toBe(false)
+    limit.restart()
+    expect(limit.beginOutage()).toBe(true)
+    expect(limit.beginOutage()).toBe(false)
     expect(limit.left).toBeGreaterThan(29_000)
-    limit.contact()
+    limit.noteResponse()
     expect(limit.left).toBeLessThanOrEqual(1000)
   })
 
   test('keeps a longer timeout during an outage', () => {
     const limit = new WaitLimit(600_000)
-    limit.progress()
-    limit.silence()
+    limit.restart()
+    limit.beginOutage()
     expect(limit.left).toBeGreaterThan(590_000)
   })
 })
 
-describe('lateError', () => {
+describe('createLateError', () => {
   const late = (info: object | string, received = 0) =>
-    lateError({
+    createLateError({
       received,
       count: 5,
       time: '5s',
