@@ -1,5 +1,6 @@
-// The type of all advice, and that about a consumer for `consumer watch`, `consumer info`, `lint` and
-// `server doctor`. test/commands/consumer/advice.long.test.ts follows each command with real workers.
+// `Advice` says what can end a problem, in `consumer watch`, `consumer info`, `lint` and
+// `server doctor`. This file also has the advice about consumers that redeliver or are blocked.
+// test/commands/consumer/advice.long.test.ts follows each advised command with real workers.
 import {maxOfList} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {formatNanoseconds} from '#core/base/units.ts'
@@ -14,7 +15,7 @@ export type Advice = {
   commands?: string[][]
 }
 
-/** @param text has no values, so that findings with the same advice can share their lines */
+/** @param text without names or figures, so that it is printed once for similar findings */
 export const advise = (text: string, ...commands: string[][]): Advice =>
   commands.length > 0 ? {text, commands} : {text}
 
@@ -33,20 +34,20 @@ export const adviceCommand = (
 export const formatCommands = (commands: string[][], flags: string[] = []): string =>
   commands.map((words) => shellLine`nats ${[...flags, ...words]}`).join(' && ')
 
-const edit = (stream: string, {name}: {name: string}, ...flags: string[]) =>
+const editCommand = (stream: string, {name}: {name: string}, ...flags: string[]) =>
   adviceCommand('consumer', 'edit', [stream, name], ...flags)
 
-type State = Deliveries & Pick<ConsumerInfo, 'name' | 'num_waiting' | 'ts'>
+type ConsumerState = Deliveries & Pick<ConsumerInfo, 'name' | 'num_waiting' | 'ts'>
 
 /** The default ack wait of the server, in milliseconds. */
-const ACK_WAIT_MS = 30_000
+const DEFAULT_ACK_WAIT_MS = 30_000
 
 export const LIMIT_BUFFERS: Advice = {
   text: 'if clients buffer more than they finish within the ack wait, a lower --max-pending helps, but limits the throughput; `nats consumer watch` measures the value',
 }
 
 /** Whether clients work, hold several messages, and get some again. Only a watch can tell why. */
-export const mayBufferTooMuch = (info: State): boolean =>
+export const mayBufferTooMuch = (info: ConsumerState): boolean =>
   countRedeliveries(info) > 1 && isAcknowledging(info)
 
 /** The flags for an ack wait in milliseconds. A backoff replaces the ack wait, so it is raised. */
@@ -60,12 +61,13 @@ function toWaitFlags({backoff}: ConsumerConfig, milliseconds: number): string[] 
 }
 
 /** For redeliveries that may be timeouts, if nothing was measured. */
-export function adviseOnTimeouts(stream: string, info: State): Advice {
+export function adviseOnTimeouts(stream: string, info: ConsumerState): Advice {
   if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
-  const wait = Math.max(ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
+  // A guess: four times the present ack wait, and at least the default.
+  const wait = Math.max(DEFAULT_ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
   return advise(
     'This helps if clients need more time for a message. Redeliveries then come later.',
-    edit(stream, info, ...toWaitFlags(info.config, wait)),
+    editCommand(stream, info, ...toWaitFlags(info.config, wait)),
   )
 }
 
@@ -74,13 +76,14 @@ export function adviseOnTimeouts(stream: string, info: State): Advice {
  *
  * @param allowed the highest limit that its stream allows
  */
-export function adviseOnLimit(stream: string, info: State, allowed: number): Advice {
+export function adviseOnLimit(stream: string, info: ConsumerState, allowed: number): Advice {
   if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
   if (!isAcknowledging(info) || countRedeliveries(info) > 0) {
     return {text: 'fix or restart its clients: they get the messages again after the ack wait'}
   }
 
   // A client that buffers also has a request waiting, so only many requests mean idle clients.
+  // The higher limit allows one more message for each of these requests.
   const limit = Number(info.config.max_ack_pending)
   const waiting = Number(info.num_waiting ?? 0)
   const cost = describeHigherLimit(info.config)
@@ -92,7 +95,7 @@ export function adviseOnLimit(stream: string, info: State, allowed: number): Adv
   }
   return advise(
     `The waiting clients then get messages, but ${cost}.`,
-    edit(stream, info, '--max-pending', String(higher)),
+    editCommand(stream, info, '--max-pending', String(higher)),
   )
 }
 
@@ -101,18 +104,19 @@ export const describeHigherLimit = ({max_ack_pending: limit}: ConsumerConfig): s
     ? 'a higher limit gives up the order of processing'
     : 'with a higher limit, clients that buffer can miss the ack wait'
 
+/** What `consumer watch` has measured. An answer is an acknowledgement of any kind. */
 export type LateAnswers = {
   /** The longest time (ms) that an answer has taken. */
   slowest: number
-  /** Whether its delivery was before the watch, so that it may have taken much longer. */
+  /** Whether `slowest` is only a lower bound, because its delivery was before the watch. */
   isMinimum: boolean
-  /** If the workers were busy with many messages: their number, and the answers a millisecond. */
+  /** If the workers were busy with many messages: the most at once, and answers per ms. */
   load?: {held: number; rate: number}
 }
 
 /**
- * A longer wait cures slow jobs. Only workers that hold over twice what they finish in the time of
- * an answer have a buffer, and get a limit that keeps their rate.
+ * A longer ack wait helps with slow jobs. Workers that buffer messages also get a lower max ack
+ * pending, which is still high enough for their present rate.
  */
 export function adviseOnLateAnswers(
   info: ConsumerInfo,
@@ -124,19 +128,19 @@ export function adviseOnLateAnswers(
     config,
     roundUp(2 * Math.max(slowest, load ? load.held / load.rate : 0)),
   )
-  const name = config.backoff?.length ? 'backoff' : 'ack wait'
+  const setting = config.backoff?.length ? 'backoff' : 'ack wait'
   const limit = load && Math.ceil(load.rate * slowest)
   if (limit && limit < load.held / 2) {
-    const text = `Limit the messages that workers hold, raise the ${name}, and restart the workers to empty their buffers. Retries then come later, and the limit caps the throughput: raise it with the traffic`
-    return advise(text, edit(stream, info, '--max-pending', String(limit), ...flags))
+    const text = `Limit the messages that workers hold, raise the ${setting}, and restart the workers to empty their buffers. Retries then come later, and the limit caps the throughput: raise it with the traffic`
+    return advise(text, editCommand(stream, info, '--max-pending', String(limit), ...flags))
   }
   if (isMinimum && !load) {
-    return {text: `Watch for longer, to measure the ${name} that the workers need`}
+    return {text: `Watch for longer, to measure the ${setting} that the workers need`}
   }
   const buffers = load ? 'If workers buffer messages, let them fetch fewer. ' : ''
   return advise(
-    `${buffers}Raise the ${name}. Retries then come later`,
-    edit(stream, info, ...flags),
+    `${buffers}Raise the ${setting}. Retries then come later`,
+    editCommand(stream, info, ...flags),
   )
 }
 

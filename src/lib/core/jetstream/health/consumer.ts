@@ -28,10 +28,10 @@ export function consumerProblems(info: ListedConsumer, silence = SILENCE_MS): He
     ...(info.paused
       ? [warning('paused', `is paused until ${localTime(info.config.pause_until)}`)]
       : []),
-    ...blocked(info),
-    ...redelivered(info),
-    ...withoutClient(info, silence),
-    ...withoutWorker(info),
+    ...findBlocked(info),
+    ...findRedelivered(info),
+    ...findUnrequested(info, silence),
+    ...findAbandoned(info),
   ]
 }
 
@@ -49,10 +49,11 @@ export function isAcknowledging(info: Pick<ConsumerInfo, 'config' | 'ack_floor' 
  * A consumer whose clients acknowledge messages may reach `max_ack_pending` at times. That is only
  * a warning, and only if other messages have to wait.
  */
-function blocked(info: ConsumerInfo): HealthProblem[] {
+function findBlocked(info: ConsumerInfo): HealthProblem[] {
   if (info.paused || !isAtMaxAckPending(info)) return []
   const {config, num_pending: pending = 0} = info
-  // Every job reaches a limit of 1, and the server pushes a backlog until it reaches any limit.
+  // Reaching the limit is normal in two cases: one message in progress reaches a limit of 1, and
+  // the server pushes a backlog to a client until it reaches any limit.
   if ((config.max_ack_pending === 1 || info.push_bound) && isFirstAttempt(info)) return []
   const isWorking = isAcknowledging(info)
   if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
@@ -62,7 +63,10 @@ function blocked(info: ConsumerInfo): HealthProblem[] {
 export const describeBlocked = ({config}: ConsumerInfo): string =>
   `is blocked: max ack pending (${formatNumber(config.max_ack_pending ?? 0)}) reached`
 
-/** Whether messages were delivered once, and are not overdue. Mirrors and sources have no ack wait. */
+/**
+ * Whether no message was redelivered, and the last delivery is within the ack wait. The consumers
+ * of mirrors and sources have no ack wait, so SILENCE_MS replaces it.
+ */
 const isFirstAttempt = (info: ConsumerInfo): boolean =>
   countRedeliveries(info) === 0 &&
   measureSilence(info, [info.delivered?.last_active]) <
@@ -79,22 +83,24 @@ export type Deliveries = Pick<
  */
 export function countRedeliveries(info: Deliveries): number {
   const {config, delivered, ack_floor: floor} = info
-  const count = Number(info.num_redelivered ?? 0)
+  const reported = Number(info.num_redelivered ?? 0)
   const unacknowledged = Number(info.num_ack_pending ?? 0)
   // Older servers still count messages that were purged.
-  if ((config.max_deliver ?? 0) <= 0) return Math.min(count, unacknowledged)
+  if ((config.max_deliver ?? 0) <= 0) return Math.min(reported, unacknowledged)
   if (config.max_deliver === 1) return 0
 
-  const deliveries = Number(minus(delivered?.consumer_seq ?? 0, floor?.consumer_seq ?? 0))
-  const sequences = Number(minus(delivered?.stream_seq ?? 0, floor?.stream_seq ?? 0))
+  const deliveriesSinceFloor = Number(minus(delivered?.consumer_seq ?? 0, floor?.consumer_seq ?? 0))
+  const sequencesSinceFloor = Number(minus(delivered?.stream_seq ?? 0, floor?.stream_seq ?? 0))
 
-  // One delivery for each message since the ack floor leaves none that was repeated.
+  // As many deliveries as sequences means that none was repeated. With a filter, or before the
+  // first acknowledgement, the sequences can include messages that were never delivered.
   const isFiltered = Boolean(config.filter_subject || config.filter_subjects?.length)
-  if (!isFiltered && floor?.consumer_seq && deliveries === sequences) return 0
-  return Math.max(0, Math.min(count, unacknowledged, deliveries - unacknowledged))
+  if (!isFiltered && floor?.consumer_seq && deliveriesSinceFloor === sequencesSinceFloor) return 0
+  // Each unacknowledged message had a first delivery, so only the others can be repetitions.
+  return Math.max(0, Math.min(reported, unacknowledged, deliveriesSinceFloor - unacknowledged))
 }
 
-/** Servers keep counting a message as redelivered after its last delivery. */
+/** The number of messages that have reached `max_deliver`, as far as `num_redelivered` shows. */
 export const countExhausted = (info: Deliveries): number =>
   (info.config.max_deliver ?? 0) > 0
     ? Number(info.num_redelivered ?? 0) - countRedeliveries(info)
@@ -103,7 +109,7 @@ export const countExhausted = (info: Deliveries): number =>
 export const describeGivingUp = (count: number): string =>
   `has given up on ${counted(count, 'message')} after the last delivery`
 
-function redelivered(info: ConsumerInfo): HealthProblem[] {
+function findRedelivered(info: ConsumerInfo): HealthProblem[] {
   const count = countRedeliveries(info)
   if (count === 0) return []
   return [
@@ -115,7 +121,7 @@ function redelivered(info: ConsumerInfo): HealthProblem[] {
 }
 
 /** Finds messages that nobody requests. Clients may pause between two requests. */
-function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
+function findUnrequested(info: ConsumerInfo, silence: number): HealthProblem[] {
   const {config, created, delivered, ack_floor, num_pending: pending = 0} = info
   const isUsed = isPush(config)
     ? info.push_bound
@@ -131,10 +137,10 @@ function withoutClient(info: ConsumerInfo, silence: number): HealthProblem[] {
 }
 
 /** Finds unacknowledged messages of a pull consumer whose clients have not come back for them. */
-function withoutWorker(info: ConsumerInfo): HealthProblem[] {
+function findAbandoned(info: ConsumerInfo): HealthProblem[] {
   const {config, created, delivered, ack_floor, num_ack_pending: unacknowledged = 0} = info
   if (isPush(config) || unacknowledged === 0 || (info.num_waiting ?? 0) > 0) return []
-  if (info.paused || blocked(info).length > 0 || !isTime(created)) return []
+  if (info.paused || findBlocked(info).length > 0 || !isTime(created)) return []
 
   const longestWait = maxOfList([config.ack_wait ?? 0, ...(config.backoff ?? [])].map(Number)) / 1e6
   const silence = measureSilence(info, [created, delivered?.last_active, ack_floor?.last_active])

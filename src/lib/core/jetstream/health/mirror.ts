@@ -10,7 +10,7 @@ import {critical, type HealthProblem} from './health.ts'
 /** The origin may have been read this much earlier than its mirror. */
 const MAX_READ_DELAY_MS = 10_000
 
-/** The origin of a mirror among streams of its own account and domain. */
+/** The origin of a mirror among the streams of its account and domain, if just one fits. */
 export function findMirrorOrigin({config: {mirror}}: ListedStream, streams: ListedStream[]) {
   if (!mirror || mirror.external?.api) return undefined
   const named = streams.filter(({config}) => config.name === mirror.name).filter(isOnline)
@@ -26,33 +26,40 @@ export function mirrorProblems(
   if (!origin || (origin.cluster?.name && !origin.cluster.leader)) return []
 
   const name = formatOrigin({...mirror.config.mirror, name: origin.config.name})
-  const created = `${origin.config.name} was created at ${localTime(origin.created)}`
+  const creationText = `${origin.config.name} was created at ${localTime(origin.created)}`
   if (isAhead(mirror, origin)) {
     const positions = `is at sequence ${formatNumber(mirror.state.last_seq)}, but its origin ${name} ends at ${formatNumber(origin.state.last_seq)}`
-    const isNew = isBefore(mirror.state.last_ts, origin.created)
-    return [critical('origin', isNew ? `${positions}; ${created}` : positions)]
+    const isOriginNewer = isBefore(mirror.state.last_ts, origin.created)
+    return [critical('origin', isOriginNewer ? `${positions}; ${creationText}` : positions)]
   }
 
   if (hasEarlierMessages(mirror, origin)) {
-    const evidence = `has messages of a deleted stream ${name}, and lacks the new ones with the same sequences; ${created}`
+    const evidence = `has messages of a deleted stream ${name}, and lacks the new ones with the same sequences; ${creationText}`
     return [critical('origin', evidence)]
   }
   return []
 }
 
+/** Whether a mirror has a higher last sequence than its origin. */
 function isAhead({config, state}: StreamInfo, origin: StreamInfo): boolean {
   const isWaitingForStart = state.last_seq < (config.mirror?.opt_start_seq ?? 0)
   if (state.last_seq <= origin.state.last_seq || isWaitingForStart) return false
+  // The mirror may have been read later than its origin, and have copied more meanwhile. That is
+  // ruled out if its last message is older than the origin, or well older than the origin's info.
   if (isBefore(state.last_ts, origin.created)) return true
   return (
     isTime(state.last_ts) && serverClock(origin) - Date.parse(state.last_ts) > MAX_READ_DELAY_MS
   )
 }
 
-/** A backup has no time of creation. */
+/** A stream, or the backup of one, for which `created` is undefined. */
 type SavedStream = Pick<StreamInfo, 'state' | 'created'>
 
-/** In one stream, a lower sequence never has a later time. */
+/**
+ * Whether a mirror has messages of a deleted stream with the name of its origin. In one stream, a
+ * lower sequence never has a later time. So if the origin begins at the same or a lower sequence,
+ * an older first message of the mirror cannot be a copy from it.
+ */
 export const hasEarlierMessages = ({state}: SavedStream, origin: SavedStream): boolean =>
   state.messages > 0 &&
   origin.state.messages > 0 &&

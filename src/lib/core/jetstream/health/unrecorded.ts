@@ -1,11 +1,19 @@
+// A consumer gives up on a message that has reached `max_deliver`, and the server reports that in
+// an advisory. Unless a stream stores these reports as dead letters, nobody can list such messages.
 import {covers, overlap} from '#core/message/subject.ts'
 import {counted, shortList} from '#core/output/human.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {countExhausted, type Deliveries, describeGivingUp} from './consumer.ts'
 import {CONSUMER_ADVISORIES, LIMIT_REACHED} from './dead-letters.ts'
 
-/** `subject` is where servers report that the consumer has reached its delivery limit. */
-export type LimitedConsumer = {title: string; subject: string; exhausted: number}
+/** A consumer with `max_deliver`. */
+export type LimitedConsumer = {
+  title: string
+  /** Where servers report that the consumer has given up on a message. */
+  subject: string
+  /** The number of messages that it has given up on so far. */
+  exhausted: number
+}
 
 export const listLimited = (
   stream: string,
@@ -24,20 +32,24 @@ export function unrecorded(
   consumers: LimitedConsumer[],
   streams: Pick<StreamConfig, 'subjects' | 'retention'>[],
 ): string | undefined {
-  // There can be thousands of consumers and streams, but few streams store reports.
-  const stored = streams
+  // There can be thousands of consumers and streams, but few streams store reports. With
+  // interest retention, a stream keeps no report that its consumers do not wait for.
+  const storedSubjects = streams
     .filter(({retention}) => retention !== 'interest')
     .flatMap(({subjects = []}) => subjects)
     .filter((subject) => overlap(subject, `${CONSUMER_ADVISORIES}.>`))
-  const lost = consumers.filter(({subject}) => !stored.some((one) => covers(one, subject)))
-  if (lost.length === 0) return undefined
+  const withoutStream = consumers.filter(
+    ({subject}) => !storedSubjects.some((one) => covers(one, subject)),
+  )
+  if (withoutStream.length === 0) return undefined
 
-  const losses = lost
+  // A stream for dead letters that is created now gets no reports of earlier messages.
+  const lossTexts = withoutStream
     .filter(({exhausted}) => exhausted > 0)
     .map(
       ({title, exhausted}) =>
         `${title} ${describeGivingUp(exhausted)}, which a new stream will not list`,
     )
-  const evidence = `${counted(lost.length, 'consumer')} with a delivery limit, and no stream for dead letters`
-  return [evidence, ...shortList(losses, 3)].join('; ')
+  const evidence = `${counted(withoutStream.length, 'consumer')} with a delivery limit, and no stream for dead letters`
+  return [evidence, ...shortList(lossTexts, 3)].join('; ')
 }

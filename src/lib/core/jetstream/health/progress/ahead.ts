@@ -4,25 +4,28 @@ import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem} from '../health.ts'
 import {hasPosition, INTERVAL_MS, measureAge, type StreamObservation, subtract} from './sample.ts'
 
-// Consumers whose position is beyond the end of their stream.
+// Finds consumers whose position is beyond the end of their stream. An observation has the `info`
+// of the stream and of its consumers, and perhaps an `earlier` sample of both.
 
-/** The start sequence of a consumer can be beyond the end of its stream. */
+/** Until its first delivery, a consumer is just before its start sequence, however high. */
 const waitsForStart = ({config, delivered}: ConsumerInfo): boolean =>
   !delivered?.consumer_seq && subtract(config.opt_start_seq, delivered?.stream_seq) === 1
 
-const isKnown = (consumer: ConsumerInfo): boolean =>
+const hasComparablePosition = (consumer: ConsumerInfo): boolean =>
   hasPosition(consumer) && !waitsForStart(consumer)
 
-const measureLead = (info: StreamInfo, {delivered}: ConsumerInfo): number =>
-  subtract(delivered?.stream_seq, info.state.last_seq)
+const measureLead = (stream: StreamInfo, {delivered}: ConsumerInfo): number =>
+  subtract(delivered?.stream_seq, stream.state.last_seq)
 
 /** A consumer is asked after its stream, so it can seem ahead of a busy one. */
 export const mayBeAhead = ({info, consumers}: StreamObservation): boolean =>
-  consumers.some((consumer) => isKnown(consumer) && measureLead(info, consumer) > 0)
+  consumers.some((consumer) => hasComparablePosition(consumer) && measureLead(info, consumer) > 0)
 
 /** Finds the consumers that wait for a sequence beyond the end of their stream. */
 export function findAhead({info, consumers, earlier}: StreamObservation): HealthProblem[] {
-  const isCertain = ({name, delivered}: ConsumerInfo) => {
+  // Rules out that the stream has grown since it was read: the consumer was already beyond this end
+  // in the earlier sample, or, without such a sample, neither has been active lately.
+  const isConfirmed = ({name, delivered}: ConsumerInfo) => {
     const before = earlier?.consumers.find((other) => other.name === name)
     if (before) return measureLead(info, before) > 0
     return [info.state.last_ts, delivered?.last_active]
@@ -32,7 +35,8 @@ export function findAhead({info, consumers, earlier}: StreamObservation): Health
 
   return consumers
     .filter(
-      (consumer) => isKnown(consumer) && measureLead(info, consumer) > 0 && isCertain(consumer),
+      (consumer) =>
+        hasComparablePosition(consumer) && measureLead(info, consumer) > 0 && isConfirmed(consumer),
     )
     .map((consumer) => {
       const position = formatNumber(consumer.delivered?.stream_seq ?? 0)

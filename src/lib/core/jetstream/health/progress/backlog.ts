@@ -1,3 +1,6 @@
+// Measures the backlog of a consumer from an observation of its stream. That may have an `earlier`
+// sample, which gives rates, and the `next` message of the consumer, which gives an exact age.
+// Without these, the figures are estimated from the state of the stream.
 import {covers} from '#core/message/subject.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {ConsumerInfo} from '../../api/consumers.ts'
@@ -23,6 +26,7 @@ type Age = {ms: number; precision: 'exactly' | 'about' | 'at least'}
 
 /** What a consumer has not processed. */
 export type Backlog = {
+  /** Those that were not delivered, and those that are not acknowledged. */
   messages: number
   /** Undefined with only one sample. */
   rates?: Rates
@@ -30,7 +34,7 @@ export type Backlog = {
   age: Age
   /** The number of messages in the stream from that one on, including those on other subjects. */
   distance: number
-  /** The TTL of that message, if it was read. */
+  /** The TTL of that message in nanoseconds, if it was read; Infinity for `never`. */
   ttl?: number
 }
 
@@ -43,14 +47,18 @@ export function measureBacklog(observation: StreamObservation, consumer: Consume
 
   if (next) {
     const age: Age = {ms: Math.max(0, serverClock(consumer) - next.time), precision: 'exactly'}
-    const distance = countNewest(info, subtract(info.state.last_seq, next.seq) + 1)
+    const distance = estimateMessagesInLast(info, subtract(info.state.last_seq, next.seq) + 1)
     return {messages, rates, age, distance: Math.max(pending, distance), ttl: next.ttl}
   }
 
-  // After an idle time, many messages on other subjects may follow the last delivery.
-  const isPositionKnown = receivesAll(info, consumer) || (rates?.passed ?? 0) > 0
+  // The last delivery stands in for the next message. With a filter, that is only right while the
+  // consumer moves: after an idle time, many messages on other subjects may lie between the two.
+  const isNearNextMessage = receivesAll(info, consumer) || (rates?.passed ?? 0) > 0
   const sequences = subtract(info.state.last_seq, consumer.delivered?.stream_seq)
-  const distance = Math.max(pending, isPositionKnown ? countNewest(info, sequences) : 0)
+  const distance = Math.max(
+    pending,
+    isNearNextMessage ? estimateMessagesInLast(info, sequences) : 0,
+  )
   return {messages, rates, age: estimateAge(info, consumer, distance, rates), distance}
 }
 
@@ -67,7 +75,7 @@ export function receivesAll({config}: StreamInfo, consumer: ConsumerInfo): boole
 }
 
 /** The number of messages among the newest sequences, if deleted ones are spread evenly. */
-function countNewest({state}: StreamInfo, sequences: number): number {
+function estimateMessagesInLast({state}: StreamInfo, sequences: number): number {
   const all = subtract(state.last_seq, state.first_seq) + 1
   return all > 0 ? Number(state.messages) * Math.min(1, sequences / all) : 0
 }
@@ -104,16 +112,18 @@ function estimateAge(
   rates: Rates | undefined,
 ): Age {
   const {messages, first_ts, last_ts} = info.state
-  const oldest = measureAge(info, first_ts)
-  const newest = measureAge(info, last_ts)
+  const firstAge = measureAge(info, first_ts)
+  const lastAge = measureAge(info, last_ts)
   const isAtStart = subtract(info.state.first_seq, consumer.delivered?.stream_seq) > 0
-  if (isAtStart && distance >= messages) return {ms: oldest, precision: 'exactly'}
+  if (isAtStart && distance >= messages) return {ms: firstAge, precision: 'exactly'}
+  // Without any rate, it is only known that no message is newer than the last one.
   if (!rates || (rates.stored <= 0 && rates.processed === 0)) {
-    return {ms: newest, precision: 'at least'}
+    return {ms: lastAge, precision: 'at least'}
   }
 
-  // Bursts make either estimate too high, but rarely both.
-  const atAverageRate = (oldest - newest) * Math.min(1, distance / Number(messages))
+  // Both estimate how long publishers took for `distance` messages. Bursts make either estimate too
+  // high, but rarely both.
+  const atAverageRate = (firstAge - lastAge) * Math.min(1, distance / Number(messages))
   const atPresentRate = rates.stored > 0 ? (1000 * distance) / rates.stored : Infinity
-  return {ms: newest + Math.min(atAverageRate, atPresentRate), precision: 'about'}
+  return {ms: lastAge + Math.min(atAverageRate, atPresentRate), precision: 'about'}
 }

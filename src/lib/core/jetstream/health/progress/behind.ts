@@ -10,7 +10,7 @@ import {measureAge, type StreamObservation} from './sample.ts'
 // A number of messages says nothing about health: a fast consumer finishes a million in seconds.
 // These rules compare times.
 
-/** A backlog younger than this is a burst. */
+/** A younger backlog is a burst. A deletion within this time is reported even for a burst. */
 const BURST_MS = 5000
 /** Messages may wait this long, or for the ack wait of their consumer if that is longer. */
 const MAX_WAIT_MS = 30_000
@@ -27,12 +27,13 @@ export function mayBeBehind(observation: StreamObservation, consumer: ConsumerIn
   // Server 2.9 can count a pending message that the stream no longer has.
   if (info.state.messages === 0) return false
 
+  // The backlog may be older than a burst, or near a limit on the size or the age of the stream.
   const {age, distance} = measureBacklog(observation, consumer)
-  const maxAge = age.precision === 'exactly' ? age.ms : measureAge(info, info.state.first_ts)
+  const ageBoundMs = age.precision === 'exactly' ? age.ms : measureAge(info, info.state.first_ts)
   return (
-    Math.min(maxAge, measureAge(consumer, consumer.created)) >= BURST_MS ||
+    Math.min(ageBoundMs, measureAge(consumer, consumer.created)) >= BURST_MS ||
     isNearLimit(distance, findCapacity(info)?.messages) ||
-    isNearLimit(maxAge * 1e6, info.config.max_age)
+    isNearLimit(ageBoundMs * 1e6, info.config.max_age)
   )
 }
 
@@ -45,12 +46,12 @@ export function findBehind(observation: StreamObservation): HealthProblem[] {
     const backlog = measureBacklog(observation, consumer)
     const deletion = predictDeletion(info, backlog)
     const isLosing = deletion !== undefined && deletion.ms < BURST_MS
-    if (!isLosing && !isLate(consumer, backlog)) return []
+    if (!isLosing && !waitsTooLong(consumer, backlog)) return []
 
     const isUrgent = deletion !== undefined && deletion.ms < SOON_MS
     if (!isUrgent && isSlowOnPurpose(consumer)) return []
 
-    const evidence = `${describeBacklog(backlog)}; ${describeDeletion(info, backlog, deletion)}`
+    const evidence = `${describeBacklog(backlog)}; ${describeDeletionRisk(info, backlog, deletion)}`
     const problem = isUrgent ? critical('behind', evidence) : warning('behind', evidence)
     return [{...problem, consumer: consumer.name}]
   })
@@ -59,7 +60,8 @@ export function findBehind(observation: StreamObservation): HealthProblem[] {
 const isSlowOnPurpose = ({paused, config}: ConsumerInfo) =>
   paused || config.replay_policy === 'original'
 
-function isLate(consumer: ConsumerInfo, {messages, age, rates}: Backlog): boolean {
+/** Whether messages wait too long for their delivery, or will at the present rate. */
+function waitsTooLong(consumer: ConsumerInfo, {messages, age, rates}: Backlog): boolean {
   const maxWait = Math.max(MAX_WAIT_MS, Number(consumer.config.ack_wait ?? 0) / 1e6)
   // Messages from before the creation of a consumer did not wait for it.
   const waited = Math.min(age.ms, measureAge(consumer, consumer.created))
@@ -69,6 +71,8 @@ function isLate(consumer: ConsumerInfo, {messages, age, rates}: Backlog): boolea
   const catchesUpSoon = rates.growth < 0 && (1000 * messages) / -rates.growth < maxWait
   if (catchesUpSoon) return false
 
+  // The newest message waits until the whole backlog is processed. For a consumer that works, an
+  // estimated age, which may be too high, is not enough for a finding.
   const waitOfNewest = (1000 * messages) / rates.processed
   return waitOfNewest >= maxWait || (age.precision !== 'about' && waited >= maxWait)
 }
@@ -93,7 +97,8 @@ function describeGrowth({messages, rates}: Backlog): string {
   return ` and shrinking by ${rate} (${duration((1000 * messages) / speed)} to go)`
 }
 
-function describeDeletion(info: StreamInfo, backlog: Backlog, deletion?: Deletion): string {
+/** Says when a limit deletes unread messages, or else which limit still could. */
+function describeDeletionRisk(info: StreamInfo, backlog: Backlog, deletion?: Deletion): string {
   const {config} = info
   const {rates, distance, age} = backlog
   if (deletion) {
@@ -106,6 +111,7 @@ function describeDeletion(info: StreamInfo, backlog: Backlog, deletion?: Deletio
   if (capacity && isNearLimit(distance, capacity.messages)) {
     return `the stream's limit of ${capacity.limit} deletes unread messages when more arrive`
   }
+  // TTLs are only ruled out if the next message was read, and never expires.
   if (config.allow_msg_ttl && (backlog.ttl !== Infinity || age.precision !== 'exactly')) {
     return 'messages with a TTL can expire unread'
   }

@@ -3,7 +3,10 @@ import type {StreamInfo} from '../../api/streams.ts'
 import {isNearLimit} from '../stream.ts'
 import type {Backlog} from './backlog.ts'
 
-/** A limit that deletes undelivered messages in `ms` milliseconds; 0 if it does so now. */
+/**
+ * A limit that deletes undelivered messages in `ms` milliseconds; 0 if it does so now. `limit`
+ * describes it: `max age of 1h`.
+ */
 export type Deletion = {limit: string; ms: number}
 
 /** Finds the limit of a stream that first deletes messages of a backlog, if the rates last. */
@@ -31,25 +34,30 @@ export function findCapacity({config, state}: StreamInfo) {
 function predictExpiry({config}: StreamInfo, {messages, age, rates, ttl}: Backlog) {
   // A TTL of `never` exempts a message from the max age, too.
   if (ttl === Infinity) return undefined
-  const streamAge = Number(config.max_age) || Infinity
-  const maxAge = Math.min(ttl ?? Infinity, streamAge)
-  if (maxAge === Infinity) return undefined
+  const streamLimitNs = Number(config.max_age) || Infinity
+  const limitNs = Math.min(ttl ?? Infinity, streamLimitNs)
+  if (limitNs === Infinity) return undefined
 
-  const limit = `${maxAge < streamAge ? 'message TTL' : 'max age'} of ${nanoDuration(maxAge)}`
-  const maxMs = maxAge / 1e6
-  const left = Math.max(0, maxMs - age.ms)
-  if (!rates) return isNearLimit(age.ms, maxMs) ? {limit, ms: left} : undefined
-  if (rates.processed === 0) return {limit, ms: left}
+  const limit = `${limitNs < streamLimitNs ? 'message TTL' : 'max age'} of ${nanoDuration(limitNs)}`
+  const limitMs = limitNs / 1e6
+  const leftMs = Math.max(0, limitMs - age.ms)
+  if (!rates) return isNearLimit(age.ms, limitMs) ? {limit, ms: leftMs} : undefined
+  if (rates.processed === 0) return {limit, ms: leftMs}
 
-  // The oldest message gets older as long as the consumer takes longer for its backlog than
-  // publishers did.
-  const needed = (1000 * messages) / rates.processed
-  const aging = 1 - age.ms / needed
-  if (aging <= 0) return undefined
-  const ms = left / aging
-  return rates.growth <= 0 && ms > needed ? undefined : {limit, ms}
+  // The next message is `age.ms` old now. The newest one will be `backlogMs` old when its turn
+  // comes. Until then, the age of the next message grows by `agingRate` in each millisecond.
+  const backlogMs = (1000 * messages) / rates.processed
+  const agingRate = 1 - age.ms / backlogMs
+  if (agingRate <= 0) return undefined
+  const expiryMs = leftMs / agingRate
+  // Unless the backlog grows, the age stops rising when the present messages are processed.
+  return rates.growth <= 0 && expiryMs > backlogMs ? undefined : {limit, ms: expiryMs}
 }
 
+/**
+ * The next message of a consumer is deleted when `distance`, the number of messages from that one
+ * to the end of the stream, reaches the capacity.
+ */
 function predictOverflow(info: StreamInfo, {distance, rates}: Backlog) {
   const capacity = findCapacity(info)
   if (!capacity || !rates || rates.stored <= 0) return undefined
@@ -62,7 +70,12 @@ function predictOverflow(info: StreamInfo, {distance, rates}: Backlog) {
   }
 
   const isFallingBack = rates.growth > 0 || rates.processed === 0
-  const speed = Math.max(rates.growth, rates.stored - Math.max(rates.passed, rates.processed))
-  if (!isFallingBack || speed <= 0) return undefined
-  return {limit, ms: (1000 * Math.max(0, capacity.messages - distance)) / speed}
+  // Per second: what the stream stores, less what the consumer moves on, including messages on
+  // other subjects. The distance grows at least as fast as the backlog.
+  const distanceGrowth = Math.max(
+    rates.growth,
+    rates.stored - Math.max(rates.passed, rates.processed),
+  )
+  if (!isFallingBack || distanceGrowth <= 0) return undefined
+  return {limit, ms: (1000 * Math.max(0, capacity.messages - distance)) / distanceGrowth}
 }

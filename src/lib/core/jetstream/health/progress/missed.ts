@@ -9,6 +9,8 @@ import {hasPosition, INTERVAL_MS, measureAge, type Sample, subtract} from './sam
 // Servers do not count what a consumer has missed. They only show a gap between its position and
 // the first message of the stream. Newer values of a key, deletions by clients and messages on
 // other subjects leave such a gap, too. A purge does not: it moves the consumers.
+// So a loss is proven only if the consumer wanted a message of the gap, and the state of the stream
+// shows a limit that deletes. If a limit only may have been reached, the loss is possible.
 
 /** The sequences that a consumer has not delivered, and that its stream no longer has. */
 type Gap = {info: StreamInfo; consumer: ConsumerInfo; size: number}
@@ -16,11 +18,11 @@ type Gap = {info: StreamInfo; consumer: ConsumerInfo; size: number}
 /** Finds the consumers whose next messages a limit has deleted. */
 export const findSkipped = (sample: Sample): HealthProblem[] =>
   listGaps(sample).flatMap((gap) => {
-    const limit = proveLoss(gap)
-    if (!limit) return []
+    const cause = describeProvenLoss(gap)
+    if (!cause) return []
 
     const messages = `${isCountExact(gap) ? '' : 'up to '}${counted(gap.size, 'message')}`
-    const evidence = `has missed ${messages} since its last delivery, because the stream deleted them; ${limit}`
+    const evidence = `has missed ${messages} since its last delivery, because the stream deleted them; ${cause}`
     return [{...critical('skipped', evidence), consumer: gap.consumer.name}]
   })
 
@@ -31,7 +33,7 @@ export const findPossiblySkipped = (sample: Sample): {consumer: string; evidence
     // With a filter, the position stays behind other subjects while there is nothing to deliver.
     const isUnread = Boolean(consumer.num_pending) && !hasClient(consumer)
     if (!receivesAll(info, consumer) && !isUnread) return []
-    if (proveLoss(gap) || !mayHaveReachedLimit(gap)) return []
+    if (describeProvenLoss(gap) || !mayHaveReachedAnyLimit(gap)) return []
 
     const evidence = `may have missed up to ${counted(size, 'message')} that the stream no longer has`
     return [{consumer: consumer.name, evidence}]
@@ -49,33 +51,38 @@ function listGaps({info, consumers}: Sample): Gap[] {
 }
 
 /** Describes the limit that has deleted a message of the consumer, if their state shows that. */
-function proveLoss(gap: Gap): string | undefined {
-  if (!wantedAny(gap) || isOutdated(gap)) return undefined
-  if (hasExpiredAll(gap)) return describeAge(gap.info)
+function describeProvenLoss(gap: Gap): string | undefined {
+  if (!hasWantedMessage(gap) || mayHaveMovedOn(gap)) return undefined
+  // A limit per subject leaves gaps by replacing old values, which is no loss. Only the expiry of
+  // the last message is proof in spite of such a limit, so it is checked first.
+  if (hasLastMessageExpired(gap)) return describeMaxAge(gap.info)
   if (mayHaveReplaced(gap.info)) return undefined
-  return findReachedLimit(gap) ?? findOnlyCause(gap)
+  return describeReachedLimit(gap) ?? describeOnlyPossibleCause(gap)
 }
 
 /** Whether the gap has a message that the consumer would have delivered. */
-function wantedAny({info, consumer, size}: Gap): boolean {
+function hasWantedMessage({info, consumer, size}: Gap): boolean {
   const {mirror} = info.config
   // A mirror leaves out the sequences that it does not copy.
   const hasOwnGaps = mirror?.filter_subject || mirror?.subject_transforms?.length
   if (hasOwnGaps || (mirror && info.state.num_deleted) || !receivesAll(info, consumer)) return false
 
-  const isOlderThanMessages = info.state.messages === 0 || isOlder(consumer, info.state.first_ts)
+  const predatesMessages =
+    info.state.messages === 0 || wasCreatedBefore(consumer, info.state.first_ts)
   switch (consumer.config.deliver_policy) {
     case 'last_per_subject':
-      return isOlderThanMessages
+      // Such a consumer skips old messages on purpose, but not those from after its creation.
+      return predatesMessages
     case 'last':
       // Server 2.10 starts at the last sequence even if that is gone, and with replicas reports
-      // position 0 until the first delivery.
+      // position 0 until the first delivery. So neither a gap of 1 nor position 0 is proof alone.
       if (hasDelivered(consumer)) return true
-      return size > 1 && (isOlderThanMessages || Boolean(consumer.delivered?.stream_seq))
+      return size > 1 && (predatesMessages || Boolean(consumer.delivered?.stream_seq))
     case 'by_start_time':
+      // A new consumer whose start is after the last message has skipped the gap on purpose.
       return (
         hasDelivered(consumer) ||
-        isOlder(consumer, info.state.last_ts) ||
+        wasCreatedBefore(consumer, info.state.last_ts) ||
         Date.parse(consumer.config.opt_start_time ?? '') <= Date.parse(info.state.last_ts ?? '')
       )
     default:
@@ -83,11 +90,11 @@ function wantedAny({info, consumer, size}: Gap): boolean {
   }
 }
 
-const isOlder = ({created = ''}: ConsumerInfo, time = ''): boolean =>
+const wasCreatedBefore = ({created = ''}: ConsumerInfo, time = ''): boolean =>
   Date.parse(created) < Date.parse(time)
 
 /** Whether a busy consumer was asked before its stream, and may have moved on since. */
-const isOutdated = ({info, consumer}: Gap): boolean =>
+const mayHaveMovedOn = ({info, consumer}: Gap): boolean =>
   serverClock(consumer) < Date.parse(info.state.last_ts ?? '') &&
   isTime(consumer.delivered?.last_active) &&
   measureAge(consumer, consumer.delivered.last_active) < INTERVAL_MS
@@ -95,31 +102,38 @@ const isOutdated = ({info, consumer}: Gap): boolean =>
 /** Whether a subject can be at its limit, where each new message replaces an older one. */
 function mayHaveReplaced({config, state}: StreamInfo): boolean {
   const {max_msgs_per_subject: limit = 0, discard_new_per_subject: refuses} = config
+  // Every other subject has at least one message.
   const mostOnOneSubject = subtract(state.messages, state.num_subjects || 1) + 1
   return limit > 0 && !refuses && (state.messages === 0 || mostOnOneSubject >= limit)
 }
 
+/** Whether the consumer would have delivered every message of the gap. */
 const isCountExact = ({info, consumer, size}: Gap): boolean =>
   size === 1 || (!mayHaveReplaced(info) && consumer.config.deliver_policy !== 'last_per_subject')
 
 /** Whether the max age has passed since a time. */
-const isExpired = (info: StreamInfo, time: string | undefined): boolean =>
+const hasMaxAgePassed = (info: StreamInfo, time: string | undefined): boolean =>
   Boolean(info.config.max_age) &&
   isTime(time) &&
   measureAge(info, time) * 1e6 >= Number(info.config.max_age)
 
-const describeAge = ({config}: StreamInfo) => `the max age is ${nanoDuration(config.max_age ?? 0)}`
+const describeMaxAge = ({config}: StreamInfo) =>
+  `the max age is ${nanoDuration(config.max_age ?? 0)}`
 
 /** Whether even the last message has expired, which no newer one can have replaced. */
-function hasExpiredAll({info, consumer}: Gap): boolean {
+function hasLastMessageExpired({info, consumer}: Gap): boolean {
   const {config, state} = info
-  // Other consumers may have finished the messages from before this one.
+  // With other retentions, messages from before the creation of this consumer may have been removed
+  // because other consumers acknowledged them.
   const wasForConsumer =
-    config.retention === 'limits' || !hasDelivered(consumer) || isOlder(consumer, state.last_ts)
-  return state.messages === 0 && isExpired(info, state.last_ts) && wasForConsumer
+    config.retention === 'limits' ||
+    !hasDelivered(consumer) ||
+    wasCreatedBefore(consumer, state.last_ts)
+  return state.messages === 0 && hasMaxAgePassed(info, state.last_ts) && wasForConsumer
 }
 
-function findReachedLimit({info, consumer, size}: Gap): string | undefined {
+/** Describes a limit on messages, bytes or age at which the stream is deleting messages. */
+function describeReachedLimit({info, consumer, size}: Gap): string | undefined {
   const {config, state} = info
   const {max_msgs: maxMessages = 0, max_bytes: maxBytes = 0} = config
   if (state.messages === 0) return undefined
@@ -128,16 +142,21 @@ function findReachedLimit({info, consumer, size}: Gap): string | undefined {
     if (maxMessages > 0 && state.messages >= maxMessages) {
       return `the stream is at its limit of ${counted(maxMessages, 'message')}`
     }
-    // The free space is less than the last message that was deleted, whose size is not known.
+    // The free space is less than the last deleted message, whose size is not known. Near the
+    // limit, it may have been as large as the whole gap. Otherwise, an average size is assumed.
     if (hasNoRoom(info, isNearLimit(state.bytes, maxBytes) ? size : 1)) {
       return `the stream is at its limit of ${bytes(maxBytes)}`
     }
   }
 
+  // The gap is older than the first message, so it has expired if that one is about to. A consumer
+  // that was away for the whole max age has also left its next messages time to expire.
   const isFirstExpiring = isNearLimit(measureAge(info, state.first_ts) * 1e6, config.max_age)
   const {last_active: lastDelivery} = consumer.delivered ?? {}
-  const wasAway = isExpired(info, hasDelivered(consumer) ? lastDelivery : consumer.created)
-  return (isFirstExpiring && mayHaveExpired(info)) || wasAway ? describeAge(info) : undefined
+  const wasAway = hasMaxAgePassed(info, hasDelivered(consumer) ? lastDelivery : consumer.created)
+  return (isFirstExpiring && mayHaveReachedMaxAge(info)) || wasAway
+    ? describeMaxAge(info)
+    : undefined
 }
 
 /** Whether this many more messages of the average size would exceed the limit on bytes. */
@@ -146,26 +165,30 @@ function hasNoRoom({config: {max_bytes: limit = 0}, state}: StreamInfo, count: n
   return limit > 0 && needed > subtract(limit, state.bytes)
 }
 
-/** The messages of a mirror or a restored stream can be older than the stream. */
-const mayHaveExpired = (info: StreamInfo): boolean =>
-  isExpired(info, info.created) ||
+/**
+ * Whether any message can have expired so far: the stream is older than its max age, or it is a
+ * mirror or was restored, so that its messages can be older than the stream.
+ */
+const mayHaveReachedMaxAge = (info: StreamInfo): boolean =>
+  hasMaxAgePassed(info, info.created) ||
   Boolean(info.config.max_age && (info.config.mirror || hasOlderMessages(info)))
 
-function mayHaveReachedLimit({info, size}: Gap): boolean {
+/** Whether the messages of the gap would exceed a limit on size, or can have expired. */
+function mayHaveReachedAnyLimit({info, size}: Gap): boolean {
   const {config, state} = info
   const {max_msgs: maxMessages = 0} = config
   const isOverflow =
     (maxMessages > 0 && size > subtract(maxMessages, state.messages)) || hasNoRoom(info, size)
   return (
     (isOverflow && config.discard !== 'new') ||
-    mayHaveExpired(info) ||
+    mayHaveReachedMaxAge(info) ||
     config.allow_msg_ttl === true
   )
 }
 
 /** If clients may not delete messages, only a limit can have done so. */
-function findOnlyCause(gap: Gap): string | undefined {
+function describeOnlyPossibleCause(gap: Gap): string | undefined {
   const {deny_delete, retention, mirror, max_msgs_per_subject: perSubject = 0} = gap.info.config
   const hasNoOther = deny_delete && retention === 'limits' && !mirror && perSubject <= 0
-  return hasNoOther && mayHaveReachedLimit(gap) ? 'only limits can delete messages' : undefined
+  return hasNoOther && mayHaveReachedAnyLimit(gap) ? 'only limits can delete messages' : undefined
 }

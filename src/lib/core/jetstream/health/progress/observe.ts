@@ -1,3 +1,6 @@
+// A sample is the info of a stream and its consumers at one time. Where it suggests a problem, this
+// file requests what confirms or refutes that: a second sample, the next message of a consumer, or
+// the subjects of a work queue. A sample with these details is an observation.
 import {
   createLimiter,
   forEachConcurrently,
@@ -35,7 +38,7 @@ const MAX_SUBJECTS = 10_000
 const WINDOW_MS = 10_000
 
 /**
- * Completes samples, in their order. Waits once, and only if some need a second sample.
+ * Makes an observation of each sample. Waits once, and only if some need a second sample.
  *
  * @param reporter reports each stream whose second sample failed
  */
@@ -51,6 +54,7 @@ export async function observeStreams(
   if (!observations.some(needsSecondSample)) return observations
 
   await delay(INTERVAL_MS)
+  // Limits the requests at a time, and the total number of consumers that they list.
   const limitListing = createListingLimiter()
   return mapConcurrently(observations, CONCURRENCY.requests, async (earlier) => {
     if (!needsSecondSample(earlier)) return earlier
@@ -75,31 +79,33 @@ async function takeSample(api: JetStreamApi, stream: string): Promise<Sample> {
   return createSample(info, items.filter(isOnline))
 }
 
-/** For views that read streams again and again: completes each sample with an earlier one. */
+/** For views that read streams again and again: an earlier sample replaces the wait for another. */
 export function createObserver(api: JetStreamApi): (sample: Sample) => Promise<StreamObservation> {
   const histories = new Map<string, Sample[]>()
   const limiters = createLimiters()
 
   return (sample) => {
     const {name} = sample.info.config
-    const measureDistance = (other: Sample) => serverClock(sample.info) - serverClock(other.info)
-    const known = histories.get(name) ?? []
+    const msSince = (other: Sample) => serverClock(sample.info) - serverClock(other.info)
+    const history = histories.get(name) ?? []
+    // The newest sample that is WINDOW_MS old; until there is one, the oldest that is old enough.
     const earlier =
-      known.findLast((other) => measureDistance(other) >= WINDOW_MS) ??
-      known.find((other) => measureDistance(other) >= INTERVAL_MS)
+      history.findLast((other) => msSince(other) >= WINDOW_MS) ??
+      history.find((other) => msSince(other) >= INTERVAL_MS)
 
-    const kept = earlier ? known.slice(known.indexOf(earlier)) : known
+    // Samples before `earlier` are never used again, and a stream without a suspicion needs none.
+    const kept = earlier ? history.slice(history.indexOf(earlier)) : history
     histories.set(name, needsSecondSample(sample) ? [...kept, sample] : [])
     return addDetails(api, {...sample, earlier}, limiters)
   }
 }
 
-/** The limits that the requests for details of all streams share. */
-type Limiters = {get: Limiter; scan: Limiter}
+/** The limits that the requests of all streams share. Gets are also limited by their bytes. */
+type Limiters = {messageGets: Limiter; subjectLists: Limiter}
 
 const createLimiters = (): Limiters => ({
-  get: createLimiter(CONCURRENCY.requests, MAX_REQUESTED_BYTES),
-  scan: createLimiter(CONCURRENCY.scans),
+  messageGets: createLimiter(CONCURRENCY.requests, MAX_REQUESTED_BYTES),
+  subjectLists: createLimiter(CONCURRENCY.scans),
 })
 
 /** Looks at the messages that may have a problem, without consuming them. */
@@ -109,7 +115,7 @@ async function addDetails(
   limiters: Limiters,
 ): Promise<StreamObservation> {
   const {state} = observation.info
-  const findNext = createNextFinder(api.asOptional, observation.info, limiters.get)
+  const findNext = createNextFinder(api.asOptional, observation.info, limiters.messageGets)
   const next = new Map<string, NextMessage>()
   const suspects = observation.consumers.filter((consumer) => mayBeBehind(observation, consumer))
   await forEachConcurrently(suspects, CONCURRENCY.requests, async (consumer) => {
@@ -118,9 +124,12 @@ async function addDetails(
     if (message) next.set(consumer.name, message)
   })
 
+  // The subjects show which of the stuck messages no filter matches.
   const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS
   const list = listsSubjects
-    ? await ifPossible(limiters.scan(() => requestSubjects(api.asOptional, observation.info)))
+    ? await ifPossible(
+        limiters.subjectLists(() => requestSubjects(api.asOptional, observation.info)),
+      )
     : undefined
   return {...observation, next, subjects: list?.subjects}
 }
@@ -129,7 +138,7 @@ async function addDetails(
  * Finds the first message on one of some subjects from a sequence on. Consumers often wait for the
  * same message, which is requested only once.
  */
-function createNextFinder(api: JetStreamApi, {config, state}: StreamInfo, limit: Limiter) {
+function createNextFinder(api: JetStreamApi, {config, state}: StreamInfo, limiter: Limiter) {
   const averageSize = Math.ceil(Number(state.bytes) / Number(state.messages)) || 0
   const requests = new Map<string, Promise<NextMessage | undefined>>()
 
@@ -145,7 +154,7 @@ function createNextFinder(api: JetStreamApi, {config, state}: StreamInfo, limit:
 
   const getOnce = (subject: string, seq: Integer) => {
     const key = `${seq} ${subject}`
-    const request = requests.get(key) ?? limit(() => get(subject, seq), averageSize)
+    const request = requests.get(key) ?? limiter(() => get(subject, seq), averageSize)
     requests.set(key, request)
     return request
   }

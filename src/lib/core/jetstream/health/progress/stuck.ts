@@ -18,7 +18,8 @@ import {
 
 // A work queue removes what is acknowledged, so each message should be in the backlog of a
 // consumer. The stream and its consumers are not read at the same instant, so the numbers of a
-// busy queue never add up exactly.
+// busy queue never add up exactly. A message in no backlog is stuck: it is unmatched if no filter
+// matches its subject, and exhausted if it has reached the `max_deliver` of its consumer.
 
 const MAX_SUBJECTS_SHOWN = 3
 
@@ -27,7 +28,7 @@ const countBacklogs = ({consumers}: Sample) => sum(consumers.map(countBacklog))
 const countSurplus = (sample: Sample) => Number(sample.info.state.messages) - countBacklogs(sample)
 
 /** Whether no consumer has the first message of the stream in its backlog. */
-const isFirstSkipped = ({info, consumers}: Sample): boolean =>
+const isFirstInNoBacklog = ({info, consumers}: Sample): boolean =>
   consumers.every(
     (consumer) =>
       countBacklog(consumer) === 0 || (consumer.ack_floor?.stream_seq ?? 0) >= info.state.first_seq,
@@ -40,13 +41,13 @@ export function mayBeStuck(sample: Sample): boolean {
   if (config.retention !== 'workqueue' || state.messages === 0) return false
   if (hasOnlyDeadLetters(config)) return false
 
-  // Consumers that cannot be reached are reported as such, and may have the messages.
-  const known = consumers.filter(({created}) => isTime(created))
-  if (known.length < Math.max(consumers.length, state.consumer_count)) return false
+  // Unreachable consumers have no time of creation. They may have the messages in their backlogs.
+  const reachable = consumers.filter(({created}) => isTime(created))
+  if (reachable.length < Math.max(consumers.length, state.consumer_count)) return false
 
   // Publishers may start before the first worker does.
   if (consumers.length === 0) return measureAge(info, state.first_ts) >= SILENCE_MS
-  return countSurplus(sample) > 0 || isFirstSkipped(sample)
+  return countSurplus(sample) > 0 || isFirstInNoBacklog(sample)
 }
 
 /** Whether nothing happened lately, so that the numbers of one sample fit together. */
@@ -65,13 +66,16 @@ export function countStuck(observation: StreamObservation): number {
   if (consumers.length === 0 || isQuiet(observation)) return Math.max(0, countSurplus(observation))
   if (!earlier || !mayBeStuck(earlier)) return 0
 
+  // Without the messages that were added since the earlier sample, those remain that the stream had
+  // all the time. Subtracting the larger of the two backlogs keeps the result a lower bound.
   const added = subtract(info.state.last_seq, earlier.info.state.last_seq)
   const backlog = Math.max(countBacklogs(earlier), countBacklogs(observation))
-  const surplus = Number(info.state.messages) - added - backlog
+  const minSurplus = Number(info.state.messages) - added - backlog
 
   const hasSameFirst = info.state.first_seq === earlier.info.state.first_seq
-  const isFirstStuck = hasSameFirst && isFirstSkipped(earlier) && isFirstSkipped(observation)
-  return Math.max(surplus, isFirstStuck ? 1 : 0)
+  const isFirstStuck =
+    hasSameFirst && isFirstInNoBacklog(earlier) && isFirstInNoBacklog(observation)
+  return Math.max(minSurplus, isFirstStuck ? 1 : 0)
 }
 
 /** Finds messages of a work queue that had their last delivery, or that no filter matches. */
@@ -83,17 +87,17 @@ export function findStuck(observation: StreamObservation): CausedProblem[] {
     return [warning('stuck-messages', `has ${counted(stuck, 'message')} and no consumer`)]
   }
 
-  const format = (count: number) =>
+  const formatCount = (count: number) =>
     `${isQuiet(observation) ? '' : 'at least '}${counted(count, 'message')}`
   const unmatched = findUnmatched(observation, stuck)
-  // Schedules stay in the stream, on subjects without a consumer.
-  const isIntended = info.config.allow_msg_schedules
+  // Schedules stay on subjects without a consumer, so messages that may be unmatched are normal.
+  const keepsSchedules = info.config.allow_msg_schedules
   if (!unmatched) {
     const causes = "after the last delivery, or because no consumer's filter matches"
-    return isIntended
+    return keepsSchedules
       ? []
       : [
-          warning('stuck-messages', `has ${format(stuck)} stuck ${causes}`, [
+          warning('stuck-messages', `has ${formatCount(stuck)} stuck ${causes}`, [
             'unmatched',
             'exhausted',
           ]),
@@ -102,11 +106,13 @@ export function findStuck(observation: StreamObservation): CausedProblem[] {
 
   const problems: CausedProblem[] = []
   if (stuck > unmatched.count) {
-    problems.push(describeExhausted(consumers, format(stuck - unmatched.count)))
+    problems.push(describeExhausted(consumers, formatCount(stuck - unmatched.count)))
   }
-  if (unmatched.count > 0 && !isIntended) {
+  if (unmatched.count > 0 && !keepsSchedules) {
     const names = shortList(unmatched.subjects, MAX_SUBJECTS_SHOWN).join(', ')
-    const messages = names ? `${counted(unmatched.count, 'message')} on ${names}` : format(stuck)
+    const messages = names
+      ? `${counted(unmatched.count, 'message')} on ${names}`
+      : formatCount(stuck)
     problems.push(
       warning('stuck-messages', `has ${messages} that no consumer's filter matches`, ['unmatched']),
     )
@@ -114,10 +120,13 @@ export function findStuck(observation: StreamObservation): CausedProblem[] {
   return problems
 }
 
-/** The stuck messages that no filter matches; undefined if the facts do not show how many. */
+/**
+ * The stuck messages that no filter matches; undefined if the facts do not show how many. The
+ * result names their subjects only if the subjects of the stream were listed.
+ */
 function findUnmatched({info, consumers, subjects}: StreamObservation, stuck: number) {
-  const none = {count: 0, subjects: []}
-  if (consumers.some((consumer) => receivesAll(info, consumer))) return none
+  const allMatched = {count: 0, subjects: []}
+  if (consumers.some((consumer) => receivesAll(info, consumer))) return allMatched
 
   const filters = consumers.flatMap(getFilters)
   const isMatched = (subject: string) => filters.some((filter) => covers(filter, subject))
@@ -127,10 +136,11 @@ function findUnmatched({info, consumers, subjects}: StreamObservation, stuck: nu
     return {count, subjects: found.map(({name}) => name).sort()}
   }
 
+  // Without the list of subjects, one of the two causes has to be ruled out.
   if (!consumers.some(mayHaveGivenUp)) return {count: stuck, subjects: []}
   const stored = listStoredSubjects(info.config)
-  if (stored.length > 0 && stored.every(isMatched)) return none
-  return sum(consumers.map(countExhausted)) === stuck ? none : undefined
+  if (stored.length > 0 && stored.every(isMatched)) return allMatched
+  return sum(consumers.map(countExhausted)) === stuck ? allMatched : undefined
 }
 
 const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
@@ -138,18 +148,19 @@ const mayHaveGivenUp = ({config, delivered}: ConsumerInfo): boolean =>
 
 function describeExhausted(consumers: ConsumerInfo[], messages: string): CausedProblem {
   // A message that is delivered only once is never counted as redelivered.
-  const limited = consumers
+  const candidates = consumers
     .filter(mayHaveGivenUp)
     .filter(({config, num_redelivered}) => config.max_deliver === 1 || num_redelivered)
-  if (limited.length === 0) {
+  if (candidates.length === 0) {
     return warning('stuck-messages', `has ${messages} that no consumer will deliver again`, [
       'exhausted',
     ])
   }
 
-  const [only, ...others] = limited.filter(
+  // The problem names a consumer only if it is the single one that can have given up.
+  const [only, ...others] = candidates.filter(
     (consumer) =>
-      limited.length === 1 || consumer.config.max_deliver === 1 || countExhausted(consumer) > 0,
+      candidates.length === 1 || consumer.config.max_deliver === 1 || countExhausted(consumer) > 0,
   )
   const evidence = `has ${messages} stuck in the work queue after the last delivery`
   return {
