@@ -1,3 +1,6 @@
+// Explains a request that got no response, or found no leader. Short requests (probes) find the
+// first level that does not work: the meta leader of the cluster, the stream, or the consumer.
+// `api.isForeign` means that the API may be that of another domain or account.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {
   ApiError,
@@ -20,7 +23,8 @@ const NO_META_LEADER = `the cluster has no JetStream leader: most of its servers
 const SILENT_META_LEADER = `the JetStream leader of the cluster does not answer: try again in 10s, when the servers have elected another one. ${SEE_SERVERS}`
 /** A meta leader that has lost its quorum answers for some seconds, but changes nothing. */
 const NOT_CREATED = `the cluster has not created the stream yet, which needs most of its servers; if they are up, raise --timeout. ${SEE_SERVERS}`
-const NOT_GRANTED =
+/** For users with a JWT, whose account has its storage limits in a JWT, too. */
+const JWT_MAY_EXCEED_LIMITS =
   'enable JetStream on the server, or name its domain with --js-domain. An account also has no JetStream if its storage limits (`nats auth account edit --js-disk`) are more than the server can grant: see the log of the server'
 
 type Response = {cluster?: ClusterInfo; streams?: string[] | null}
@@ -50,12 +54,13 @@ function describeState(title: string, info: Probe): string | undefined {
     return `the cluster answers, but the servers of ${title} do not: start those that are down, or wait 10s if it has replicas. ${SEE_SERVERS}`
   }
 
+  // Without a leader, the response either names none, or is a temporary error.
   const isLeaderless = isResponse(info) ? info.cluster && !info.cluster.leader : isTemporary(info)
   if (!isLeaderless) return undefined
   return `${title} has no leader: wait for the election, which needs most of its servers. ${SEE_SERVERS}`
 }
 
-function describeSilence(api: JetStreamApi): string | undefined {
+function describeSilentApi(api: JetStreamApi): string | undefined {
   const domain = readDomain(api.prefix)
   if (domain) return `${suggestUnreachable(domain)}, or raise --timeout if that is slow`
   if (api.isForeign) return undefined
@@ -76,21 +81,22 @@ export async function findOutage(failure: RequestFailure): Promise<string | unde
   const {api, stream, consumer, action} = failure
   if (!mayBeClustered(api)) return undefined
 
-  // Only the meta leader answers the request for names. On a slow link, the PONG is late as well.
+  // Only the meta leader answers the request for names.
   const [names, isLinkFast] = await Promise.all([
     probe(api, 'STREAM.NAMES'),
     inTime(api.connection.rtt()).then((time) => time !== undefined && time < TIMEOUT_MS / 4),
   ])
   if (isTemporary(names)) return NO_META_LEADER
+  // On a slow link, a probe without a response proves nothing.
   if (!isLinkFast) return undefined
-  if (names === 'silent') return describeSilence(api)
+  if (names === 'silent') return describeSilentApi(api)
   if (!stream) return undefined
 
   const [streamInfo, consumerInfo] = await Promise.all([
     probe(api, `STREAM.INFO.${stream}`),
     consumer && action === 'consumer' ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`) : {},
   ])
-  // Without the names, nothing shows that the cluster answers.
+  // Without the names, nothing shows that the cluster answers. Only "offline" is still certain.
   if (!isResponse(names) && !isOffline(streamInfo)) return undefined
   const title = withDomain(`stream ${stream}`, api.prefix)
   if (isNotFound(streamInfo)) {
@@ -117,7 +123,9 @@ export async function explainNoResponders(failure: RequestFailure): Promise<stri
   // The servers of the stream subscribe to these subjects.
   const outage = subject.startsWith('DIRECT.') ? await findOutage(failure) : undefined
   if (outage) return outage
-  if (!api.isForeign) return api.permissions.hasJwt && !api.seemsOnLeaf ? NOT_GRANTED : undefined
+  if (!api.isForeign) {
+    return api.permissions.hasJwt && !api.seemsOnLeaf ? JWT_MAY_EXCEED_LIMITS : undefined
+  }
 
   const domain = readDomain(api.prefix)
   if (!domain) {
@@ -125,6 +133,7 @@ export async function explainNoResponders(failure: RequestFailure): Promise<stri
   }
 
   const account = await probe(api, 'INFO')
+  // The probe is not permitted, or has no responders although the domain has answered before.
   if (api.isDeniedOrNotImported(account)) return suggestUnreachable(domain)
   if (isResponse(account) || account instanceof ApiError) {
     return `the servers of the domain ${domain} answer other requests: they may be too old for this one`

@@ -1,3 +1,8 @@
+// Adds a hint to the error of a command that has failed. `withRequest` has attached the request to
+// the error, so that further requests can look for the cause.
+// If the server has refused, the first hint wins: the one that the error already has, then
+// BENCH_HINTS, then HINT_FINDERS for a known request, or PUBLISH_HINTS without one.
+// If nothing has answered, the error has a general hint, which the cause replaces if it is found.
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
@@ -29,7 +34,7 @@ import {explainMissingAck} from './subjects.ts'
 type FindHint = (failure: RequestFailure) => string | undefined | Promise<string | undefined>
 
 /** The hints that depend on the request, the command or the servers, by the error code. */
-const HINTS: Record<number, FindHint> = {
+const HINT_FINDERS: Record<number, FindHint> = {
   [ErrorCode.ClusterNoPeers]: explainPlacement,
   [ErrorCode.ClusterNotAvail]: findOutage,
   [ErrorCode.ConsumerNotFound]: suggestConsumer,
@@ -92,7 +97,7 @@ const ABOUT_CONSUMER: number[] = [ErrorCode.ConsumerNotFound, ErrorCode.Consumer
  * Matches the kind, verb, stream and consumer of a request: `STREAM.INFO.ORDERS`,
  * `CONSUMER.LEADER.STEPDOWN.ORDERS.C1`.
  */
-const NAMES =
+const REQUEST_SUBJECT =
   /^(STREAM|CONSUMER|DIRECT)(?:\.(?:MSG|LEADER|PEER|DURABLE))?\.([A-Z_]+)\.([^.]+)(?:\.([^.]+))?/
 
 /**
@@ -100,7 +105,8 @@ const NAMES =
  * lacks. The server's description and error code stay unchanged, because scripts search for them.
  *
  * @param command hints only name its flags
- * @param isMinimal whether --minimal-requests is set
+ * @param isMinimal whether --minimal-requests is set. It only matters for the `findHint` of an
+ *   error: all other requests are optional, which the API then omits itself.
  */
 export async function explainApiError(
   error: unknown,
@@ -131,7 +137,7 @@ export async function explainApiError(
   }
 }
 
-/** The hint for a change of `apply`, which has no flags for settings. */
+/** Replaces the hint of an error with one for `apply`, which has no flags for settings. */
 export async function findApplyHint(error: unknown): Promise<string | undefined> {
   if (!(error instanceof ApiError)) return undefined
   error.hint = undefined
@@ -141,10 +147,10 @@ export async function findApplyHint(error: unknown): Promise<string | undefined>
 
 async function explainRequest(error: CliError, request: FailedRequest, command: RunningCommand) {
   const {subject = '', change, payload = {}} = request
-  // A reader has abandoned its requests by now.
+  // The API of a stream reader has been aborted by now, and would send nothing.
   const api = request.api.unaborted.asOptional
   const [, kind, verb = '', stream = change?.stream ?? '', consumer = ''] =
-    NAMES.exec(subject) ?? []
+    REQUEST_SUBJECT.exec(subject) ?? []
   const action = change?.action ?? (kind === 'CONSUMER' ? 'consumer' : verb.toLowerCase())
   const description = error instanceof ApiError ? error.description : ''
   const failure = {api, command, subject, action, payload, stream, consumer, description}
@@ -164,23 +170,25 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
 }
 
 async function explainRefusal(error: ApiError, failure: RequestFailure): Promise<void> {
+  // For a failed restore, this is the code of the cause, not that of the restore.
   const {causeCode: code} = error
   const {api, stream, consumer} = failure
-  if (ABOUT_STREAM.includes(code) && stream) add(error, withDomain(stream, api.prefix))
+  if (ABOUT_STREAM.includes(code) && stream) addDetail(error, withDomain(stream, api.prefix))
   if (ABOUT_CONSUMER.includes(code) && consumer) {
-    add(error, withDomain(`${stream} > ${consumer}`, api.prefix))
+    addDetail(error, withDomain(`${stream} > ${consumer}`, api.prefix))
   }
 
   if (code === ErrorCode.StreamSubjectOverlap) {
     const overlap = await inTime(findOverlap(failure))
-    add(error, overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`)
+    addDetail(error, overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`)
     error.hint ??= explainOverlap(failure, overlap)
   } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
-    error.hint = (await HINTS[code]?.(failure)) ?? error.hint
+    // ClusterNotAvail always has a general hint, which the actual outage replaces.
+    error.hint = (await HINT_FINDERS[code]?.(failure)) ?? error.hint
   }
 }
 
-/** The error of a dry run may have the detail already. */
-function add(error: ApiError, detail?: string): void {
+/** A message that does not end with its code has a detail already, as after a dry run. */
+function addDetail(error: ApiError, detail?: string): void {
   if (detail && error.message.endsWith(`(${error.errCode})`)) error.message += `: ${detail}`
 }

@@ -1,4 +1,6 @@
 // Finds a setting by any of its names: the field, or the flag of a stream, consumer or bucket.
+// `isSameName` ignores case, separators and plurals. A synonym is what to type for a word of
+// another program: a flag, perhaps with its value (`--storage memory`), or an argument in capitals.
 import {findSimilarWord, flagTable} from '#core/base/flag-words.ts'
 import {FLAG_SYNONYMS, findSynonyms, isSameName} from '#core/base/synonyms.ts'
 import {type Syntax, withUsage} from '#core/flags/syntax.ts'
@@ -19,15 +21,16 @@ const COMMANDS: {[topicAndPath: string]: string} = {
   'consumer pause_until': 'consumer pause',
 }
 
-/** An object has the flags of its fields too. */
+/** Lists nested fields too. An object such as `placement` gets the flags of all its fields. */
 function listSettings(fields: Fields, parent = ''): Setting[] {
   return Object.entries(fields).flatMap(([name, {kind, flag}]) => {
     const path = parent + name
     const hasFields = !flag && typeof kind === 'object' && 'fields' in kind
     const inner = hasFields ? listSettings(kind.fields, `${path}.`) : []
     const flags = flag ? [flag] : (INDIRECT_FLAGS[path] ?? inner.flatMap(({flags}) => flags))
-    const ofBuckets = fields === STREAM_FIELDS ? BUCKET_FIELDS[name]?.flag : undefined
-    return [...inner, {path, flags: [...new Set(flags.concat(ofBuckets ?? []))]}]
+    // A bucket is a stream, and has its own flags for some of the top-level fields.
+    const bucketFlag = fields === STREAM_FIELDS ? BUCKET_FIELDS[name]?.flag : undefined
+    return [...inner, {path, flags: [...new Set(flags.concat(bucketFlag ?? []))]}]
   })
 }
 
@@ -38,14 +41,15 @@ function findSetting(name: string, fields: Fields): Setting | undefined {
     const found = settings.filter(({flags}) => flags.some((flag) => isSameName(flag, wanted)))
     return found.find(({path}) => path !== 'allow_msg_ttl') ?? found[0]
   }
-  const synonyms = findSynonyms(FLAG_SYNONYMS, name).filter((ours) => ours.startsWith('--'))
-  // filter_subject and filter_subjects differ only in the plural.
+  const synonyms = findSynonyms(FLAG_SYNONYMS, name).filter((synonym) => synonym.startsWith('--'))
+  // Both filter_subject and filter_subjects can match. The plural is the later one in the table.
   const named = settings.filter(({path}) => isSameName(path, name))
+  // The name can be a path, a flag, the last part of a path, or the synonym of a flag.
   return (
     named.at(name.endsWith('s') ? -1 : 0) ??
     findByFlag(name) ??
     settings.find(({path}) => isSameName(path.replace(/^.*\./, ''), name)) ??
-    synonyms.map((ours) => findByFlag(toFlagName(ours))).find(Boolean)
+    synonyms.map((synonym) => findByFlag(toFlagName(synonym))).find(Boolean)
   )
 }
 
@@ -88,21 +92,24 @@ export function explainSetting(name: string, command: Syntax): string | undefine
   }
 
   const setting = findSetting(name, topic === 'consumer' ? CONSUMER_FIELDS : STREAM_FIELDS)
-  if (!setting) return explainSibling(name, topic)
+  if (!setting) return explainSettingOfOtherKind(name, topic)
 
-  const table = flagTable(command.flags ?? {})
-  const flags = setting.flags.filter((flag) => table.has(`--${flag}`))
+  const commandFlags = flagTable(command.flags ?? {})
+  const flags = setting.flags.filter((flag) => commandFlags.has(`--${flag}`))
   if (flags.length === 0) return explainWithoutFlag(setting, topic, verb === 'edit')
 
-  // The table can have the value too: `--storage memory`.
-  const synonym = findSynonyms(FLAG_SYNONYMS, name).find((ours) => flags.includes(toFlagName(ours)))
+  // A synonym is the better hint, because it can include the value.
+  const synonym = findSynonyms(FLAG_SYNONYMS, name).find((entry) =>
+    flags.includes(toFlagName(entry)),
+  )
   return `did you mean ${synonym ?? `--${flags.join(' or --')}`}?`
 }
 
 /** `storage` for `--storage memory`, and `deny-purge` for `--no-deny-purge`. */
 const toFlagName = (synonym: string) => synonym.replace(/^--(no-)?| .*/g, '')
 
-function explainSibling(name: string, topic: string): string | undefined {
+/** For a setting of consumers that was given to a stream or bucket, or the other way round. */
+function explainSettingOfOtherKind(name: string, topic: string): string | undefined {
   const other = topic === 'consumer' ? 'stream' : 'consumer'
   const [flag] =
     findSetting(name, other === 'stream' ? STREAM_FIELDS : CONSUMER_FIELDS)?.flags ?? []
@@ -122,6 +129,7 @@ function explainWithoutFlag({path}: Setting, topic: string, isEdit: boolean): st
 /** Whether even the newest server refuses to replace one value with another. */
 function isAlwaysFixed(field: string, topic: string): boolean {
   const kind = topic === 'consumer' ? 'consumer' : 'stream'
+  // The values 1 and 2 stand for any change, and the version for any future server.
   return isFixed(kind, {field, old: 1, new: 2}, '999.0.0', {[field]: 2})
 }
 

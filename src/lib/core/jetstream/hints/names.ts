@@ -9,13 +9,16 @@ import {inTime, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
 import {readStreamConfig} from './size.ts'
 
+/** The hint for a stream that was not found; undefined if it exists after all. */
 export async function suggestStream({api, stream, consumer}: RequestFailure) {
   const names = await inTime(streamNames(api))
   if (!names || names.includes(stream)) return undefined
+  // The user has swapped the arguments STREAM and CONSUMER.
   if (names.includes(consumer)) return `the stream comes first: ${consumer} ${stream}`
 
-  const domain = api.isForeign ? undefined : getOwnDomain(api)
-  const others = domain ? ` of the domain ${domain}; --js-domain selects another one` : ''
+  const localDomain = api.isForeign ? undefined : getOwnDomain(api)
+  const others = localDomain ? ` of the domain ${localDomain}; --js-domain selects another one` : ''
+  // The name can be that of a bucket, or misspelled.
   return (
     describeOtherKind(stream, names) ??
     didYouMean(stream, names) ??
@@ -52,23 +55,26 @@ export type Overlap = {subject: string; owner: string}
 /** The first subject of a new configuration that another stream stores. */
 export async function findOverlap(failure: RequestFailure): Promise<Overlap | undefined> {
   const {api, stream} = failure
+  // By default, a stream stores its name as its only subject.
   for (const subject of readStreamConfig(failure)?.subjects ?? [stream]) {
     const owner = (await streamNames(api, subject)).find((other) => other !== stream)
     if (owner) return {subject, owner}
   }
 }
 
-/** The subjects of buckets and of dead letters are fixed, so only the other stream can change. */
+/** The hint for subjects that another stream stores, with or without knowing that stream. */
 export function explainOverlap(failure: RequestFailure, overlap?: Overlap): string | undefined {
-  const subjects = findFlag(failure, 'subjects')
-  if (!subjects) {
+  const subjectsFlag = findFlag(failure, 'subjects')
+  if (!subjectsFlag) {
     const own = !findBucketKind(failure.stream) && suggestValue(failure, 'subjects', 'unused ones')
     if (own || !overlap) return own || undefined
     return `change the subjects of stream ${overlap.owner}, so that none overlaps with it`
   }
 
-  const source = findFlag(failure, 'sources')
+  const sourceFlag = findFlag(failure, 'sources')
   const copy =
-    source && overlap ? `; ${source} ${overlap.owner} copies the messages of that stream` : ''
-  return `choose other ${subjects}${copy}`
+    sourceFlag && overlap
+      ? `; ${sourceFlag} ${overlap.owner} copies the messages of that stream`
+      : ''
+  return `choose other ${subjectsFlag}${copy}`
 }

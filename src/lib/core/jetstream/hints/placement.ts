@@ -5,7 +5,7 @@ import type {StreamConfig} from '../api/streams.ts'
 import {findOutage} from './availability.ts'
 import {either, inTime, isRestore, isUpdate, RESERVED, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
-import {findServerLimit, readStreamConfig} from './size.ts'
+import {nameServerLimit, readStreamConfig} from './size.ts'
 
 const MAX_HA_ASSETS = 'max_ha_assets in the JetStream limits of the servers'
 
@@ -47,7 +47,7 @@ function listReasons(failure: RequestFailure, config: StreamConfig): string[] {
 
   const reasons = {
     'peer offline': 'servers are offline: start those that `nats server doctor` names',
-    'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${findServerLimit(config)} of the servers`)}; ${RESERVED}`,
+    'insufficient storage': `${few} ${bytes(config.max_bytes ?? 0)} of ${config.storage ?? 'file'} storage left: ${either(size && `lower ${size}`, `raise ${nameServerLimit(config)} of the servers`)}; ${RESERVED}`,
     'server tag not unique':
       'each replica needs a server with a different value of the unique_tag: add such servers',
     'exclude tag set':

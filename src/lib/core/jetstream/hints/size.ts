@@ -1,3 +1,6 @@
+// The size limit of a stream (`max_bytes`) reserves that much storage of the account and the
+// server, even while the stream is empty. So a stream can be refused for what other streams have
+// reserved, or for what is really stored. These hints tell the two apart, and suggest a limit.
 import {serverHas} from '#core/base/server-versions.ts'
 import {bytes} from '#core/output/human.ts'
 import {
@@ -34,23 +37,26 @@ export function readStreamConfig(failure: RequestFailure): StreamConfig | undefi
 }
 
 /** The setting of a server that limits the storage of a stream. */
-export const findServerLimit = ({storage}: StreamConfig): string =>
+export const nameServerLimit = ({storage}: StreamConfig): string =>
   storage === 'memory' ? 'max_memory_store' : 'max_file_store'
 
 /** What the account allows for a stream, and what the stream needs. In bytes. */
-type Room = {
+type StorageBudget = {
   account: AccountInfo
   /** The limit for each stream. */
   perStream: number
-  /** What the other streams leave. Undefined if they cannot be listed. */
+  /** The largest size limit that the other streams leave. Undefined if they cannot be listed. */
   reservable?: number
   /** The size limit before an update; 0 without one. */
-  current: number
-  /** The messages that the stream or its backup has. */
+  currentLimit: number
+  /** The size of the messages in the stream or its backup. */
   stored: number
 }
 
-async function findRoom(failure: RequestFailure, config: StreamConfig): Promise<Room | undefined> {
+async function findBudget(
+  failure: RequestFailure,
+  config: StreamConfig,
+): Promise<StorageBudget | undefined> {
   const {api} = failure
   const account = await ifSuccessful(accountInfo(api))
   if (!account || lacksTier(account, config)) return undefined
@@ -64,19 +70,20 @@ async function findRoom(failure: RequestFailure, config: StreamConfig): Promise<
         [])
       : []
   const streams = listing?.items.map((info) => info.config)
-  const own = listing?.items.find((info) => info.config.name === config.name)
+  const existing = listing?.items.find((info) => info.config.name === config.name)
   const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
-  const {state} = own && isOnline(own) ? own : (failure.payload as Backup)
+  const {state} = existing && isOnline(existing) ? existing : (failure.payload as Backup)
   const stored = Number(state?.bytes ?? 0)
   const free =
     version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
-  const files = version && countsFiles(failure, config, version) ? stored + METADATA_BYTES : 0
+  const backupBytes =
+    version && needsRoomForBackupFiles(failure, config, version) ? stored + METADATA_BYTES : 0
 
   return {
     account,
     perStream: perStream > 0 ? perStream : Infinity,
-    reservable: isLimited ? free && Math.max(0, free - files) : Infinity,
-    current: Math.max(0, Number(own?.config.max_bytes ?? 0)),
+    reservable: isLimited ? free && Math.max(0, free - backupBytes) : Infinity,
+    currentLimit: Math.max(0, Number(existing?.config.max_bytes ?? 0)),
     stored,
   }
 }
@@ -85,7 +92,11 @@ async function findRoom(failure: RequestFailure, config: StreamConfig): Promise<
 const METADATA_BYTES = 64 * 1024
 
 /** Servers 2.10 to 2.14 need room for the files of a backup in addition to its size limit. */
-const countsFiles = (failure: RequestFailure, config: StreamConfig, version: string): boolean =>
+const needsRoomForBackupFiles = (
+  failure: RequestFailure,
+  config: StreamConfig,
+  version: string,
+): boolean =>
   isRestore(failure) &&
   Number(config.max_bytes) > 0 &&
   serverHas(version, 'checksRestoreSize') &&
@@ -109,26 +120,30 @@ export async function explainSize(failure: RequestFailure): Promise<string | und
   const config = readStreamConfig(failure)
   if (!config) return undefined
 
-  const room = await findRoom(failure, config)
-  const isShort = /insufficient \w+ resources/.test(failure.description)
+  const budget = await findBudget(failure, config)
+  const lacksStorage = /insufficient \w+ resources/.test(failure.description)
   const wanted = Math.max(0, Number(config.max_bytes ?? 0))
-  if (room?.reservable === undefined) return explainUnknown(failure, isShort, wanted)
+  if (budget?.reservable === undefined) return suggestWithoutValue(failure, lacksStorage, wanted)
 
-  const {account, reservable, stored} = room
+  const {account, reservable, stored} = budget
   const storage = config.storage ?? 'file'
   if (findTier(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
     const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
     return `the account allows no ${storage} storage: ${either(other, 'raise its limit')}; ${SEE_LIMITS}`
   }
-  if (isShort && reservable >= Math.max(wanted, stored, 1)) {
-    return explainUsage(failure, config, room)
+  if (lacksStorage && reservable >= Math.max(wanted, stored, 1)) {
+    return explainUsage(failure, config, budget)
   }
-  return suggestSize(failure, config, {...room, reservable})
+  return suggestSize(failure, config, {...budget, reservable})
 }
 
 /** Names a size limit that the account allows, or how to make room for one. */
-function suggestSize(failure: RequestFailure, config: StreamConfig, room: Required<Room>): string {
-  const {perStream, reservable, current, stored} = room
+function suggestSize(
+  failure: RequestFailure,
+  config: StreamConfig,
+  budget: Required<StorageBudget>,
+): string {
+  const {perStream, reservable, currentLimit, stored} = budget
   const storage = config.storage ?? 'file'
   const largest = Math.min(perStream, reservable)
   const makeRoom =
@@ -139,33 +154,46 @@ function suggestSize(failure: RequestFailure, config: StreamConfig, room: Requir
     return `streams and buckets have reserved all ${storage} storage: ${makeRoom}; ${SEE_LIMITS}`
   }
 
-  const least = Math.max(stored, current + 1)
+  // A suggestion must hold the stored messages, and be above the present limit.
+  const smallest = Math.max(stored, currentLimit + 1)
   const hasLimit = Number(config.max_bytes) > 0
-  if (!hasLimit && largest >= least) {
+  if (!hasLimit && largest >= smallest) {
     // Never suggest all of the free storage: other streams cannot use what this one reserves.
     const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
-    const size = Math.floor(modest > least ? modest : Math.min(2 * least, (least + largest) / 2))
-    const example = suggestValue(failure, 'max_bytes', formatSize(size, least + 1), size)
+    // If that is too small: twice the smallest, but at most halfway from there to the largest.
+    const size = Math.floor(
+      modest > smallest ? modest : Math.min(2 * smallest, (smallest + largest) / 2),
+    )
+    const example = suggestValue(failure, 'max_bytes', formatSize(size, smallest + 1), size)
     return `each stream needs a size limit${example ? `: for example, ${example}` : ''}; ${SEE_LIMITS}`
   }
 
   const replicas = config.num_replicas ?? 1
   const each = replicas > 1 && reservable < perStream ? ` with ${replicas} replicas` : ''
   const allowed = `the account allows stream ${config.name}${each} at most ${bytes(largest)}`
-  if (largest < least) {
-    const has = current >= largest ? `its limit is ${bytes(current)}` : `it has ${bytes(stored)}`
+  if (largest < smallest) {
+    const has =
+      currentLimit >= largest ? `its limit is ${bytes(currentLimit)}` : `it has ${bytes(stored)}`
     return `${allowed}, and ${has}: ${makeRoom}; ${SEE_LIMITS}`
   }
 
-  const smaller = suggestValue(failure, 'max_bytes', formatSize(largest, least), largest)
+  const smaller = suggestValue(failure, 'max_bytes', formatSize(largest, smallest), largest)
   return `${allowed}: ${smaller ?? makeRoom}; ${SEE_LIMITS}`
 }
 
-/** Without the limits and the streams of the account, there is no value to suggest. */
-function explainUnknown(failure: RequestFailure, isShort: boolean, wanted: number): string {
+/**
+ * The hint if no size can be worked out, for example without the streams of the account.
+ *
+ * @param wanted the size limit in the request; 0 gives no advice to lower it
+ */
+function suggestWithoutValue(
+  failure: RequestFailure,
+  lacksStorage: boolean,
+  wanted: number,
+): string {
   const flag = findFlag(failure, 'max_bytes')
   const change = flag && `${wanted > 0 ? 'lower' : 'set'} ${flag}`
-  if (!isShort) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
+  if (!lacksStorage) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
 
   const other = 'lower the size limit of another stream or bucket'
   const remedy = either(
@@ -182,7 +210,7 @@ function explainUnknown(failure: RequestFailure, isShort: boolean, wanted: numbe
 function explainUsage(
   failure: RequestFailure,
   config: StreamConfig,
-  {account, stored}: Room,
+  {account, stored}: StorageBudget,
 ): string {
   const storage = config.storage ?? 'file'
   const unused = findUnused(account, config) / (config.num_replicas || 1)
@@ -191,12 +219,12 @@ function explainUsage(
   }
 
   // The files of a backup can be larger than its messages.
-  if (isRestore(failure) && unused < Infinity) return explainUnknown(failure, true, 0)
+  if (isRestore(failure) && unused < Infinity) return suggestWithoutValue(failure, true, 0)
 
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
   const remedy = either(
     flag ? `lower ${flag}` : !isBenchmark(failure.command) && 'lower the size limit of a stream',
-    `raise ${findServerLimit(config)} in its configuration`,
+    `raise ${nameServerLimit(config)} in its configuration`,
   )
   return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}; ${RESERVED}`
 }

@@ -25,9 +25,9 @@ export async function explainMissingAck(api: JetStreamApi, subject: string) {
   return `stream ${name} stores messages, but never acknowledges them; to change that: ${shellLine`nats stream edit ${name} --ack`}`
 }
 
-// Hints for a command that has failed because it got the name of a stream in place of a subject.
-
+/** The stream whose name the user has given in place of a subject, in any case of letters. */
 async function findNamedStream(api: JetStreamApi, subject: string): Promise<string | undefined> {
+  // If stderr is discarded, nobody reads a hint, so it is not worth a request.
   if (!isName(subject) || isStderrDiscarded()) return undefined
 
   const names = (await inTime(streamNames(api.asOptional))) ?? []
@@ -35,6 +35,7 @@ async function findNamedStream(api: JetStreamApi, subject: string): Promise<stri
   return names.find((name) => name.toLowerCase() === subject.toLowerCase())
 }
 
+/** The hint for a command that reads, if its subject is the name of a stream. */
 export async function suggestStreamFlag(api: JetStreamApi, subject: string) {
   const stream = await findNamedStream(api, subject)
   return (
@@ -43,6 +44,7 @@ export async function suggestStreamFlag(api: JetStreamApi, subject: string) {
   )
 }
 
+/** The hint for a subject that is the name of a stream, but that this stream does not store. */
 export async function suggestStreamSubjects(api: JetStreamApi, subject: string) {
   const stream = await findNamedStream(api, subject)
   const info = stream && (await inTime(streamInfo(api.asOptional, stream)))
