@@ -1,3 +1,7 @@
+// Describes the servers of a stream or consumer. `cluster.replicas` lists the followers, without
+// the leader. While a move or a change of the number of replicas is in progress, servers from 2.15
+// on also report `cluster.desired`, whose replicas are the targets: all servers at the end of the
+// move. A `pending` peer is no member of the RAFT group: it has not joined yet, or has left.
 import type {Integer} from '#core/base/integers.ts'
 import {age, counted, isTime, nanoDuration} from '#core/output/human.ts'
 import type {Row} from '#core/output/layout/record.ts'
@@ -14,7 +18,7 @@ export const listTargets = (cluster?: ClusterInfo | null) =>
   )
 
 /** `n1, n2 (offline)` */
-export const targetNames = (cluster?: ClusterInfo | null): string =>
+export const formatTargetNames = (cluster?: ClusterInfo | null): string =>
   listTargets(cluster)
     .map(({name, offline}) => (offline ? `${name} (offline)` : name))
     .sort()
@@ -25,14 +29,17 @@ export function describeMove(cluster: ClusterInfo | null | undefined): string | 
   if (!cluster?.desired) return undefined
 
   const {description, err} = cluster.desired.status ?? {}
-  const targets = targetNames(cluster)
+  const targets = formatTargetNames(cluster)
   return [targets ? `moving to ${targets}` : 'moving', description, err].filter(Boolean).join(': ')
 }
 
 /** After this time without contact, a peer is not just busy. */
 const SILENT_MS = 10_000
 
-/** For a replica that was never seen, servers return 0 or the largest duration. */
+/**
+ * `active` has the nanoseconds since the last contact. For a replica that was never seen, servers
+ * return 0 or the largest duration.
+ */
 const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < 1e17
 const isSilent = (peer: PeerInfo) => wasSeen(peer) && Number(peer.active) / 1e6 >= SILENT_MS
 
@@ -52,7 +59,7 @@ export function isJoining(peer: PeerInfo, cluster: ClusterInfo): boolean {
   return !peer.current || (peer.lag ?? 0) > 0
 }
 
-/** Whether a peer is only out of date because it joins or has left the group. */
+/** Whether a peer is only out of date because it joins, or has left and is still `pending`. */
 export const isInTransition = (peer: PeerInfo, cluster: ClusterInfo): boolean =>
   Boolean(peer.pending) || isJoining(peer, cluster)
 
@@ -71,7 +78,7 @@ function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
     return status.description || status.type
   }
 
-  // Only the leader is in contact with the peers.
+  // Only the leader is in contact with the peers. By now, it should have seen every member.
   if (!cluster.leader) return undefined
   const silent = peers.find((peer) => isSilent(peer) || !(peer.pending || wasSeen(peer)))
   return silent && `${silent.name} does not answer`
@@ -120,7 +127,7 @@ export function clusterRows(
   ]
 }
 
-/** Like `peerState`, but `N2, joining (pending)` for a peer that a move adds or removes. */
+/** Like `peerState`, but says if a move makes the peer join, catch up or leave. */
 function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
   const leaves = isLeaving(peer, cluster)
   if (!isInTransition(peer, cluster)) return `${peerState(peer)}${leaves ? ', leaving' : ''}`
@@ -131,8 +138,8 @@ function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
     name,
     pending ? `${transition} (pending)` : 'catching up',
     offline && 'OFFLINE',
-    wasSeen(peer) && seen(peer),
-    lag > 0 && behind(lag),
+    wasSeen(peer) && describeContact(peer),
+    lag > 0 && describeLag(lag),
   ]
   return words.filter(Boolean).join(', ')
 }
@@ -144,15 +151,15 @@ export function peerState(peer: PeerInfo): string {
     name,
     current ? 'current' : 'outdated',
     offline && 'OFFLINE',
-    seen(peer),
-    lag > 0 && behind(lag),
+    describeContact(peer),
+    lag > 0 && describeLag(lag),
   ]
   return words.filter(Boolean).join(', ')
 }
 
-const seen = (peer: PeerInfo) =>
+const describeContact = (peer: PeerInfo) =>
   wasSeen(peer) ? `seen ${nanoDuration(peer.active ?? 0)} ago` : 'not seen'
-const behind = (lag: Integer) => `${counted(lag, 'operation')} behind`
+const describeLag = (lag: Integer) => `${counted(lag, 'operation')} behind`
 
 /**
  * Renders the servers for a table: `n1*, n2, n3!`. The leader has a star, offline and outdated
@@ -178,15 +185,16 @@ function markPeer(peer: PeerInfo, cluster: ClusterInfo): string {
 /** A smaller lag, in operations, is normal for the replicas of a busy stream. */
 export const MAX_LAG = 1000
 /** Replicas contact their leader every second. In nanoseconds. */
-const RECENTLY = 2e9
+const RECENT_CONTACT_NS = 2e9
 
 /** The members that are down. Servers take minutes to call one offline that was killed. */
 export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
   const {leader, leader_since: since, desired} = cluster ?? {}
-  // A leader that was elected after a member failed has never seen it.
-  const hasSeenAll = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
+  // A leader that was elected after a member failed has never seen it. So an unseen member is down
+  // if the leader has had time to see it, and no move can have just added it.
+  const hasLedLongEnough = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
   const isMissing = (peer: PeerInfo) =>
-    isSilent(peer) || (hasSeenAll && !peer.current && !wasSeen(peer))
+    isSilent(peer) || (hasLedLongEnough && !peer.current && !wasSeen(peer))
   return listFollowers(cluster).filter(
     (peer) => peer.offline || (leader && !peer.pending && isMissing(peer)),
   )
@@ -209,14 +217,16 @@ export function replicaWarnings(cluster: ClusterInfo | null | undefined): string
   const offline = listOfflinePeers(cluster)
   return listFollowers(cluster).flatMap((peer) => {
     const {name, current, lag = 0, active = 0} = peer
-    const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENTLY
-    if (offline.includes(peer)) return [`has an offline replica: ${name}, ${seen(peer)}`]
+    const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENT_CONTACT_NS
+    if (offline.includes(peer)) return [`has an offline replica: ${name}, ${describeContact(peer)}`]
     if (isKeepingUp || isInTransition(peer, cluster)) return []
     if (current === false) {
-      return [`has an outdated replica: ${name}, ${lag > 0 ? behind(lag) : seen(peer)}`]
+      return [
+        `has an outdated replica: ${name}, ${lag > 0 ? describeLag(lag) : describeContact(peer)}`,
+      ]
     }
 
-    return lag > 0 ? [`has a replica that lags: ${name}, ${behind(lag)}`] : []
+    return lag > 0 ? [`has a replica that lags: ${name}, ${describeLag(lag)}`] : []
   })
 }
 

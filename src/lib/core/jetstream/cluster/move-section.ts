@@ -1,7 +1,7 @@
 import {age, isTime, localTime, serverClock} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import type {ClusterInfo, DesiredCluster} from '../api/cluster.ts'
-import {targetNames} from './cluster-info.ts'
+import {formatTargetNames} from './cluster-info.ts'
 
 type Settings = NonNullable<DesiredCluster['origin']>
 
@@ -37,7 +37,7 @@ export function moveSection(
       ['Created', started],
       ['Cluster', describeChange(origin?.placement?.cluster || cluster.name, name || cluster.name)],
       ...(origin ? changedSettings(origin, target) : []),
-      ['Desired Peers', targetNames(cluster) || undefined],
+      ['Desired Peers', formatTargetNames(cluster) || undefined],
     ],
   }
 }

@@ -21,7 +21,10 @@ export function describeUnfinished(cluster: ClusterInfo | null | undefined): str
 
 export type WaitOptions = {timeout: number; signal: AbortSignal}
 
-/** Makes the error of an interrupt say that it ends only the wait. */
+/**
+ * Makes the error of an interrupt say that it ends only the wait. That error is the reason of the
+ * signal, which the interrupted wait throws.
+ */
 export function explainInterrupt(signal: AbortSignal): void {
   signal.addEventListener('abort', () => {
     const reason: CliError = signal.reason
@@ -44,18 +47,25 @@ export async function waitForMove(
   {timeout, signal, from, result}: WaitOptions & {from?: string; result: object},
 ): Promise<string[]> {
   explainInterrupt(signal)
-  let lastActive = performance.now()
+  let lastUnfinishedAt = performance.now()
+  /** `step` says what is still awaited, and is undefined when the wait is over. */
   const readState = async () => {
     const cluster = await readCluster(group)
     const servers = listServers(cluster)
     const unfinished = describeUnfinished(cluster)
-    if (unfinished) lastActive = performance.now()
+    if (unfinished) lastUnfinishedAt = performance.now()
 
+    // Before a move begins, the group looks as if it had ended. So a group that is still on `from`
+    // gets START_MS without any activity, counted anew after each election or other move.
     const hasStayed = from !== undefined && servers.includes(from)
-    const mayBegin = hasStayed && performance.now() - lastActive < START_MS
-    return {servers, step: unfinished ?? (mayBegin ? 'waiting for the move to begin' : undefined)}
+    const mayStillBegin = hasStayed && performance.now() - lastUnfinishedAt < START_MS
+    return {
+      servers,
+      step: unfinished ?? (mayStillBegin ? 'waiting for the move to begin' : undefined),
+    }
   }
 
+  // After the timeout, `poll` returns the last state.
   const {servers, step} = await withStatusLine((show) =>
     poll(readState, {
       timeout,
@@ -88,7 +98,7 @@ async function readCluster(group: RaftGroup): Promise<ClusterInfo | null | undef
     if (!isNotFound(error)) return undefined
   }
 
-  // A server that has just given up its replica can report it as missing.
+  // A server that has just given up its replica can report it as missing, so that is asked twice.
   return group.cluster(RESPONSE_MS).catch((error) => {
     if (isNotFound(error)) throw new NotFoundError(`${group.title} was deleted`)
     return undefined
