@@ -7,16 +7,18 @@ import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {isName} from '../api/name.ts'
 import {streamInfo, streamNames} from '../api/streams.ts'
-import {findStreamBySubject} from '../publish/outcome.ts'
+import {findStreamBySubject} from '../publish/stream-lookup.ts'
 import {inTime} from './failure.ts'
 
 /** Why a message got no acknowledgement, if the streams of the account explain it. */
 export async function explainMissingAck(api: JetStreamApi, subject: string) {
-  const stream = await findStreamBySubject(api, subject, true)
-  if (stream instanceof CliError && (api.isForeign || getOwnDomain(api))) {
+  const stream = await findStreamBySubject(api, subject, {probablyExists: true})
+  const hasNoStream = stream instanceof CliError
+  const mayHaveOtherDomains = api.isForeign || getOwnDomain(api)
+  if (hasNoStream && mayHaveOtherDomains) {
     return `the message may be stored in another domain, although no stream of this one stores "${subject}"; check that before you publish it again, and raise --timeout`
   }
-  if (stream instanceof CliError) {
+  if (hasNoStream) {
     return `no stream of this account stores "${subject}", but a subscriber has received the message; ${stream.hint}`
   }
   if (!stream?.config?.no_ack) return undefined

@@ -182,23 +182,19 @@ export class InFlight<T extends Outgoing> {
     const {error, unknownOutcome, isIdInProcess} = why
     if (unknownOutcome && !isIdInProcess) message.hadUnansweredAttempt = true
     if (!message.isHeld) this.heldCount++
-    Object.assign(message, {
-      isHeld: true,
-      error,
-      unknownOutcome: unknownOutcome ?? message.unknownOutcome,
-      isIdInProcess,
-    })
+    message.isHeld = true
+    message.error = error
+    message.unknownOutcome = unknownOutcome ?? message.unknownOutcome
+    message.isIdInProcess = isIdInProcess
   }
 
   /** Ends the hold of a message, which the caller sends again at once. */
   release(message: PendingMessage<T>): void {
     this.heldCount--
-    Object.assign(message, {
-      isHeld: false,
-      isResent: true,
-      error: undefined,
-      lastSent: performance.now(),
-    })
+    message.isHeld = false
+    message.isResent = true
+    message.error = undefined
+    message.lastSent = performance.now()
   }
 
   /**
@@ -217,13 +213,18 @@ export class InFlight<T extends Outgoing> {
 
       if (isHead) {
         const {number, lastSent} = message
+        // The wait begins anew for another oldest message, or if this one was sent again.
         if (number !== this.head.number || lastSent > this.head.lastSent) this.restartHead(message)
         if (!this.headWait.exceeds(timeout)) return
+        // No later message was stored, so the stream may have stopped altogether.
         isStalled = message.number > lastStoredNumber
       }
 
       isHead = false
-      if (isStalled ? now - message.lastSent < timeout : message.number > lastStoredNumber) return
+      const isOverdue = isStalled
+        ? now - message.lastSent >= timeout
+        : message.number <= lastStoredNumber
+      if (!isOverdue) return
       yield message
     }
   }

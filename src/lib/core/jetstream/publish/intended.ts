@@ -186,11 +186,15 @@ export class IntendedStream {
     if (hasStream === false) return false
     if (hasStream && intended.name !== undefined) return true
 
-    // An import can have the prefix of a domain that does not exist.
+    // The survey is incomplete. An import can have the prefix of a domain that does not exist. It
+    // shows in acknowledgements from the local domain, where this account has no such stream.
     const localDomain = getOwnDomain(this.api) ?? ''
     const isImported =
       hasStreamFor(local, subject) === false && acks.every((ack) => getDomain(ack) === localDomain)
-    return (hasStream ?? this.isInDomain) && this.api.isForeign && !isImported
+    const isInOtherDomain = this.api.isForeign && !isImported
+    // If the streams could not be listed, the command may still have found its stream there.
+    const probablyHasStream = hasStream ?? this.isInDomain
+    return probablyHasStream && isInOtherDomain
   }
 
   /**

@@ -14,12 +14,12 @@ import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
-  findStreamBySubject,
   type PubAck,
   type PublishOutcome,
   readOutcome,
   UnknownOutcomeError,
 } from './outcome.ts'
+import {findStreamBySubject} from './stream-lookup.ts'
 
 const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
@@ -61,7 +61,7 @@ export async function publishOne(
     }
 
     // Another attempt cannot help if no stream stores the subject.
-    const stream = await findStreamBySubject(api, message.subject, false)
+    const stream = await findStreamBySubject(api, message.subject, {probablyExists: false})
     if (stream instanceof CliError) throw stream
     if (performance.now() + pause > deadline) {
       throw outcome.error ?? createSilentStreamError(api, message.subject)

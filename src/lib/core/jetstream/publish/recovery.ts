@@ -15,11 +15,11 @@ import {
 import {
   AckTimeoutError,
   type PubAck,
-  type StreamLookup,
   SUPERSEDED_HINT,
   SupersededError,
   UnknownOutcomeError,
 } from './outcome.ts'
+import type {StreamLookup} from './stream-lookup.ts'
 
 const MIN_PAUSE_MS = 50
 const MAX_PAUSE_MS = 500
@@ -107,7 +107,9 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       const [oldest] = inFlight
       if (!oldest) return
 
-      if ((await resendOrRefuse(oldest)) && (await waitForAnswer(oldest))) {
+      const isOldestHandled = await resendOrRefuse(oldest)
+      const isSettled = isOldestHandled && (await waitForAnswer(oldest))
+      if (isSettled) {
         extendTime()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
@@ -115,7 +117,10 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
         if (next?.unknownOutcome && !outOfOrder && hasTimeForOneByOne()) continue
-        for (const message of inFlight) if (!(await resendOrRefuse(message))) break
+        for (const message of inFlight) {
+          const isHandled = await resendOrRefuse(message)
+          if (!isHandled) break
+        }
         return
       }
 
@@ -143,16 +148,17 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    */
   async function findSupersededInStream(): Promise<void> {
     // They can only lie between the last message before those in flight and the highest sequence.
-    for (const [stream, {beforeInFlight: after, highest: before}] of inFlight.sequences) {
+    for (const [stream, {beforeInFlight, highest}] of inFlight.sequences) {
       const missing = [...inFlight].flatMap((message) =>
         message.unknownOutcome && message.id && isSuperseded(message)
           ? [{id: message.id, message}]
           : [],
       )
-      if (missing.length === 0 || after === undefined) continue
+      if (missing.length === 0 || beforeInFlight === undefined) continue
 
       const ids = new Set(missing.map(({id}) => id))
-      const found = await findIds(api, stream, {after, before}, ids, isInTime)
+      const range = {after: beforeInFlight, before: highest}
+      const found = await findIds(api, stream, range, ids, isInTime)
       for (const {id, message} of missing) {
         const ack = found.get(id)
         if (ack && inFlight.has(message)) reportStored(message, ack)
@@ -173,8 +179,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       }
       const {unknownOutcome, id, error} = message
       const wouldReorder = isSuperseded(message)
-      // It is safe to send again if it is certainly not stored, or has an ID.
-      if (hasTime && mayRetry() && !wouldReorder && (!unknownOutcome || id)) continue
+      const mayDuplicate = unknownOutcome && !id
+      if (hasTime && mayRetry() && !wouldReorder && !mayDuplicate) continue
 
       if (unknownOutcome) {
         const why = `${unknownOutcome.why}, and later messages are stored already`
@@ -185,13 +191,12 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
             : unknownOutcome,
         )
       } else {
+        const probablyExists = inFlight.lastStoredNumber > 0
         const stream = hasTime
-          ? await streams.find(message.item.subject, inFlight.lastStoredNumber > 0)
+          ? await streams.find(message.item.subject, probablyExists)
           : undefined
-        refuse(
-          message,
-          wouldReorder && !(stream instanceof CliError) ? new SupersededError(error) : undefined,
-        )
+        const hasNoStream = stream instanceof CliError
+        refuse(message, wouldReorder && !hasNoStream ? new SupersededError(error) : undefined)
       }
     }
   }
@@ -210,7 +215,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * false if neither is possible yet.
    */
   async function resendOrRefuse(message: PendingMessage<T>): Promise<boolean> {
-    const stream = await streams.find(message.item.subject, inFlight.lastStoredNumber > 0)
+    const probablyExists = inFlight.lastStoredNumber > 0
+    const stream = await streams.find(message.item.subject, probablyExists)
     // A message that is published without a connection is lost. One that may be stored has to wait
     // until the duplicate window of its stream is known.
     if (!isConnected() || (message.unknownOutcome && !stream && !message.isIdInProcess)) {

@@ -19,16 +19,14 @@ import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
   createSilentStreamError,
-  createStreamLookup,
   type PubAck,
   type PublishOutcome,
   readOutcome,
-  type StreamLookup,
-  type SubjectStream,
   UnknownOutcomeError,
   withSubject,
 } from './outcome.ts'
 import {createRecovery} from './recovery.ts'
+import {createStreamLookup, type StreamLookup, type SubjectStream} from './stream-lookup.ts'
 
 const TICK_MS = 50
 
