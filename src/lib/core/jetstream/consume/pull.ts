@@ -25,14 +25,8 @@ import {createDisconnectedError, Outage} from '../api/outage.ts'
 import {Delivery} from '../read/protocol/delivery.ts'
 import {allowsByteLimit, PullRequests, planRequest, readPin} from '../read/protocol/request.ts'
 import {type PullStatus, readStatus} from '../read/protocol/status.ts'
-import {
-  type ConsumerLookup,
-  createConsumerLookup,
-  createLateError,
-  describeKeptPin,
-  explainFilters,
-  isAtEnd,
-} from './look-up.ts'
+import {type ConsumerLookup, createConsumerLookup, isAtEnd} from './look-up.ts'
+import {createLateError, describeKeptPin, explainFilters} from './pull-hints.ts'
 
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */
@@ -270,7 +264,8 @@ export class Pull implements Listener {
       this.received++
       requests.took(frame)
       if (this.info.config.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
-      if (this.receiver.message(frame, this.delivery)) this.isFinished = true
+      const wantsToStop = this.receiver.message(frame, this.delivery)
+      if (wantsToStop) this.isFinished = true
       return
     }
 
@@ -336,15 +331,12 @@ export class Pull implements Listener {
   private async throwIfAbsent(): Promise<void> {
     const {api, lookUp, received, options} = this
     const {jetstream, cluster} = api.connection.info!
-    const wouldWaitForever =
-      jetstream && !cluster && this.mayNotExist && options.timeout === Infinity
-    if (
-      !(api.isForeign || wouldWaitForever) ||
-      received > 0 ||
-      (await lookUp.look()) !== 'denied'
-    ) {
-      return
-    }
+    const isSingleServer = jetstream && !cluster
+    const wouldWaitForever = isSingleServer && this.mayNotExist && options.timeout === Infinity
+    if (received > 0 || !(api.isForeign || wouldWaitForever)) return
+
+    const status = await lookUp.look()
+    if (status !== 'denied') return
     // The status `denied` also covers an API that has no responders.
     if (!isDenied(lookUp.lastError)) throw lookUp.lastError
     if (api.isForeign) return
@@ -386,7 +378,8 @@ export class Pull implements Listener {
   private async prepareRetry(reason: string): Promise<void> {
     // With another inbox, late messages of the old requests do not count for the next ones.
     this.subscribe()
-    if (this.waitLimit.beginOutage()) {
+    const isNewOutage = this.waitLimit.beginOutage()
+    if (isNewOutage) {
       this.options.reporter.inform(`Consumer ${this.lookUp.name} ${reason}; retrying`)
     }
 

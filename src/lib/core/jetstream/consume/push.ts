@@ -48,7 +48,6 @@ export class Push implements Listener {
   /** Reports a lasting outage from time to time, and with `untilEmpty` finally throws. */
   private readonly outage: Outage
   private readonly subscription: Subscription
-  private readonly sid: number
   private readonly responseWait: ResponseWait
   private hasFrameInChunk = false
   private hasWarnedUnbound = false
@@ -93,7 +92,6 @@ export class Push implements Listener {
 
     const queue = options.group ?? (group || undefined)
     this.subscription = tapSubscription(api.connection, subject!, this, {queue})
-    this.sid = this.subscription.getID()
   }
 
   /**
@@ -125,22 +123,22 @@ export class Push implements Listener {
   }
 
   message(frame: Frame): void {
-    if (frame.sid !== this.sid) return
-
     this.hasFrameInChunk = true
     if (this.isFinished) return
 
     // For a message, this fills `delivery` from the reply subject. A status returns false.
     if (this.delivery.read(frame)) {
       const {consumerSequence, sequence} = this.delivery
-      if (this.failIfLost(consumerSequence - 1)) return
+      const hasFailed = this.failIfLost(consumerSequence - 1)
+      if (hasFailed) return
       this.lastReceived = {consumerSequence, sequence}
       this.isFinished = this.receiver.message(frame, this.delivery) === true
       return
     }
 
     const {answerTo, delivered = 0} = readStatus(frame) ?? {}
-    if (!this.failIfLost(delivered) && answerTo) {
+    const hasFailed = this.failIfLost(delivered)
+    if (!hasFailed && answerTo) {
       this.flowAnswers.push({subject: answerTo, headers: this.createPositionHeaders()})
     }
   }
