@@ -35,12 +35,14 @@ export function describeMove(cluster: ClusterInfo | null | undefined): string | 
 
 /** After this time without contact, a peer is not just busy. */
 const SILENT_MS = 10_000
+/** About three years, which is longer than any real time without contact. */
+const NEVER_SEEN_NS = 1e17
 
 /**
  * `active` has the nanoseconds since the last contact. For a replica that was never seen, servers
  * return 0 or the largest duration.
  */
-const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < 1e17
+const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < NEVER_SEEN_NS
 const isSilent = (peer: PeerInfo) => wasSeen(peer) && Number(peer.active) / 1e6 >= SILENT_MS
 
 function isLeaving({name}: PeerInfo, cluster: ClusterInfo): boolean {

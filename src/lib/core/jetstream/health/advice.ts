@@ -88,7 +88,8 @@ export function adviseOnLimit(stream: string, info: ConsumerState, allowed: numb
   const waiting = Number(info.num_waiting ?? 0)
   const cost = describeHigherLimit(info.config)
   const higher = Math.min(limit + waiting, allowed)
-  if (waiting < Math.max(2, limit / 2) || higher <= limit) {
+  const hasIdleClients = waiting >= Math.max(2, limit / 2)
+  if (!hasIdleClients || higher <= limit) {
     return {
       text: `make the clients faster: more clients get nothing at max ack pending, and ${cost}`,
     }
@@ -123,14 +124,14 @@ export function adviseOnLateAnswers(
   {slowest, isMinimum, load}: LateAnswers,
 ): Advice {
   const {config, stream_name: stream} = info
-  // Messages that are unacknowledged already are redelivered whatever the limit is.
-  const flags = toWaitFlags(
-    config,
-    roundUp(2 * Math.max(slowest, load ? load.held / load.rate : 0)),
-  )
+  // A lower limit does not take back what workers hold, so the wait must also be enough for that.
+  const timeForHeld = load ? load.held / load.rate : 0
+  const flags = toWaitFlags(config, roundUp(2 * Math.max(slowest, timeForHeld)))
   const setting = config.backoff?.length ? 'backoff' : 'ack wait'
+  // What the workers finish during the slowest answer. If they hold over twice that, they buffer.
   const limit = load && Math.ceil(load.rate * slowest)
-  if (limit && limit < load.held / 2) {
+  const hasBuffers = limit && limit < load.held / 2
+  if (hasBuffers) {
     const text = `Limit the messages that workers hold, raise the ${setting}, and restart the workers to empty their buffers. Retries then come later, and the limit caps the throughput: raise it with the traffic`
     return advise(text, editCommand(stream, info, '--max-pending', String(limit), ...flags))
   }

@@ -57,7 +57,8 @@ function findBlocked(info: ConsumerInfo): HealthProblem[] {
   if ((config.max_ack_pending === 1 || info.push_bound) && isFirstAttempt(info)) return []
   const isWorking = isAcknowledging(info)
   if (pending === 0 && (isWorking || isFirstAttempt(info))) return []
-  return [(isWorking ? warning : critical)('blocked', describeBlocked(info))]
+  const evidence = describeBlocked(info)
+  return [isWorking ? warning('blocked', evidence) : critical('blocked', evidence)]
 }
 
 export const describeBlocked = ({config}: ConsumerInfo): string =>

@@ -27,6 +27,9 @@ const NOT_CREATED = `the cluster has not created the stream yet, which needs mos
 const JWT_MAY_EXCEED_LIMITS =
   'enable JetStream on the server, or name its domain with --js-domain. An account also has no JetStream if its storage limits (`nats auth account edit --js-disk`) are more than the server can grant: see the log of the server'
 
+/** With a shorter round trip, a probe that times out is not blamed on the link. */
+const FAST_ROUND_TRIP_MS = TIMEOUT_MS / 4
+
 type Response = {cluster?: ClusterInfo; streams?: string[] | null}
 /** The result of a request: its response, its error, or `silent`. */
 type Probe = Response | Error | 'silent'
@@ -84,7 +87,7 @@ export async function findOutage(failure: RequestFailure): Promise<string | unde
   // Only the meta leader answers the request for names.
   const [names, isLinkFast] = await Promise.all([
     probe(api, 'STREAM.NAMES'),
-    inTime(api.connection.rtt()).then((time) => time !== undefined && time < TIMEOUT_MS / 4),
+    inTime(api.connection.rtt()).then((time) => time !== undefined && time < FAST_ROUND_TRIP_MS),
   ])
   if (isTemporary(names)) return NO_META_LEADER
   // On a slow link, a probe without a response proves nothing.
@@ -92,6 +95,7 @@ export async function findOutage(failure: RequestFailure): Promise<string | unde
   if (names === 'silent') return describeSilentApi(api)
   if (!stream) return undefined
 
+  // `{}` stands for a consumer without a problem, if the request is not about one.
   const [streamInfo, consumerInfo] = await Promise.all([
     probe(api, `STREAM.INFO.${stream}`),
     consumer && action === 'consumer' ? probe(api, `CONSUMER.INFO.${stream}.${consumer}`) : {},

@@ -66,8 +66,12 @@ export async function findOverlap(failure: RequestFailure): Promise<Overlap | un
 export function explainOverlap(failure: RequestFailure, overlap?: Overlap): string | undefined {
   const subjectsFlag = findFlag(failure, 'subjects')
   if (!subjectsFlag) {
-    const own = !findBucketKind(failure.stream) && suggestValue(failure, 'subjects', 'unused ones')
-    if (own || !overlap) return own || undefined
+    // `apply` and restores can take other subjects from a file. Those of buckets and of dead
+    // letters are fixed, so only the other stream can change.
+    const isBucket = findBucketKind(failure.stream)
+    const changeInFile = isBucket ? undefined : suggestValue(failure, 'subjects', 'unused ones')
+    if (changeInFile) return changeInFile
+    if (!overlap) return undefined
     return `change the subjects of stream ${overlap.owner}, so that none overlaps with it`
   }
 

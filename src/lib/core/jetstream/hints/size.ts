@@ -64,25 +64,28 @@ async function findBudget(
   const {limits} = findTier(account, config)
   const kind = findStorageKind(config)
   const isLimited = findStorageLimit(account, config) < Infinity
-  const [version, listing] =
-    isLimited || isUpdate(failure)
-      ? ((await ifSuccessful(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))) ??
-        [])
-      : []
+  const needsStreams = isLimited || isUpdate(failure)
+  const responses = needsStreams
+    ? await ifSuccessful(Promise.all([jetstreamVersion(api), listReachableStreams(api)]))
+    : undefined
+  const [version, listing] = responses ?? []
   const streams = listing?.items.map((info) => info.config)
   const existing = listing?.items.find((info) => info.config.name === config.name)
   const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
+  // Only the payload of a restore has a state. A new stream has stored nothing.
   const {state} = existing && isOnline(existing) ? existing : (failure.payload as Backup)
   const stored = Number(state?.bytes ?? 0)
+  // Servers count replicas differently: `accepted` gives a size that this one certainly accepts.
   const free =
     version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
   const backupBytes =
     version && needsRoomForBackupFiles(failure, config, version) ? stored + METADATA_BYTES : 0
+  const reservable = free === undefined ? undefined : Math.max(0, free - backupBytes)
 
   return {
     account,
     perStream: perStream > 0 ? perStream : Infinity,
-    reservable: isLimited ? free && Math.max(0, free - backupBytes) : Infinity,
+    reservable: isLimited ? reservable : Infinity,
     currentLimit: Math.max(0, Number(existing?.config.max_bytes ?? 0)),
     stored,
   }
@@ -131,9 +134,8 @@ export async function explainSize(failure: RequestFailure): Promise<string | und
     const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
     return `the account allows no ${storage} storage: ${either(other, 'raise its limit')}; ${SEE_LIMITS}`
   }
-  if (lacksStorage && reservable >= Math.max(wanted, stored, 1)) {
-    return explainUsage(failure, config, budget)
-  }
+  const fitsReservations = reservable >= Math.max(wanted, stored, 1)
+  if (lacksStorage && fitsReservations) return explainUsage(failure, config, budget)
   return suggestSize(failure, config, {...budget, reservable})
 }
 

@@ -110,6 +110,7 @@ export function findStuck(observation: StreamObservation): CausedProblem[] {
   }
   if (unmatched.count > 0 && !keepsSchedules) {
     const names = shortList(unmatched.subjects, MAX_SUBJECTS_SHOWN).join(', ')
+    // Without names, the subjects were not listed, and all stuck messages are unmatched.
     const messages = names
       ? `${counted(unmatched.count, 'message')} on ${names}`
       : formatCount(stuck)
