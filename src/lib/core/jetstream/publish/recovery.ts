@@ -195,6 +195,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
         const stream = hasTime
           ? await streams.find(message.item.subject, probablyExists)
           : undefined
+        if (!inFlight.has(message)) continue
         const hasNoStream = stream instanceof CliError
         refuse(message, wouldReorder && !hasNoStream ? new SupersededError(error) : undefined)
       }
@@ -217,6 +218,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   async function resendOrRefuse(message: PendingMessage<T>): Promise<boolean> {
     const probablyExists = inFlight.lastStoredNumber > 0
     const stream = await streams.find(message.item.subject, probablyExists)
+    // A late answer can arrive during the search.
+    if (!inFlight.has(message)) return true
     // A message that is published without a connection is lost. One that may be stored has to wait
     // until the duplicate window of its stream is known.
     if (!isConnected() || (message.unknownOutcome && !stream && !message.isIdInProcess)) {
