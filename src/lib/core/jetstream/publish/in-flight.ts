@@ -240,6 +240,10 @@ export class PublishCondition {
   private readonly checks = new Set<() => void>()
   private failure: unknown
 
+  get hasFailed(): boolean {
+    return Boolean(this.failure)
+  }
+
   wake(): void {
     for (const check of this.checks) check()
   }

@@ -372,8 +372,9 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       this.condition.fail(thrown)
     }
 
-    if (!recovery.isRunning() && inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size) {
-      // A failure of `condition` also ends the recovery. Those who wait on it get that error.
+    const isAllHeld = inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size
+    // A failure of `condition` ends a recovery at once. Those who wait on it get that error.
+    if (isAllHeld && !recovery.isRunning() && !this.condition.hasFailed) {
       const end = () => this.wake()
       recovery.run().then(end, end)
     }

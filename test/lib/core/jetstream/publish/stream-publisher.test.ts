@@ -28,3 +28,32 @@ test('a message whose acknowledgement arrives during the recovery is not sent ag
   await connection.flush()
   expect(attempts).toHaveLength(1)
 })
+
+test('after a failure, the recovery of a held message is not started again and again', async () => {
+  const MAX_CALLS = 1000
+  const failure = new Error('the output is closed')
+  let calls = 0
+
+  const publisher: StreamPublisher = new StreamPublisher(
+    new JetStreamApi(connection, {timeout: 1000}),
+    {
+      onStored: ignore,
+      onRefused: ignore,
+      onBatchEnd() {
+        calls++
+        // An endless loop would block this process. A message that never gets an answer ends it.
+        if (calls === MAX_CALLS) {
+          publisher.close()
+          publisher.send({subject: 'nobody', data})
+        }
+        throw failure
+      },
+    },
+  )
+  onTestFinished(() => publisher.close())
+  publisher.send({subject: 'nobody', data})
+  await expect(publisher.answeredAll()).rejects.toBe(failure)
+  // "No responders" arrives before the PONG.
+  await connection.flush()
+  expect(calls).toBeLessThan(MAX_CALLS)
+})
