@@ -52,7 +52,10 @@ export async function publishOne(
     const outcome = await requestAck(api, message, intended, headers, hint)
     if (outcome.kind === 'stored') return outcome.ack
     if (outcome.kind === 'refused') throw outcome.error
-    if (outcome.kind !== 'unavailable') {
+    if (outcome.kind === 'accepted') {
+      throw new UnknownOutcomeError('the response is empty', ExitCode.Timeout, hint)
+    }
+    if (outcome.kind === 'pending') {
       throw new UnknownOutcomeError(
         'another message with the same ID is still being processed',
         ExitCode.Timeout,

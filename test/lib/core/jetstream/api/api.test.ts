@@ -238,6 +238,12 @@ describe('publishOne', () => {
     })
   })
 
+  test('does not take an empty response for a message with the same ID', async () => {
+    connection.subscribe('empty', {callback: (_error, message) => void message.respond()})
+    const publishing = publishOne(api(), {subject: 'empty', data: Buffer.from('x')})
+    await expect(publishing).rejects.toThrow('the response is empty; it may or may not be stored')
+  })
+
   test('reports that no stream stores the subject', async () => {
     const publishing = publishOne(api(), {subject: 'nobody', data: Buffer.from('x')})
     await expect(publishing).rejects.toThrow('no stream stores "nobody"')
