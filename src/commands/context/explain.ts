@@ -39,7 +39,8 @@ export default class ContextExplain extends ContextBaseCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextExplain)
-    this.warnOfIgnored((flag) => args.name === undefined || !flag.endsWith('context'))
+    // All connection flags are used, except that a name replaces --context and --no-context.
+    this.warnOfUnusedFlags((flag) => args.name === undefined || !flag.endsWith('context'))
     if (args.name !== undefined) this.useContext(args.name)
 
     const settings = await this.settings()
@@ -50,6 +51,7 @@ export default class ContextExplain extends ContextBaseCommand {
     this.log(`${renderRecord(headline, settingsSections(settings, logins))}\n`)
     const explained: Explanation = {
       context: settings.context ?? null,
+      // `readOnly` is the source of the restriction, if there is one.
       read_only: settings.readOnly !== undefined,
       settings: showSettings(settings),
       credentials: logins,
@@ -67,5 +69,6 @@ export default class ContextExplain extends ContextBaseCommand {
   }
 }
 
+/** Copies an expected error with its exit code and hint, and adds the result for --json. */
 const withResult = (error: Error, result: object): Error =>
   error instanceof CliError ? new CliError(error.message, {...error, result}) : error

@@ -27,7 +27,7 @@ export default class ContextInfo extends ContextCommand {
   /** `--connect` adds `connection`. */
   async run() {
     const {args, flags} = await this.parse(ContextInfo)
-    this.warnOfIgnored((flag) => flag === 'timeout' && flags.connect)
+    this.warnOfUnusedFlags((flag) => flag === 'timeout' && flags.connect)
     const name = args.name ?? selectedContext() ?? (await this.pick())
     const saved = {name, path: contextPath(name), context: readContext(name)}
     const attempt = flags.connect ? await tryConnection(saved, flags, this.reporter) : undefined

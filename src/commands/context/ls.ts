@@ -32,7 +32,7 @@ export default class ContextLs extends ContextBaseCommand {
   /** Contexts have the format of their files; secrets are `***`. */
   async run() {
     const {flags} = await this.parse(ContextLs)
-    this.warnOfIgnored()
+    this.warnOfUnusedFlags()
 
     const {contexts, broken} = listContexts()
     const selected = selectedContext()

@@ -10,7 +10,7 @@ export default class ContextPrevious extends ContextCommand {
 
   async run() {
     await this.parse(ContextPrevious)
-    this.warnOfIgnored()
+    this.warnOfUnusedFlags()
     const name = previousContext()
     if (name === undefined) {
       throw new NotFoundError('no context was selected before', 'select one: nats context select')

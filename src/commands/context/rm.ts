@@ -21,7 +21,7 @@ export default class ContextRm extends ContextCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextRm)
-    this.warnOfIgnored()
+    this.warnOfUnusedFlags()
     const name = args.name ?? (await pickContext('Which context to remove?'))
     const exists = contextExists(name)
     if (!exists && !flags.force) throw notFound(name)

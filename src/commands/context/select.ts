@@ -12,7 +12,7 @@ export default class ContextSelect extends ContextCommand {
 
   async run() {
     const {args} = await this.parse(ContextSelect)
-    this.warnOfIgnored()
+    this.warnOfUnusedFlags()
     return this.select(args.name ?? (await pickContext('Which context to select?')))
   }
 }

@@ -9,7 +9,7 @@ export default class ContextUnselect extends ContextBaseCommand {
 
   async run() {
     await this.parse(ContextUnselect)
-    this.warnOfIgnored()
+    this.warnOfUnusedFlags()
 
     const name = await unselectContext()
 

@@ -2,7 +2,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {contextExists, contextNames, notFound} from '#core/connection/context-store/store.ts'
 import {Args, examples, Flags} from '#core/flags/flags.ts'
 import {ContextBaseCommand} from '#topics/context/base-command.ts'
-import {type ContextCheck, checkContext, renderCheck} from '#topics/context/check.ts'
+import {type CheckOutcome, checkContext, renderCheck} from '#topics/context/check.ts'
 
 export default class ContextValidate extends ContextBaseCommand {
   readonly impact = 'reads'
@@ -15,11 +15,11 @@ export default class ContextValidate extends ContextBaseCommand {
 
   async run() {
     const {args, flags} = await this.parse(ContextValidate)
-    this.warnOfIgnored((flag) => flag === 'timeout' && flags.connect)
+    this.warnOfUnusedFlags((flag) => flag === 'timeout' && flags.connect)
     if (args.name !== undefined && !contextExists(args.name)) throw notFound(args.name)
     const names = args.name === undefined ? contextNames() : [args.name]
 
-    const checks: ContextCheck[] = []
+    const checks: CheckOutcome[] = []
     for (const name of names) {
       const check = await checkContext(name, flags, this.reporter)
       checks.push(check)

@@ -5,7 +5,10 @@ import {booleanSettings, textSettings} from '#core/connection/settings/settings.
 import {globalFlags} from '#core/flags/flags.ts'
 import {SHELL_FLAGS} from '#core/program.ts'
 
-/** The flags and variables that are saved in a context. */
+/**
+ * The settings by the name of their flag. `key` is the key in a context file, and a setting without
+ * one, such as --timeout, is not saved. `env` is the environment variable.
+ */
 export const savedSettings: Record<string, {key?: string; env?: string}> = {
   ...textSettings,
   ...booleanSettings,
@@ -22,24 +25,28 @@ const OUTPUT_FLAGS = ['json', 'colors', 'trace']
 
 /** The base of all context commands. */
 export abstract class ContextBaseCommand extends NatsCommand {
-  private readonly warned = new Set<string>()
+  private readonly warnedFlags = new Set<string>()
 
   /** The names of the flags on the command line, without those that `nats shell` puts in front. */
-  protected get typedFlags(): string[] {
-    const added =
+  protected get flagsWrittenByUser(): string[] {
+    // The shell runs a command in its own process (`session`), or in a child process with this
+    // variable. Programs that the shell starts inherit it, and can run `nats` without those words.
+    const shellWords =
       this.program?.session?.flags ?? (parsePlainJson(process.env[SHELL_FLAGS] || '[]') as string[])
-    const start = added.every((word, at) => this.argv[at] === word) ? added.length : 0
+    const firstUserWord = shellWords.every((word, at) => this.argv[at] === word)
+      ? shellWords.length
+      : 0
     return this.tokens.flatMap((token) =>
-      'flag' in token && token.at >= start ? token.flag.name : [],
+      'flag' in token && token.at >= firstUserWord ? token.flag.name : [],
     )
   }
 
-  /** Warns of each connection flag that the command does not use. */
-  protected warnOfIgnored(isUsed: (flag: string) => unknown = () => false): void {
-    for (const flag of this.typedFlags) {
-      if (this.warned.has(flag)) continue
+  /** Warns of each written connection flag that `isUsed` rejects, once in all calls together. */
+  protected warnOfUnusedFlags(isUsed: (flag: string) => unknown = () => false): void {
+    for (const flag of this.flagsWrittenByUser) {
+      if (this.warnedFlags.has(flag)) continue
       if (!(flag in globalFlags) || OUTPUT_FLAGS.includes(flag) || isUsed(flag)) continue
-      this.warned.add(flag)
+      this.warnedFlags.add(flag)
       this.warn(`--${flag} is ignored${this.explainIgnored(flag)}`)
     }
   }
@@ -47,10 +54,12 @@ export abstract class ContextBaseCommand extends NatsCommand {
   /** Prints which variables take precedence over the selected context. */
   protected noteOverrides(env = process.env): void {
     const {NATS_CONTEXT, ...others} = env
-    // `nats shell` sets this variable for its commands, and reports itself that it keeps its
-    // context.
-    const isOwn = this.program?.session !== undefined
-    for (const text of overrides(isOwn ? others : {...others, NATS_CONTEXT})) this.notice(text)
+    // `nats shell` sets NATS_CONTEXT for its commands, and reports itself that it keeps its
+    // context. So that variable needs no notice there.
+    const isInShell = this.program?.session !== undefined
+    for (const text of describeOverrides(isInShell ? others : {...others, NATS_CONTEXT})) {
+      this.notice(text)
+    }
   }
 
   private explainIgnored(flag: string): string {
@@ -61,15 +70,15 @@ export abstract class ContextBaseCommand extends NatsCommand {
 }
 
 /** Notes about variables that take precedence over the selected context. */
-export function overrides(env: NodeJS.ProcessEnv): string[] {
+export function describeOverrides(env: NodeJS.ProcessEnv): string[] {
   const variables = Object.values(savedSettings).flatMap(({key, env: variable}) =>
     key && variable && env[variable] ? [variable] : [],
   )
-  const named = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
+  const contextName = env.NATS_CONTEXT && quote(env.NATS_CONTEXT)
 
   return [
-    ...(named
-      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${named}`]
+    ...(contextName
+      ? [`NATS_CONTEXT takes precedence over the selected context: commands use ${contextName}`]
       : []),
     ...(variables.length > 0
       ? [`environment variables override the context: ${variables.join(', ')}`]

@@ -4,16 +4,18 @@ import {parseDecode} from '#core/codecs/kind.ts'
 import {contextPath, readContext, type SavedContext} from '#core/connection/context-store/store.ts'
 import {needsProgram} from '#core/connection/login/secrets.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {missingReferences} from './references.ts'
+import {describeMissingReferences} from './references.ts'
 import {type ConnectionResult, type MaskedContext, maskedContext, renderContext} from './render.ts'
 
 /** The result of a check. An unreadable context only has a name. */
 export type CheckedContext = ({name: string} | MaskedContext) & {valid: boolean; faults: string[]}
-/** `exitCode` is that of commands with this context. */
-export type ContextCheck = {
+export type CheckOutcome = {
   result: CheckedContext
+  /** The exit code that commands would have with this context. */
   exitCode: number
+  /** Undefined if the context cannot be read. */
   saved?: SavedContext
+  /** Only with --connect. */
   attempt?: ConnectionResult
 }
 
@@ -22,7 +24,7 @@ export async function checkContext(
   name: string,
   flags: {connect?: boolean; timeout?: string; trace?: boolean},
   reporter: Reporter,
-): Promise<ContextCheck> {
+): Promise<CheckOutcome> {
   let saved: SavedContext
   try {
     saved = {name, path: contextPath(name), context: readContext(name)}
@@ -31,8 +33,8 @@ export async function checkContext(
     return {result: {name, valid: false, faults: [message]}, exitCode}
   }
 
-  const faults = missingReferences(saved.context)
-  if (faults.length === 0) faults.push(...(await settingsFaults(saved)))
+  const faults = describeMissingReferences(saved.context)
+  if (faults.length === 0) faults.push(...(await findSettingsFaults(saved)))
   const attempt = flags.connect ? await tryConnection(saved, flags, reporter) : undefined
   const attemptCode = attempt?.ok === false ? attempt.exitCode : ExitCode.Done
   const exitCode = faults.length > 0 ? ExitCode.Usage : attemptCode
@@ -47,15 +49,17 @@ export async function checkContext(
 }
 
 /**
- * Finds the errors that commands with this context report before they connect. Does not run nsc and
- * op.
+ * Finds the errors that commands with this context report before they connect, by preparing a
+ * connection without opening it. Keys and TLS files that need the program nsc or op are left out.
  */
-async function settingsFaults(saved: SavedContext): Promise<string[]> {
+async function findSettingsFaults(saved: SavedContext): Promise<string[]> {
   const {resolveSettings} = await import('#core/connection/settings/settings.ts')
   const {prepare} = await import('#core/connection/prepare.ts')
   try {
     parseDecode(saved.context.decode, 'decode')
+    // No flags and no variables apply. The build defines VERSION.
     const settings = resolveSettings({}, {}, saved, VERSION)
+    // The settings of a login, and those of TLS, depend on each other, so whole groups are removed.
     const {nsc, creds, nkey, jwt, seed, tlscert, tlskey, tlsca} = settings
     if (nsc || [creds, nkey, jwt, seed].some(needsProgram)) {
       for (const name of ['nsc', 'creds', 'nkey', 'jwt', 'seed'] as const) delete settings[name]
@@ -67,12 +71,13 @@ async function settingsFaults(saved: SavedContext): Promise<string[]> {
     return []
   } catch (error) {
     const {message, stack} = describeError(error)
+    // Only the description of an unexpected error, which is a bug, has a stack.
     if (stack) throw error
     return [message]
   }
 }
 
-export const renderCheck = ({result, saved, attempt}: ContextCheck): string =>
+export const renderCheck = ({result, saved, attempt}: CheckOutcome): string =>
   saved
     ? renderContext(saved, attempt)
     : `Could not load ${result.name}: ${result.faults.join('; ')}\n`
@@ -101,11 +106,13 @@ export async function tryConnection(
     return {ok: true}
   } catch (error) {
     const {message, exitCode, stack} = describeError(error)
+    // Only the description of an unexpected error, which is a bug, has a stack.
     if (stack) throw error
     return {ok: false, error: message, exitCode}
   }
 }
 
+/** @param result is still printed with --json */
 export const connectionFailure = (
   {error, exitCode}: ConnectionResult & {ok: false},
   name: string,

@@ -13,11 +13,17 @@ import type {Reporter} from '#core/output/reporter.ts'
 /**
  * Opens a context in the editor. Only changed settings are written, to keep changes of other
  * processes.
+ *
+ * @returns the context, and whether its file has changed
  */
 export async function editContext(name: string, reporter: Reporter) {
   const shown = readContext(name)
-  const edited = {file: `${name}.yaml`, text: contextToYaml(name, shown), what: `context "${name}"`}
-  const read = (text: string) => {
+  const original = {
+    file: `${name}.yaml`,
+    text: contextToYaml(name, shown),
+    what: `context "${name}"`,
+  }
+  const parseChanges = (text: string) => {
     const {context, leftOut} = contextFromYaml(text, shown)
     const changed = contextKeys.filter(
       (key) => JSON.stringify(shown[key]) !== JSON.stringify(context[key]),
@@ -27,7 +33,8 @@ export async function editContext(name: string, reporter: Reporter) {
     return {changes: Object.fromEntries(changed.map((key) => [key, context[key]])), leftOut}
   }
 
-  return editText(edited, read, async ({changes, leftOut}) => {
+  // If `parseChanges` throws, the user can edit the text again. Otherwise the callback saves.
+  return editText(original, parseChanges, async ({changes, leftOut}) => {
     const isChanged = Object.keys(changes).length > 0
     const result =
       isChanged && (await updateContext(name, (saved) => ({...(saved ?? shown), ...changes})))
@@ -37,7 +44,7 @@ export async function editContext(name: string, reporter: Reporter) {
 }
 
 /** The order of settings in the editor, with comments. */
-const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
+const SECTIONS: Array<[comment: string, keys: Array<keyof Context>]> = [
   ['Description, for lists', ['description']],
   [
     'Servers, separated by commas: nats://, tls://, ws://, wss://; empty for those of nsc, or the local server',
@@ -77,7 +84,7 @@ const sections: Array<[comment: string, keys: Array<keyof Context>]> = [
 
 export function contextToYaml(name: string, context: Context): string {
   const head = `# Context ${JSON.stringify(name)}. An empty or removed setting is not set.\n`
-  return sections.reduce((text, [comment, keys]) => {
+  return SECTIONS.reduce((text, [comment, keys]) => {
     const lines = keys.map((key) => stringify({[key]: context[key]}, {lineWidth: 0}))
     return `${text}\n# ${comment}\n${lines.join('')}`
   }, head)
@@ -94,8 +101,8 @@ export function contextFromYaml(
   saved = emptyContext,
 ): {context: Context; leftOut: string[]} {
   const lines = new LineCounter()
-  const place = (offset: number, what: string) => `line ${lines.linePos(offset).line}: ${what}`
-  const fault = (offset: number, what: string) => new CliError(place(offset, what))
+  const withLine = (offset: number, what: string) => `line ${lines.linePos(offset).line}: ${what}`
+  const fault = (offset: number, what: string) => new CliError(withLine(offset, what))
 
   // The failsafe schema keeps text as written: the password 0123 is not a number, and NO is not a
   // boolean.
@@ -110,6 +117,7 @@ export function contextFromYaml(
   // After a colon, the message quotes the text, which may be a secret.
   if (error) throw fault(error.pos[0], `not YAML: ${error.message.split(': ', 1)[0]}`)
 
+  // These are the settings that SECTIONS lacks. Any other setting is cleared if the text omits it.
   const {schema, import_path, read_only, minimal_requests} = saved
   const context = {...emptyContext, schema, import_path, read_only, minimal_requests}
   const leftOut: string[] = []
@@ -119,33 +127,35 @@ export function contextFromYaml(
   }
 
   for (const {key: node, value} of document.contents.items) {
-    const at = node.range?.[0] ?? 0
+    const offset = node.range?.[0] ?? 0
     const key = contextKeys.find((known) => known === node.value)
     if (key) {
       Object.assign(context, {
-        [key]: settingFrom(key, value, (what) => fault(at, `"${key}" ${what}`)),
+        [key]: parseSetting(key, value, (what) => fault(offset, `"${key}" ${what}`)),
       })
       continue
     }
 
+    // An unknown key is probably misspelt. Leaving it out is harmless only if it sets nothing.
     const problem = `${quote(String(node.value))} is not a valid context setting`
     if (!/^(|~|null|false)$/.test(isScalar(value) ? String(value.value) : 'something')) {
-      throw fault(at, problem)
+      throw fault(offset, problem)
     }
 
-    leftOut.push(place(at, `${problem}; it was left out`))
+    leftOut.push(withLine(offset, `${problem}; it was left out`))
   }
 
   return {context, leftOut}
 }
 
-function settingFrom(
+/** Converts a YAML node to the type of a setting. The failsafe schema has left all values text. */
+function parseSetting(
   key: keyof Context,
   node: unknown,
   fault: (what: string) => Error,
 ): Context[keyof Context] {
-  const plain = isScalar(node) && node.type === 'PLAIN'
-  const isNull = node === null || (plain && /^(|~|null)$/.test(String(node.value)))
+  const isUnquoted = isScalar(node) && node.type === 'PLAIN'
+  const isNull = node === null || (isUnquoted && /^(|~|null)$/.test(String(node.value)))
   if (key === 'windows_ca_certs_match') {
     if (isNull) return null
     const items = (node as {items?: unknown[]}).items

@@ -2,7 +2,7 @@ import {UsageError} from '#core/base/errors.ts'
 import type {Context} from '#core/connection/context-store/context.ts'
 import {toDataUrl} from '#core/connection/login/embed.ts'
 import {isPipe, readLocation} from '#core/connection/login/secrets.ts'
-import {checkReference, mayHoldSecret} from './references.ts'
+import {acceptsInlineSecret, checkReference} from './references.ts'
 
 /**
  * Replaces file names by the contents of the files, where the Go client supports it: not for TLS
@@ -12,6 +12,7 @@ export function embedFiles(context: Context): Context {
   const embedded = {...context}
   for (const key of ['creds', 'nkey', 'user_jwt', 'user_seed'] as const) {
     const value = context[key]
+    // Only files are embedded. A variable is still read by each command.
     if (value === '' || value.startsWith('env://')) continue
 
     const found = checkReference(key, value)
@@ -19,10 +20,13 @@ export function embedFiles(context: Context): Context {
     if (found.state === 'ERROR' && !isPipe(value)) {
       throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
     }
+    // The secret is embedded already, or comes from the program nsc or op.
     if (found.state !== 'OK' && found.state !== 'ERROR') continue
 
-    const text = readLocation(value, `--embed: ${key}`, mayHoldSecret(key))
-    embedded[key] = mayHoldSecret(key) ? text.trim() : toDataUrl(text)
+    // A JWT or seed is saved as it is, and other files as data: URLs. The last argument keeps a
+    // value that may be the secret itself out of errors.
+    const text = readLocation(value, `--embed: ${key}`, acceptsInlineSecret(key))
+    embedded[key] = acceptsInlineSecret(key) ? text.trim() : toDataUrl(text)
   }
   return embedded
 }

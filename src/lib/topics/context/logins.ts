@@ -1,3 +1,7 @@
+// A saved context has lost the information where each setting came from. So if the user adds
+// credentials to a context with a password, a connection could still use the old password. To
+// prevent this, a login is removed if it would get in the way of one from a stronger source: flags
+// are stronger than variables, and both are stronger than what was saved. Proxies are alike.
 import type {Context} from '#core/connection/context-store/context.ts'
 
 /** The kinds of login and proxy in a context, with their fields. */
@@ -15,8 +19,11 @@ const FIELDS = {
 const IN_URL = 'the login in the URL'
 type Kind = keyof typeof FIELDS | typeof IN_URL
 
-/** For each kind, those that a connection would not use, or not use alone, beside it. */
-const WINS_OVER: {[kind in Kind]?: Kind[]} = {
+/**
+ * For each kind, the kinds that it gets in the way of: a connection would use it instead of them,
+ * or together with them. A token gets in the way of nothing, because it is sent in addition.
+ */
+const CONFLICTS: {[kind in Kind]?: Kind[]} = {
   'the user and password': [IN_URL, 'the credentials', 'the nkey', 'the JWT'],
   [IN_URL]: ['the token'],
   'the credentials': ['the nkey', 'the JWT'],
@@ -26,15 +33,16 @@ const WINS_OVER: {[kind in Kind]?: Kind[]} = {
   'the HTTP proxy': ['the SOCKS5 proxy'],
 }
 
+/** In a list of URLs, `$1$2` turns each `nats://user:password@host` into `nats://host`. */
 const URL_LOGIN = /(^|,)(\s*(?:\w+:\/\/)?)[^,]*@/g
 
-function has(context: Partial<Context>, kind: Kind): boolean {
+function hasKind(context: Partial<Context>, kind: Kind): boolean {
   if (kind === IN_URL) return context.url?.includes('@') === true
   return FIELDS[kind].some((field) => context[field])
 }
 
 /**
- * Removes the logins that would win over a newer one.
+ * Removes the logins and proxies that get in the way of one from a stronger source.
  *
  * @param sources the settings that the context was made of, the strongest first
  * @returns also a description of each removal
@@ -42,15 +50,18 @@ function has(context: Partial<Context>, kind: Kind): boolean {
 export function removeOverruled(given: Context, sources: Partial<Context>[]) {
   const context = {...given}
   const removed: string[] = []
-  const rank = (kind: Kind) => sources.findIndex((source) => has(source, kind))
+  // A lower index is stronger. It is -1 only for a kind that the context does not have.
+  const sourceIndex = (kind: Kind) => sources.findIndex((source) => hasKind(source, kind))
 
-  for (const [kind, losers] of Object.entries(WINS_OVER) as [Kind, Kind[]][]) {
-    const newer = losers.find((loser) => has(context, loser) && rank(loser) < rank(kind))
-    if (!newer || !has(context, kind)) continue
+  for (const [kind, rivals] of Object.entries(CONFLICTS) as [Kind, Kind[]][]) {
+    const stronger = rivals.find(
+      (rival) => hasKind(context, rival) && sourceIndex(rival) < sourceIndex(kind),
+    )
+    if (!stronger || !hasKind(context, kind)) continue
 
     if (kind === IN_URL) context.url = context.url.replace(URL_LOGIN, '$1$2')
     else for (const field of FIELDS[kind]) context[field] = ''
-    removed.push(`${kind}, in favour of ${newer}`)
+    removed.push(`${kind}, in favour of ${stronger}`)
   }
   return {context, removed}
 }

@@ -1,3 +1,6 @@
+// A reference is a setting of a context that says where a secret or a certificate is. Its value is
+// a location: a path, file://…, env://NAME, op://… (1Password), nsc://…, or a data: URL with
+// the content. The JWT and the seed can also be inline, which means that the value is the secret.
 import {accessSync, constants, statSync} from 'node:fs'
 import {isAbsolute, resolve} from 'node:path'
 import {MASK, mayBeSecret} from '#core/base/secrets.ts'
@@ -15,8 +18,8 @@ export type ReferenceKey = (typeof referenceKeys)[number]
 export const isReferenceKey = (key: string): key is ReferenceKey =>
   (referenceKeys as readonly string[]).includes(key)
 
-/** Whether a setting may contain the secret itself. */
-export const mayHoldSecret = (key: string): boolean => key === 'user_jwt' || key === 'user_seed'
+export const acceptsInlineSecret = (key: string): boolean =>
+  key === 'user_jwt' || key === 'user_seed'
 
 const SEED = /^\s*S[UANCOX][A-Z2-7]{40,}\s*$/
 const JWT = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]*\s*$/
@@ -30,8 +33,8 @@ export type ReferenceState =
 
 /** Checks whether a location exists, without reading it. */
 export function checkReference(key: ReferenceKey, value: string): ReferenceState {
-  const isItself = mayHoldSecret(key) && (SEED.test(value) || JWT.test(value))
-  if (value.startsWith('data:') || isItself) return {state: 'embedded'}
+  const isInlineSecret = acceptsInlineSecret(key) && (SEED.test(value) || JWT.test(value))
+  if (value.startsWith('data:') || isInlineSecret) return {state: 'embedded'}
 
   const [, scheme] = value.match(/^(nsc|op|env):\/\//) ?? []
   if (scheme === 'nsc' || scheme === 'op') return {state: scheme}
@@ -43,41 +46,51 @@ export function checkReference(key: ReferenceKey, value: string): ReferenceState
       : {state: 'ERROR', reason: `the variable ${variable} is not set`}
   }
 
-  const reason = unreadable(value)
+  const reason = explainUnreadable(value)
   if (!reason) return {state: 'OK'}
 
-  const shown = shownLocation(value, mayHoldSecret(key))
+  const shown = shownLocation(value, acceptsInlineSecret(key))
+  // A location is masked if it looks like a secret, which is then the better explanation.
   return {state: 'ERROR', reason: shown === MASK ? NOT_A_FILE : `${shown}: ${reason}`}
 }
 
 /** Makes relative paths absolute, so that the context works in every folder. */
 export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> {
   const resolved = {...settings}
+  // First the file:// URLs, which user, password and token can be too. A path that begins with `~`
+  // or `$` is expanded each time it is read, so it is kept.
   for (const key of [...referenceKeys, 'user', 'password', 'token'] as const) {
     const value = settings[key] ?? ''
     const path = /^file:\/\/[^~$]/.test(value) ? filePath(value) : undefined
     if (path && !isAbsolute(path)) {
+      // These three characters have a meaning in URLs.
       resolved[key] = `file://${resolve(path)}`.replace(/[%#?]/g, encodeURIComponent)
     }
   }
+
+  // Then the plain paths.
   for (const key of referenceKeys) {
     const value = settings[key]
     if (!value || /^(\w+:\/\/|data:)/.test(value) || /^[~$]/.test(value)) continue
 
-    const mayBeItself = mayHoldSecret(key) || mayBeSecret(value)
-    if (!isAbsolute(value) && (!mayBeItself || !unreadable(value))) resolved[key] = resolve(value)
+    // A secret must not be turned into a path, so a value that may be one has to name a file.
+    const mayBeInlineSecret = acceptsInlineSecret(key) || mayBeSecret(value)
+    if (!isAbsolute(value) && (!mayBeInlineSecret || !explainUnreadable(value))) {
+      resolved[key] = resolve(value)
+    }
   }
   return resolved
 }
 
-export function missingReferences(context: Context): string[] {
+export function describeMissingReferences(context: Context): string[] {
   return referenceKeys.flatMap((key) => {
     const found = context[key] ? checkReference(key, context[key]) : undefined
     return found?.state === 'ERROR' ? [`${key}: ${found.reason}`] : []
   })
 }
 
-function unreadable(value: string): string | undefined {
+/** Why a file cannot be read; undefined if it can. */
+function explainUnreadable(value: string): string | undefined {
   try {
     const path = filePath(value)
     accessSync(path, constants.R_OK)

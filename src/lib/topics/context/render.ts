@@ -7,7 +7,12 @@ import {
   selectedContext,
 } from '#core/connection/context-store/store.ts'
 import {shownLocation} from '#core/connection/login/location.ts'
-import {checkReference, isReferenceKey, mayHoldSecret, type ReferenceKey} from './references.ts'
+import {
+  acceptsInlineSecret,
+  checkReference,
+  isReferenceKey,
+  type ReferenceKey,
+} from './references.ts'
 
 export type ConnectionResult = {ok: true} | {ok: false; error: string; exitCode: number}
 
@@ -24,7 +29,7 @@ export function renderContext(
     const found = checkReference(key, value)
     if (found.state === 'embedded') return 'embedded data'
 
-    const location = shownLocation(value, mayHoldSecret(key))
+    const location = shownLocation(value, acceptsInlineSecret(key))
     const reason = found.state === 'ERROR' ? `: ${found.reason.replace(`${location}: `, '')}` : ''
     return `${location.replace(MASK, '*')} (${found.state})${reason}`
   }
@@ -106,5 +111,5 @@ export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (!isReferenceKey(key)) return value
   return checkReference(key, value).state === 'embedded'
     ? MASK
-    : shownLocation(value, mayHoldSecret(key))
+    : shownLocation(value, acceptsInlineSecret(key))
 }
