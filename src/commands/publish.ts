@@ -44,6 +44,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
   static override flags = publishFlags
   static override contradictions = [contradictions]
   static override redundantFlags = redundantFlags
+  // The Go client reads this time as UTC if it has no zone.
   static override goClient: GoCompatibility = {times: ['schedule-at']}
 
   /**
@@ -52,6 +53,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
    */
   async run() {
     const {args, flags} = await this.parse(Publish)
+    // The Go client publishes one message for --count 0.
     if (flags.count === 0 && followsGoClient()) flags.count = 1
     checkPublish(args, flags)
     const composer = await createComposer(args, flags, this.codecs, this.reporter)
@@ -71,6 +73,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
   }
 
   private async store(composer: Composer, flags: PublishFlags): Promise<void> {
+    // With --json, acknowledgements go to stdout. If its reader exits, publishing continues.
     this.changes.begin()
     const {publishToStream} = await import('#topics/publish/store.ts')
     const api = await this.jetstream()
@@ -78,6 +81,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
       reporter: this.reporter,
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
+    // But an endless run then stops, because nothing else would end it.
     const signal =
       flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
     await publishToStream(api, composer, flags, {output, signal})

@@ -21,14 +21,15 @@ const COMMIT: HeaderList = [['Nats-Batch-Commit', '1']]
 /** A recorded message may have these headers of an earlier batch. */
 const BATCH_HEADER = /^Nats-Batch-(Id|Sequence|Commit)$/i
 /** Only the first message of a batch may have this header. */
-const ONLY_FIRST = /^Nats-Expected-Last-Sequence$/i
+const FIRST_ONLY_HEADER = /^Nats-Expected-Last-Sequence$/i
 
 type BatchOptions = {
   composer: Composer
+  /** The number of copies of each line or record. */
   count: number
   unit: Unit
-  /** Adds headers when a message is sent. */
-  complete: (headers: HeaderList | undefined) => HeaderList | undefined
+  /** Called just before a message is sent. Returns all its headers. */
+  addHeaders: (headers: HeaderList | undefined) => HeaderList | undefined
   signal: AbortSignal
   onSent(item: Outgoing): void
 }
@@ -62,6 +63,7 @@ class AtomicBatch {
     this.refusals = new Refusals(options.unit)
     this.ended = AbortSignal.any([options.signal, refused.signal])
     this.publisher = new StreamPublisher(api, {
+      // Only the first message can be sent again: a server with too many batches refuses it.
       retry: () => this.sent <= 1,
       signal: this.ended,
       onStored: (_item, ack) => {
@@ -86,7 +88,8 @@ class AtomicBatch {
 
     const {id, ack, refusals} = this
     this.options.signal.throwIfAborted()
-    if (refusals.count > 0) throw toBatchError(refusals.stopped(0), this.isCommitSent)
+    // After a refusal, 0 messages of a batch are stored.
+    if (refusals.count > 0) throw toBatchError(refusals.createStoppedError(0), this.isCommitSent)
     if (!ack) {
       throw new CliError(`batch ${id} may or may not be stored: the answer to its commit is empty`)
     }
@@ -115,6 +118,7 @@ class AtomicBatch {
       await this.send(last, COMMIT)
     }
 
+    // An interrupt ends the first wait at once. The second ignores it, and has a time limit.
     await publisher.answeredAll()
     if (this.options.signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
   }
@@ -125,8 +129,8 @@ class AtomicBatch {
     if (this.ended.aborted) return
 
     const isFirst = this.sent === 0
-    const ownHeaders = (options.complete(item.headers) ?? []).filter(
-      ([name]) => !BATCH_HEADER.test(name) && (isFirst || !ONLY_FIRST.test(name)),
+    const ownHeaders = (options.addHeaders(item.headers) ?? []).filter(
+      ([name]) => !BATCH_HEADER.test(name) && (isFirst || !FIRST_ONLY_HEADER.test(name)),
     )
     this.sent++
     const headers: HeaderList = [
@@ -138,14 +142,16 @@ class AtomicBatch {
     publisher.send({...item, headers})
     options.onSent(item)
 
-    // A server with too many batches refuses the first message, which can then be sent again.
+    // The first message may have to be sent again, so no other one may follow before its answer.
     if (isFirst) await publisher.answeredAll()
   }
 }
 
 /**
- * Collects the messages until the input ends, because servers abandon a batch after ten seconds
- * without a message.
+ * Holds back the messages until the input ends, because servers abandon a batch after ten seconds
+ * without a message. Once there are too many, it yields them, and each further one at once.
+ *
+ * @param input lines or records, in groups that were read together
  */
 async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, count}: BatchOptions) {
   let kept: NumberedOutgoing[] = []
@@ -171,15 +177,16 @@ function toBatchError(error: unknown, isCommitSent = false): unknown {
   if (!(error instanceof CliError)) return error
 
   const {cause, exitCode} = error
-  const unknown = cause instanceof UnknownOutcomeError
-  if (unknown && isCommitSent) {
+  const isOutcomeUnknown = cause instanceof UnknownOutcomeError
+  if (isOutcomeUnknown && isCommitSent) {
     return new CliError(`the outcome of the batch is unknown: ${cause.message}`, {exitCode, cause})
   }
 
-  const message = unknown ? error.message.replace(cause.message, cause.why) : error.message
+  // Without a commit the outcome is known. `why` is the message without "may or may not be stored".
+  const message = isOutcomeUnknown ? error.message.replace(cause.message, cause.why) : error.message
   return new CliError(`${message}; no message of the batch was stored`, {
     exitCode,
-    hint: unknown ? undefined : error.hint,
+    hint: isOutcomeUnknown ? undefined : error.hint,
     cause,
   })
 }

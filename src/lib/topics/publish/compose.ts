@@ -1,3 +1,6 @@
+// A record is the JSON of a message, as `subscribe --json` prints it. With --decode it also has the
+// field `decoded`, the value of its body. --encode publishes that value. Otherwise the body is
+// published, and a record whose `decoded` was edited is refused, because the edit would be lost.
 import type {Codecs} from '#core/codecs/codecs.ts'
 import {Composer} from '#core/message/composer.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -17,9 +20,11 @@ export async function createComposer(
     forceStdin: flags['force-stdin'],
     templates: flags.templates,
     framing: flags.ndjson ? 'ndjson' : (flags['send-on'] as 'newline' | 'eof'),
+    // --pace needs the time of each record.
     timed: flags.pace !== undefined,
-    // Without --encode, the schema of records is for comparing `decoded` with the body.
+    // `encoder` refuses --schema without --encode, but records need it for the check below.
     encoder: flags.ndjson && !flags.encode ? undefined : await codecs.encoder(flags),
+    // Called for the first record with `decoded`, unless there is an encoder. The text is a hint.
     openDecodedCheck: async () => {
       const {openDecodedCheck} = await import('#core/codecs/edited.ts')
       return openDecodedCheck(

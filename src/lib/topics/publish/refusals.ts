@@ -5,59 +5,66 @@ import {counted, formatNumber} from '#core/output/human.ts'
 /** The unit in which messages are counted; undefined for a single one. */
 export type Unit = 'line' | 'record' | 'message' | undefined
 
-/** Messages that are not stored, or may not be, grouped by reason. */
+/**
+ * Messages that are not stored, or may not be, grouped by reason. The `number` of a message is its
+ * position in the input, from 1: that of its line or record, or of its copy with --count.
+ */
 export class Refusals {
   count = 0
   /** The first one in the order of the input. */
   first?: {number: number; error: CliError}
-  private readonly reasons = new Map<string, {error: CliError; numbers: [number, ...number[]]}>()
+  private readonly byReason = new Map<string, {error: CliError; numbers: [number, ...number[]]}>()
   private readonly unit: Unit
 
   constructor(unit: Unit) {
     this.unit = unit
   }
 
-  add(at: number, error: CliError): void {
+  add(number: number, error: CliError): void {
     this.count++
-    if (!this.first || at < this.first.number) this.first = {number: at, error}
-    const reason = this.reasons.get(error.message)
-    if (reason) reason.numbers.push(at)
-    else this.reasons.set(error.message, {error, numbers: [at]})
+    if (!this.first || number < this.first.number) this.first = {number, error}
+    const reason = this.byReason.get(error.message)
+    if (reason) reason.numbers.push(number)
+    else this.byReason.set(error.message, {error, numbers: [number]})
   }
 
   /** `line 17: wrong last sequence: 9 (10071)` */
-  text(at: number, {message}: CliError): string {
-    return this.unit ? `${this.unit} ${formatNumber(at)}: ${message}` : message
+  describe(number: number, {message}: CliError): string {
+    return this.unit ? `${this.unit} ${formatNumber(number)}: ${message}` : message
   }
 
   /** One line per reason: `Not stored: lines 3-5, 7: maximum messages exceeded (10077)`. */
-  list(): string[] {
-    const list = [...this.reasons.values()]
+  describeByReason(): string[] {
+    const list = [...this.byReason.values()]
     for (const {numbers} of list) numbers.sort((a, b) => a - b)
     list.sort((a, b) => a.numbers[0] - b.numbers[0])
     return list.map(({error, numbers}) => {
+      // `why` is the message without "it may or may not be stored".
       const [outcome, why] =
         error instanceof UnknownOutcomeError
           ? ['May or may not be stored', error.why]
           : ['Not stored', error.message]
-      return `${outcome}: ${this.unit}${numbers.length > 1 ? 's' : ''} ${ranges(numbers)}: ${why}`
+      return `${outcome}: ${this.unit}${numbers.length > 1 ? 's' : ''} ${formatRanges(numbers)}: ${why}`
     })
   }
 
-  /** The error after stopping at the first refusal. */
-  stopped(stored: number): CliError {
-    const {error, number: at} = this.first!
+  /**
+   * The error after stopping at the first refusal. If messages were stored, the exit code is 9,
+   * unless the refusal has a more specific one than 1 (Failed) or 2 (Usage).
+   */
+  createStoppedError(stored: number): CliError {
+    const {error, number} = this.first!
     const exitCode =
       stored > 0 && error.exitCode <= ExitCode.Usage ? ExitCode.Partial : error.exitCode
-    return new CliError(this.text(at, error), {exitCode, hint: error.hint, cause: error})
+    return new CliError(this.describe(number, error), {exitCode, hint: error.hint, cause: error})
   }
 
-  /** The error after continuing to the end. */
-  partly(stored: number): CliError {
+  /** The error after --keep-going. Reasons can differ, so any stored message gives exit code 9. */
+  createSummaryError(stored: number): CliError {
     const {error: first} = this.first!
     const exitCode = stored > 0 ? ExitCode.Partial : first.exitCode
     const all = counted(this.count + stored, this.unit ?? 'message')
-    const unknown = [...this.reasons.values()]
+    const unknown = [...this.byReason.values()]
       .filter(({error}) => error instanceof UnknownOutcomeError)
       .reduce((sum, {numbers}) => sum + numbers.length, 0)
     const uncertain = unknown > 0 ? ` or not confirmed (${formatNumber(unknown)} unconfirmed)` : ''
@@ -70,12 +77,12 @@ export class Refusals {
 }
 
 /** `3-5, 7` for sorted numbers. */
-function ranges(numbers: number[]): string {
+function formatRanges(numbers: number[]): string {
   const parts: [number, number][] = []
-  for (const at of numbers) {
-    const open = parts.at(-1)
-    if (open && at <= open[1] + 1) open[1] = at
-    else parts.push([at, at])
+  for (const number of numbers) {
+    const lastRange = parts.at(-1)
+    if (lastRange && number <= lastRange[1] + 1) lastRange[1] = number
+    else parts.push([number, number])
   }
 
   return parts

@@ -1,3 +1,8 @@
+// A schedule is a message that makes the server publish later. Storing it deletes all earlier
+// messages of its subject (ADR-51). To prevent a loss, a schedule is first sent with a header that
+// expects an empty subject. Otherwise the server refuses it, and names the last sequence of the
+// subject: this is a conflict. If that message may be replaced, the schedule is sent again, and
+// expects this sequence.
 import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, toInteger} from '#core/base/integers.ts'
@@ -11,27 +16,29 @@ import type {HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
-const EXPECTED = 'Nats-Expected-Last-Subject-Sequence'
+const EXPECTED_SEQUENCE = 'Nats-Expected-Last-Subject-Sequence'
 /** With one of these headers, the user has decided what the message may replace. */
-const OWN_HEADERS = /^Nats-(Rollup|Schedule|Batch-Id|Expected-Last-.*)$/
+const UNGUARDED_HEADERS = /^Nats-(Rollup|Schedule|Batch-Id|Expected-Last-.*)$/
+/** These identify an earlier schedule, and a marker that the server left for deleted messages. */
 const REPLACEABLE_HEADERS = /^Nats-(Schedule|Marker-Reason)$/
 const MAX_ATTEMPTS = 12
 const RETRY_MS = 10
 
-/** A schedule without a final answer. */
-type Pending = {attempts: number; done: ReturnType<typeof deferred<void>>; replacesOwn?: boolean}
+/** A schedule without a final answer. `done` resolves with that answer. */
+type PendingSchedule = {
+  attempts: number
+  done: ReturnType<typeof deferred<void>>
+  replacesOneOfThisRun?: boolean
+}
 
-/**
- * A schedule deletes all earlier messages of its subject (ADR-51). So it expects an empty subject,
- * and is sent again if the server names a message that may be replaced.
- */
+/** Keeps the schedules of one command from deleting other messages. */
 export class ScheduleGuard {
   private readonly api: JetStreamApi
   private readonly reporter: Reporter
   /** By subject. The schedules of one subject are sent one at a time, so that the last one stays. */
-  private readonly pending = new Map<string, Pending>()
+  private readonly pending = new Map<string, PendingSchedule>()
   /** The stream and sequence of each schedule of this run. */
-  private readonly stored = new Set<string>()
+  private readonly storedByThisRun = new Set<string>()
   private readonly warned = new Set<string>()
 
   constructor(api: JetStreamApi, reporter: Reporter) {
@@ -39,9 +46,13 @@ export class ScheduleGuard {
     this.reporter = reporter
   }
 
-  /** @param given the headers before those of the schedule flags are added */
+  /**
+   * Whether a schedule is to be guarded.
+   *
+   * @param given its headers before the flags add Nats-Schedule, which would count as the user's
+   */
   static applies(given: HeaderList = []): boolean {
-    return !given.some(([name]) => OWN_HEADERS.test(name))
+    return !given.some(([name]) => UNGUARDED_HEADERS.test(name))
   }
 
   /** Resolves when an earlier schedule of the subject, or of any subject, has its final answer. */
@@ -50,7 +61,7 @@ export class ScheduleGuard {
     return Promise.all(all.map((pending) => pending?.done))
   }
 
-  /** To be called before the schedule is sent. */
+  /** Adds the header that expects an empty subject. To be called before the schedule is sent. */
   begin(message: Outgoing): void {
     this.pending.set(message.subject, {attempts: 1, done: deferred()})
     expectSequence(message, 0)
@@ -61,8 +72,8 @@ export class ScheduleGuard {
     const pending = this.pending.get(subject)
     if (!pending) return
 
-    if (ack) this.stored.add(`${ack.stream} ${ack.seq}`)
-    if (ack && pending.replacesOwn) {
+    if (ack) this.storedByThisRun.add(`${ack.stream} ${ack.seq}`)
+    if (ack && pending.replacesOneOfThisRun) {
       this.warnOnce(
         'own',
         `only the last schedule on "${subject}" is kept: give each schedule its own subject`,
@@ -74,29 +85,35 @@ export class ScheduleGuard {
 
   /** Whether an error is the answer to the expectation of the guard. */
   isConflict({subject, headers}: Outgoing, error: CliError): error is ApiError {
-    const isGuarded = this.pending.has(subject) && headers?.some(([name]) => name === EXPECTED)
+    const isGuarded =
+      this.pending.has(subject) && headers?.some(([name]) => name === EXPECTED_SEQUENCE)
     return isGuarded === true && isWrongSequence(error)
   }
 
   /**
-   * Prepares the next attempt after a conflict.
+   * Prepares the next attempt after a conflict: waits, or changes the expected sequence in the
+   * headers of the message.
    *
    * @throws CliError (8) if the schedule would delete messages, or the subject keeps changing
    */
-  async resolve(message: Outgoing, conflict: ApiError): Promise<void> {
+  async prepareRetry(message: Outgoing, conflict: ApiError): Promise<void> {
     const pending = this.pending.get(message.subject)!
     if (pending.attempts++ >= MAX_ATTEMPTS) {
-      throw refuse(`other messages keep arriving on "${message.subject}"`, conflict)
+      throw createRefusal(`other messages keep arriving on "${message.subject}"`, conflict)
     }
 
     // A replicated stream names no sequence while it is storing a message of the subject.
     const [, named] = /: (\d+)$/.exec(conflict.description) ?? []
     const sequence = named === undefined ? undefined : toInteger(BigInt(named))
-    const isOwn = this.stored.has(`${conflict.stream} ${sequence}`)
+    const isOfThisRun = this.storedByThisRun.has(`${conflict.stream} ${sequence}`)
     if (sequence === undefined) {
       await delay(RETRY_MS * pending.attempts)
-    } else if (sequence === 0 || isOwn || (await this.mayReplace(message, conflict, sequence))) {
-      pending.replacesOwn = isOwn
+    } else if (
+      sequence === 0 ||
+      isOfThisRun ||
+      (await this.mayReplace(message, conflict, sequence))
+    ) {
+      pending.replacesOneOfThisRun = isOfThisRun
       expectSequence(message, sequence)
     }
   }
@@ -104,12 +121,14 @@ export class ScheduleGuard {
   /** Returns false if that message is gone. */
   private async mayReplace({subject}: Outgoing, conflict: ApiError, seq: Integer) {
     const {stream = ''} = conflict
+    // The wrapper tells a missing message (`last` is undefined) from a check that was not possible.
     const read = async (api: JetStreamApi) => ({last: await getMessage(api, stream, {seq})})
     // The stream can be in another domain, or in an account that exports only its subjects.
     const found = await this.api.safetyCheck(read).catch((error) => {
       const {exitCode} = describeError(error)
       if (exitCode !== ExitCode.NotFound && exitCode !== ExitCode.NoResponders) throw error
     })
+    // The request was refused, omitted by --minimal-requests, or did not reach the stream.
     if (!found) {
       const unchecked = this.api.isMinimal ? '--minimal-requests does not' : 'this user cannot'
       this.warnOnce(
@@ -123,10 +142,13 @@ export class ScheduleGuard {
     if (!last) return false
     if (toMessage(last).headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return true
 
-    // Such a stream refuses the schedule by itself, with the right reason.
+    // A stream that allows no schedules refuses the next attempt itself, with the right reason.
     const info = await this.api.optional((api) => streamInfo(api, stream))
     if (info && !info.config.allow_msg_schedules) return true
-    throw refuse(`it would delete the messages that ${stream} has on "${last.subject}"`, conflict)
+    throw createRefusal(
+      `it would delete the messages that ${stream} has on "${last.subject}"`,
+      conflict,
+    )
   }
 
   private warnOnce(kind: string, text: string): void {
@@ -136,11 +158,11 @@ export class ScheduleGuard {
 }
 
 function expectSequence(message: Outgoing, sequence: Integer): void {
-  const others = (message.headers ?? []).filter(([name]) => name !== EXPECTED)
-  message.headers = [...others, [EXPECTED, String(sequence)]]
+  const others = (message.headers ?? []).filter(([name]) => name !== EXPECTED_SEQUENCE)
+  message.headers = [...others, [EXPECTED_SEQUENCE, String(sequence)]]
 }
 
-const refuse = (reason: string, cause: ApiError) =>
+const createRefusal = (reason: string, cause: ApiError) =>
   new CliError(`the schedule was not stored: ${reason}`, {
     exitCode: ExitCode.Conflict,
     hint: 'publish the schedule to a separate subject; to delete those messages, add -H Nats-Rollup:sub',

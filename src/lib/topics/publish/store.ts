@@ -1,3 +1,7 @@
+// `publish --jetstream` sends many messages before their answers arrive. An answer is an
+// acknowledgement or a refusal. Without --keep-going the first refusal stops the sending, but the
+// messages in flight can still be stored. A schedule would delete the messages of its subject, so
+// `ScheduleGuard` has the server refuse it if there are any, and decides whether to send it again.
 import {CliError, ExitCode, toCliError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {delay, untilAborted} from '#core/base/timer.ts'
@@ -42,7 +46,7 @@ export type PublishRecord = Partial<PubAck> & {
   error?: {code?: number; err_code?: number; description: string}
 }
 
-/** Methods of NatsCommand. */
+/** Where status lines and the JSON of each message go. */
 export type StoreOutput = {
   reporter: Reporter
   /** Absent without --json. */
@@ -73,7 +77,7 @@ export async function publishToStream(
     count: flags.count,
     unit: chooseUnit(composer, flags),
     signal,
-    complete: (headers) => withSchedule(headers, flags, Date.now()),
+    addHeaders: (headers) => withSchedule(headers, flags, Date.now()),
     onSent({data, subject}: Outgoing) {
       if (!flags.quiet && ++sent <= MAX_LOGGED_MESSAGES) {
         output.reporter.notice(`Adding ${data.length} bytes to batch on subject "${subject}"`)
@@ -103,14 +107,14 @@ class StoreRun {
   private readonly publisher: StreamPublisher<NumberedOutgoing>
   private readonly refusals: Refusals
   private readonly schedules: ScheduleGuard | undefined
-  private readonly stop = new AbortController()
+  private readonly stopAtRefusal = new AbortController()
   private acknowledged = 0
   /** Acknowledged messages that the stream discarded because of their id. */
   private duplicates = 0
   /** Messages that were stored although an earlier one was refused. */
-  private storedAfter = 0
+  private storedAfterRefusal = 0
   /** The last sequence in each stream. */
-  private readonly streams = new Map<string, Integer>()
+  private readonly lastSequences = new Map<string, Integer>()
   /** Status lines that are printed together. */
   private lines: string[] = []
 
@@ -140,6 +144,7 @@ class StoreRun {
         if (this.schedules?.isConflict(item, error)) void this.sendAgain(item, error)
         else this.onRefused(item, error)
       },
+      // Called after the answers that arrived together. It has nothing to do with atomic batches.
       onBatchEnd: () => this.printLines(),
     })
   }
@@ -148,15 +153,17 @@ class StoreRun {
     const {signal, publisher} = this
     const started = performance.now()
 
+    /** An error of the input or the connection, which has ended the sending. */
     let failure: unknown
     try {
       await this.send()
     } catch (error) {
       // After a refusal or an interrupt, the end of the input is not an error.
-      if (!this.stop.signal.aborted && !signal.aborted) failure = error
+      if (!this.stopAtRefusal.signal.aborted && !signal.aborted) failure = error
     }
 
     await this.waitForSchedules()
+    // An interrupt ends the first wait at once. The second ignores it, and has a time limit.
     await publisher.answeredAll()
     if (signal.aborted) await publisher.answeredAll(LAST_WAIT_MS)
     this.printLines()
@@ -172,13 +179,18 @@ class StoreRun {
 
   private async send(): Promise<void> {
     const {composer, flags} = this
-    const ended = AbortSignal.any([this.signal, this.stop.signal])
+    const ended = AbortSignal.any([this.signal, this.stopAtRefusal.signal])
     const getDelay = createPacer(flags)
-    const skip = (error: CliError, number: number) =>
+    // An invalid line or record counts as refused. It has a number, but no subject or body.
+    const refuseInvalidInput = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
     for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
-      await this.sendMessages(composer.messages(bodies, flags.count, skip), getDelay, ended)
+      await this.sendMessages(
+        composer.messages(bodies, flags.count, refuseInvalidInput),
+        getDelay,
+        ended,
+      )
       if (ended.aborted) return
     }
   }
@@ -190,7 +202,8 @@ class StoreRun {
     ended: AbortSignal,
   ): Promise<void> {
     const {composer, flags, publisher, progress, schedules} = this
-    const isOneByOne = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
+    // A few copies of one body are sent one by one, so none of them is stored after a refusal.
+    const waitsForEachAnswer = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
 
     for (const message of messages) {
       const wait = getDelay(message)
@@ -200,11 +213,12 @@ class StoreRun {
       if (outputBusy()) await waitForOutput(ended)
       if (ended.aborted) return
 
+      // Look at the user's headers before `withSchedule` adds its own.
       const isGuarded = schedules && ScheduleGuard.applies(message.headers)
       message.headers = withSchedule(message.headers, flags, Date.now())
       if (isGuarded) schedules.begin(message)
       publisher.send(message)
-      if (isOneByOne) await this.waitForSchedules().then(() => publisher.answeredAll())
+      if (waitsForEachAnswer) await this.waitForSchedules().then(() => publisher.answeredAll())
       progress?.update(this.acknowledged)
     }
   }
@@ -213,9 +227,10 @@ class StoreRun {
     if (this.schedules) await untilAborted(this.schedules.waitFor(subject), this.signal)
   }
 
+  /** Repeats a schedule whose subject has a message, unless the guard refuses to replace that. */
   private async sendAgain(schedule: NumberedOutgoing, conflict: ApiError): Promise<void> {
     try {
-      await this.schedules!.resolve(schedule, conflict)
+      await this.schedules!.prepareRetry(schedule, conflict)
       while (this.publisher.full && !this.signal.aborted) await this.publisher.ready()
       if (!this.signal.aborted) this.publisher.send(schedule)
     } catch (error) {
@@ -233,8 +248,8 @@ class StoreRun {
     this.schedules?.end(item, ack)
     this.acknowledged++
     if (isDiscarded) this.duplicates++
-    else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfter++
-    if (ack) this.streams.set(ack.stream, ack.seq)
+    else if (item.number > (this.refusals.first?.number ?? Infinity)) this.storedAfterRefusal++
+    if (ack) this.lastSequences.set(ack.stream, ack.seq)
     const batch = headers?.find(([name]) => name === 'Nats-Batch-Id')?.[1]
     this.output.emit?.({...(ack ? toAckRecord(ack) : {batch}), subject})
     if (this.flags.quiet || this.isBulk || this.acknowledged > MAX_LOGGED_MESSAGES) return
@@ -245,26 +260,34 @@ class StoreRun {
   }
 
   private onRefused(item: NumberedOutgoing, error: CliError): void {
-    const {subject, number: at} = item
+    const {subject, number} = item
     const {refusals, unit, flags} = this
     this.schedules?.end(item)
     if (error instanceof UnknownOutcomeError && !getMessageId(item)) error.hint ??= ID_HINT
-    refusals.add(at, error)
+    refusals.add(number, error)
+    // The JSON has the codes of the server, whose error is this one or its cause.
     const {cause = error} = error
     const server = cause instanceof ApiError ? {code: cause.code, err_code: cause.errCode} : {}
     const description = cause instanceof ApiError ? cause.description : error.message
-    this.output.emit?.({...(unit ? {[unit]: at} : {}), subject, error: {...server, description}})
+    this.output.emit?.({
+      ...(unit ? {[unit]: number} : {}),
+      subject,
+      error: {...server, description},
+    })
 
-    if (!flags['keep-going']) this.stop.abort()
-    else if (refusals.count <= MAX_LOGGED_MESSAGES) this.lines.push(refusals.text(at, error))
+    if (!flags['keep-going']) {
+      this.stopAtRefusal.abort()
+    } else if (refusals.count <= MAX_LOGGED_MESSAGES) {
+      this.lines.push(refusals.describe(number, error))
+    }
   }
 
   private get stored(): number {
     return this.acknowledged - this.duplicates
   }
 
-  /** The status line of a single message says that it is a duplicate. */
   private warnOfDuplicates(): void {
+    // Without a unit there is a single message, whose status line says that it is a duplicate.
     if (this.duplicates === 0 || !this.unit) return
 
     const remove = this.flags.ndjson ? `: \`jq -c 'del(.headers["Nats-Msg-Id"])'\`` : ''
@@ -283,7 +306,9 @@ class StoreRun {
   /**
    * Warns about everything that is not stored, or may not be.
    *
-   * @throws CliError if there is any
+   * @param failure the error that has ended the sending, if any
+   * @throws the first of these that applies: an interrupt that left work undone, the refusal that
+   *   stopped the run, `failure`, the refusals of --keep-going, or that the order has changed
    */
   private checkStored(failure: unknown): void {
     const {refusals, stored, signal, flags} = this
@@ -292,7 +317,7 @@ class StoreRun {
     const keepsGoing = flags['keep-going']
     const hasRefusals = refusals.count > 0
     // An interrupt is the normal end of --count=-1.
-    const isComplete =
+    const hasEndedNormally =
       !signal.aborted || (flags.count === Infinity && this.acknowledged > 0 && pending === 0)
 
     if (reordered > 0) {
@@ -301,7 +326,7 @@ class StoreRun {
       )
     }
 
-    const isAllStored = isComplete && !hasRefusals && !failure
+    const isAllStored = hasEndedNormally && !hasRefusals && !failure
     if (isAllStored) {
       if (reordered === 0 || keepsGoing) return
       throw new CliError('all messages are stored, but out of order', {
@@ -310,15 +335,16 @@ class StoreRun {
       })
     }
 
+    // The error at the end names a single refusal, so that needs no list.
     const isNamedInError = refusals.count === 1 && !keepsGoing && !failure
     if (hasRefusals && !isNamedInError) {
-      for (const text of refusals.list()) reporter.inform(text)
+      for (const text of refusals.describeByReason()) reporter.inform(text)
     }
     this.reportCounts()
 
     signal.throwIfAborted()
-    if (hasRefusals && !keepsGoing) throw refusals.stopped(stored)
-    throw failure ?? refusals.partly(stored)
+    if (hasRefusals && !keepsGoing) throw refusals.createStoppedError(stored)
+    throw failure ?? refusals.createSummaryError(stored)
   }
 
   /** Says how far a run has come that did not store everything. */
@@ -338,19 +364,19 @@ class StoreRun {
   /** Messages in flight can be stored after the refusal that has stopped the run. */
   private describeStoredAfter(): string {
     const {first} = this.refusals
-    if (this.flags['keep-going'] || !first || this.storedAfter === 0) return ''
-    return `, ${formatNumber(this.storedAfter)} of them after ${this.unit} ${formatNumber(first.number)}`
+    if (this.flags['keep-going'] || !first || this.storedAfterRefusal === 0) return ''
+    return `, ${formatNumber(this.storedAfterRefusal)} of them after ${this.unit} ${formatNumber(first.number)}`
   }
 
   /** `Stored 30 messages in 2ms; 15,000/s. Stream: ORDERS Sequence: 30` */
   private summary(elapsed: number): string {
-    const {stored, duplicates, streams} = this
+    const {stored, duplicates, lastSequences} = this
     const rate = formatNumber(Math.round((stored / elapsed) * 1000))
-    const where = [...streams]
+    const where = [...lastSequences]
       .map(([stream, seq]) => ` Stream: ${stream} Sequence: ${seq}`)
       .join('')
-    const known = duplicates > 0 ? ` Duplicates: ${formatNumber(duplicates)}` : ''
-    return `Stored ${counted(stored, 'message')} in ${duration(elapsed)}; ${rate}/s.${where}${known}`
+    const discarded = duplicates > 0 ? ` Duplicates: ${formatNumber(duplicates)}` : ''
+    return `Stored ${counted(stored, 'message')} in ${duration(elapsed)}; ${rate}/s.${where}${discarded}`
   }
 }
 

@@ -128,12 +128,12 @@ describe('Refusals', () => {
       refusals.add(at, new UnknownOutcomeError('no answer', ExitCode.Timeout))
     }
 
-    expect(refusals.list()).toEqual([
+    expect(refusals.describeByReason()).toEqual([
       'Not stored: lines 3-5, 7, 1,001-1,002: it is full',
       'Not stored: line 6: wrong sequence',
       'May or may not be stored: lines 8-9: no answer',
     ])
-    expect(refusals.partly(1).message).toBe(
+    expect(refusals.createSummaryError(1).message).toBe(
       '9 of 10 lines not stored or not confirmed (2 unconfirmed)',
     )
     expect(refusals.first).toEqual({number: 3, error: full})
@@ -142,19 +142,22 @@ describe('Refusals', () => {
   test('returns an error for the cause, or for a partial failure', () => {
     const refusals = new Refusals('line')
     refusals.add(2, full)
-    expect(refusals.stopped(0)).toMatchObject({
+    expect(refusals.createStoppedError(0)).toMatchObject({
       message: 'line 2: it is full',
       exitCode: ExitCode.Failed,
     })
-    expect(refusals.stopped(1)).toMatchObject({exitCode: ExitCode.Partial})
-    expect(refusals.partly(2)).toMatchObject({
+    expect(refusals.createStoppedError(1)).toMatchObject({exitCode: ExitCode.Partial})
+    expect(refusals.createSummaryError(2)).toMatchObject({
       message: '1 of 3 lines not stored',
       exitCode: ExitCode.Partial,
     })
 
     const other = new Refusals(undefined)
     other.add(1, wrong)
-    expect(other.stopped(1)).toMatchObject({message: 'wrong sequence', exitCode: ExitCode.Conflict})
+    expect(other.createStoppedError(1)).toMatchObject({
+      message: 'wrong sequence',
+      exitCode: ExitCode.Conflict,
+    })
   })
 })
 
