@@ -84,7 +84,8 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
     const encoder = await this.codecs.encoder(flags)
     const answer = compileAnswer({...flags, body: args.body, encoder}, this.reporter)
 
-    // A fixed body that does not fit its schema is a mistake in the command line.
+    // A fixed body that does not fit its schema is a mistake in the command line, so encode it once
+    // for the error. With a wildcard the subject is not known yet, which can select the schema.
     if (
       encoder &&
       args.body !== undefined &&
@@ -94,26 +95,31 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
       encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
     }
 
-    const stop = this.changes.untilClosed(this.interrupt)
+    // Aborted by a signal, or when the reader of stdout exits.
+    const interruptedOrClosed = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo) {
       this.notice('No body or command supplied, enabling echo mode')
     }
 
+    // With --drain-timeout, SIGTERM first aborts only this signal, and `interrupt` after that time.
     const drain = this.interruption.allowDraining(flags['drain-timeout'])
-    const isFinished = await respond(nc, answer, {
+    const hasAnsweredAll = await respond(nc, answer, {
+      // For --queue, --count and --sleep.
       ...flags,
       subject: args.subject,
       concurrent: flags.command === undefined ? Infinity : MAX_COMMANDS,
-      signal: drain ? AbortSignal.any([stop, drain]) : stop,
+      // `signal` stops taking requests. `interrupt` also cuts short the replies that are pending.
+      signal: drain ? AbortSignal.any([interruptedOrClosed, drain]) : interruptedOrClosed,
       interrupt: this.interrupt,
       onReady: () =>
         this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
       onRequest: (request, number) => this.show(request, number),
       reporter: this.reporter,
+      // Called when no more requests are taken, before the pending ones are answered.
       onEnd: () => this.notice('Draining...'),
     })
-    if (!isFinished) await printHint(describeDraining(flags['drain-timeout']))
+    if (!hasAnsweredAll) await printHint(describeDraining(flags['drain-timeout']))
     this.notice('Exiting')
   }
 

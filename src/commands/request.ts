@@ -55,6 +55,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       {replies: '1', 'reply-timeout': '300ms'},
     ),
   )
+  // With NATS_COMPAT=go, the exit code is 0 also if replies are missing.
   static override goClient: GoCompatibility = {successes: ['no reply']}
 
   /** `rtt` is the time until the reply. */
@@ -71,7 +72,9 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       untilEmpty,
       timeout: timeout.value,
       wait: flags.wait,
+      // The longest wait between two replies.
       gap: flags['reply-timeout'] ?? (expectsSeveral ? NEXT_REPLY_MS : undefined),
+      // In the Go client, --timeout ends at the first reply, and the round trip time extends `gap`.
       followsReplies: expectsSeveral && followsGoClient(),
     }).catch((error) => throwWithStreamHint(error, args.subject, () => this.jetstream()))
   }

@@ -1,3 +1,6 @@
+// If a stream stores the subject of a request, its acknowledgement usually arrives before the reply
+// of a service, and is taken for the only reply. A notice explains this once, unless the user
+// seems to expect it.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import type {Decoder} from '#core/codecs/decoder.ts'
@@ -68,6 +71,7 @@ export const requestFlags = {
 
 type RequestFlags = FlagValues<typeof requestFlags>
 
+/** What to send, and how to print the replies. */
 type Requests = {
   composer: Composer
   translation?: Translation
@@ -77,8 +81,8 @@ type Requests = {
   isBodyOnly: boolean
   count: number
   raw?: boolean
-  /** Whether the flags show that the requests may be meant for a stream. */
-  isForStream: boolean
+  /** Whether Nats-Msg-Id or --count suggests that the user is filling a stream on purpose. */
+  expectsStream: boolean
 }
 
 const isSingle = ({composer, count}: Requests): boolean => composer.hasOneBody && count === 1
@@ -89,8 +93,8 @@ type Outcome = {
   incomplete: IncompleteAnswer[]
   /** The number of replies for which --translate has failed. */
   untranslated: number
-  /** Whether a notice is still due if a stream answers, and not a service. */
-  notesStream: boolean
+  /** Whether to print the notice if a stream answers. False once it was printed. */
+  isStreamNoticeDue: boolean
 }
 
 export type ExchangeOptions = RequestOptions & {
@@ -98,7 +102,10 @@ export type ExchangeOptions = RequestOptions & {
   subject?: string
   /** Whether to wait for replies. */
   wait?: boolean
-  /** Returns an error if a reply is wrong. */
+  /**
+   * Returns an error if a reply is wrong. Its request then counts like an unanswered one. With this
+   * function, --raw does not warn of service errors, because they are reported this way.
+   */
   fault?(reply: Message): IncompleteAnswer | undefined
 }
 
@@ -110,7 +117,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   ]
 
   /**
-   * Reads the command line.
+   * Checks the command line, and opens its encoder, decoder and format. Stdin is not read yet.
    *
    * @throws UsageError
    */
@@ -132,12 +139,12 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       encoder: flags.encode === undefined ? undefined : await this.codecs.encoder(flags),
     })
     const isBodyOnly = /^\{\{ *\.?Body *\}\}$/.test(flags.format ?? '')
-    const isForStream =
+    const expectsStream =
       header?.some((line) => /^Nats-Msg-Id *:/i.test(line)) ||
       this.tokens.some((token) => token.kind === 'option' && token.flag.name === 'count')
-    const requests = {composer, count, raw, isBodyOnly, isForStream}
-    // With `raw`, the context's default for --decode does not apply.
+    const requests = {composer, count, raw, isBodyOnly, expectsStream}
     if (translate !== undefined) {
+      // The program gets the exact bytes: `raw` turns off the context's default for --decode.
       const {format} = await this.codecs.printing({format: flags.format, raw: true}, 'message')
       return {...requests, format, translation: new Translation(translate)}
     }
@@ -150,6 +157,8 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   }
 
   /**
+   * Sends the requests one at a time, and prints their replies.
+   *
    * @throws IncompleteAnswer for a single request; CliError (9) if some of several requests failed
    */
   protected async exchange(requests: Requests, options: ExchangeOptions): Promise<void> {
@@ -157,13 +166,14 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const {subject, wait = true} = options
     const nc = await this.connect()
     const requester = new Requester(nc)
-    // With several replies, that of a service is not missed.
-    const notesStream = !requests.isForStream && options.replies === 1 && !raw
-    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: [], notesStream}
+    // A request that waits for several replies also gets that of a service, and needs no notice.
+    const isStreamNoticeDue = !requests.expectsStream && options.replies === 1 && !raw
+    const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: [], isStreamNoticeDue}
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
     for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
       for (const composed of composer.messages(bodies, count)) {
+        // Wait for a slow reader of the output.
         await outputBusy()
         const request = {...composed, subject: subject ?? composed.subject}
         outcome.sent++
@@ -196,23 +206,25 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     outcome: Outcome,
   ): Promise<void> {
     const {translation, decoder, raw, isBodyOnly} = requests
-    const isExact = isBodyOnly && isSingle(requests) && options.replies === 1 && !isOutputTerminal()
-    let wrong: IncompleteAnswer | undefined
+    // A single body for a file or pipe gets no newline after it.
+    const printsExactBytes =
+      isBodyOnly && isSingle(requests) && options.replies === 1 && !isOutputTerminal()
+    let firstFault: IncompleteAnswer | undefined
 
     for await (const reply of replies) {
       // The notice comes first, because scripts take the last line of `2>&1` for the reply.
-      const streamNotice = outcome.notesStream && describeAcknowledgement(reply.message)
+      const streamNotice = outcome.isStreamNoticeDue && describeAcknowledgement(reply.message)
       if (streamNotice) {
         this.notice(streamNotice)
-        outcome.notesStream = false
+        outcome.isStreamNoticeDue = false
       }
-      if (translation && !(await this.translated(reply, translation))) outcome.untranslated++
+      if (translation && !(await this.translateBody(reply, translation))) outcome.untranslated++
       decoder?.apply(reply.message)
-      this.show(reply, requests, isExact)
-      if (options.fault) wrong ??= options.fault(reply.message)
+      this.show(reply, requests, printsExactBytes)
+      if (options.fault) firstFault ??= options.fault(reply.message)
       else if (raw) this.warnOfServiceError(reply)
     }
-    if (wrong) throw wrong
+    if (firstFault) throw firstFault
   }
 
   private checkOutcome(outcome: Outcome, requests: Requests, options: ExchangeOptions): void {
@@ -231,7 +243,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   }
 
   /** Replaces the body with the output of the program. Returns false if it fails. */
-  private async translated({message}: Reply, translation: Translation): Promise<boolean> {
+  private async translateBody({message}: Reply, translation: Translation): Promise<boolean> {
     const {stdout, failure} = await translation.run(message)
     message.data = stdout
     if (failure) this.inform(`--translate: ${translation.program}: ${failure}`)
@@ -241,7 +253,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
   private show(
     {message, rtt, time}: Reply,
     {raw = false, format}: Requests,
-    isExact: boolean,
+    printsExactBytes: boolean,
   ): void {
     if (!raw) {
       this.notice(`Received with rtt ${goDuration(rtt)}`)
@@ -250,7 +262,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     if (this.jsonOutput) {
       write(`${encodeRecord(message, time, `,"rtt":${Math.round(rtt * NS_PER_MS)}`)}\n`)
     } else if (format) {
-      this.log(isExact ? message.data : format.render({message, time}))
+      this.log(printsExactBytes ? message.data : format.render({message, time}))
     } else {
       this.log(renderBody(message.data, {raw}))
     }
@@ -262,7 +274,7 @@ const ACKNOWLEDGEMENT =
   /^\{("error":\{.*\},)?"stream":"([^"]+)", ?("domain":"[^"]*", ?)?"seq": ?\d+(\}$|, ?"(duplicate|domain|val|batch)")/
 const MAX_ACKNOWLEDGEMENT_SIZE = 1024
 
-/** A stream that stores the subject of a request usually answers before any service. */
+/** The notice for a reply that comes from a stream; undefined for any other reply. */
 function describeAcknowledgement({data}: Message): string | undefined {
   if (data.length > MAX_ACKNOWLEDGEMENT_SIZE) return undefined
   const [, error, stream] = ACKNOWLEDGEMENT.exec(Buffer.from(data).toString()) ?? []
@@ -287,20 +299,22 @@ function refuseIncomplete(
 }
 
 /**
- * Of two schemas that are for all messages, the first is for the request, and the second for the
- * replies.
+ * The schemas for decoding replies: those of --reply-schema, or else those of --schema. With
+ * --encode, --schema can name a pair, of which the first is only for the request.
  */
 async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
-  const {encode, decode, schema, 'reply-schema': ofReplies} = flags
-  if (ofReplies || encode === undefined || !schema) return ofReplies ?? schema
-  // A schema for the requests alone needs no --decode.
+  const {encode, decode, schema, 'reply-schema': replySchemas} = flags
+  if (replySchemas || encode === undefined || !schema) return replySchemas ?? schema
+  // With --encode but without --decode, --schema is only for the requests.
   if (decode === undefined) return undefined
 
   const {isSpecific, parseSchemaFlag} = await import('#core/codecs/schema-flag.ts')
+  // A schema that names a subject or a header selects its messages itself, and is not in a pair.
   const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
+  // Neither are one Avro and one Protobuf schema, because the format tells them apart.
   const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
-  const hasSecond = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
-  return hasSecond ? schema.toSpliced(schema.indexOf(first), 1) : schema
+  const isPair = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
+  return isPair ? schema.toSpliced(schema.indexOf(first), 1) : schema
 }
 
 /** The headings in the help of `request` and `service request`. */
