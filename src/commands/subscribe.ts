@@ -4,7 +4,7 @@ import {Args, examples} from '#core/flags/flags.ts'
 import {warnOfUnlikelySubjects} from '#core/message/unlikely-subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {COMMAND_HELP} from '#topics/subscribe/command-flags.ts'
-import {openDelivery} from '#topics/subscribe/delivery.ts'
+import {openPipeline} from '#topics/subscribe/delivery.ts'
 import {
   checkSubscribeFlags,
   contradictions,
@@ -66,11 +66,11 @@ ${COMMAND_HELP}`
     warnOfUnlikelySubjects([...subjects, ...listIgnoredSubjects(flags)], this.reporter)
     explainTimeout(this.globals.timeout, flags, host.reporter)
 
-    const delivery = await openDelivery(host, subjects, flags)
+    const pipeline = await openPipeline(host, subjects, flags)
     const receiving = readsStream(flags)
-      ? receiveFromStream(host, subjects, flags, delivery)
-      : receiveFromSubjects(host, subjects, flags, delivery)
-    return delivery.finish(receiving)
+      ? receiveFromStream(host, subjects, flags, pipeline)
+      : receiveFromSubjects(host, subjects, flags, pipeline)
+    return pipeline.finish(receiving)
   }
 
   private createHost(reporter: Reporter): SubscribeEnvironment {

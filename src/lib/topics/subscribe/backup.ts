@@ -1,3 +1,6 @@
+// A backup exists only once it is completed, so its messages are acknowledged only then. It ends in
+// one of three ways. `end` completes it and acknowledges. `salvage` completes it after a failure,
+// and acknowledges nothing. It is discarded if writing fails, or if there is nothing to salvage.
 import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -44,11 +47,13 @@ export class BackupSink implements MessageSink {
   private stream: string | undefined
   /** The reply subject of each stored message of a durable consumer, by sequence. */
   private readonly replies = new Map<Integer, string>()
+  /** The sequences that arrived after a higher one was stored, and so are missing. */
   private readonly dropped = new Set<Integer>()
-  private isAcknowledging = false
-  private isOver = false
+  private shouldAcknowledge = false
+  /** Whether the backup is completed or discarded. */
+  private isClosed = false
   /** Messages of Core NATS cannot be received again, so they are kept however the command ends. */
-  private readonly onExit = () => this.stop()
+  private readonly onExit = () => this.salvage()
 
   /** @throws CliError (8) unless the folder is missing or empty */
   constructor(options: CaptureOptions) {
@@ -70,10 +75,11 @@ export class BackupSink implements MessageSink {
   }
 
   message(frame: Frame, {number, from}: Details): void {
-    if (this.isOver) return
+    if (this.isClosed) return
 
     const sequence = from?.delivered.sequence ?? number
     if (sequence <= (this.writer.totals.last?.sequence ?? 0)) {
+      // Sequences must rise in a backup. The redelivery of a stored message is no loss.
       if (!this.replies.has(sequence)) this.dropped.add(sequence)
       return
     }
@@ -84,31 +90,31 @@ export class BackupSink implements MessageSink {
     try {
       this.writer.addMessage({subject, rawSubject, sequence, time, headers, body})
     } catch (error) {
-      this.abandon()
+      this.discardBackup()
       throw error
     }
 
     if (from?.origin.consumer === undefined) return
     this.replies.set(sequence, frame.reply)
-    this.isAcknowledging = from.origin.acknowledged ?? false
+    this.shouldAcknowledge = from.origin.acknowledged ?? false
   }
 
   async end(): Promise<void> {
-    if (this.isOver) return
-    this.finish()
+    if (this.isClosed) return
+    this.completeBackup()
     this.acknowledge()
   }
 
-  /** Ends after a failure, and keeps the messages that were received before it. */
-  stop(): void {
-    if (this.isOver) return
+  /** Keeps the messages that were received before a failure. Does nothing after `end`. */
+  salvage(): void {
+    if (this.isClosed) return
     if (this.writer.totals.messages === 0) {
-      this.abandon()
+      this.discardBackup()
       return
     }
 
     try {
-      this.finish()
+      this.completeBackup()
     } catch (error) {
       this.options.reporter.inform(`Cannot write the backup: ${(error as Error).message}`)
     }
@@ -120,18 +126,17 @@ export class BackupSink implements MessageSink {
     return {stream: this.config.name, folder, messages, bytes, dropped: this.dropped.size}
   }
 
-  private finish(): void {
+  private completeBackup(): void {
     const {folder, subjects, reporter} = this.options
     const {config, stream, started, writer} = this
     const ended = new Date().toISOString()
-    this.close()
+    this.markClosed()
     writer.finish({config, source: {subjects, stream, started, ended, dropped: this.dropped.size}})
 
     const size = `${counted(writer.totals.messages, 'message')} (${bytes(writer.totals.bytes)})`
     reporter.notice(`Wrote ${size} to ${folder} as a backup of Stream ${config.name}`)
   }
 
-  /** Only now are the messages safe: a killed command leaves no backup. */
   private acknowledge(): void {
     const {acknowledger, reporter} = this.options
     if (this.dropped.size > 0) {
@@ -143,23 +148,27 @@ export class BackupSink implements MessageSink {
       return
     }
 
-    if (!this.isAcknowledging) return
+    if (!this.shouldAcknowledge) return
     const replies = [...this.replies.values()]
+    // This sends at once: the other fields are for waiting until the reader of stdout has messages.
     acknowledger?.sendWhenRead({replies, taken: undefined, end: 0, pending: 0})
   }
 
-  private abandon(): void {
-    this.close()
+  private discardBackup(): void {
+    this.markClosed()
     this.writer.abandon()
   }
 
-  private close(): void {
-    this.isOver = true
+  private markClosed(): void {
+    this.isClosed = true
     process.removeListener('exit', this.onExit)
   }
 }
 
-/** A stream without limits. Without subjects that a server accepts, its name is its subject. */
+/**
+ * A stream without limits, on those subscribed subjects that a server accepts together. If there
+ * are none, `subjects` is omitted, and the server uses the name of the stream as its subject.
+ */
 function createConfig(name: string, subscribed: string[]): StreamConfig {
   const subjects: string[] = []
   for (const subject of subscribed) {
@@ -184,6 +193,7 @@ function createConfig(name: string, subscribed: string[]): StreamConfig {
   }
 }
 
+/** `time` is in milliseconds and exact to the microsecond. `nanoseconds` is the rest, 0 to 999. */
 function toNanoseconds({time, nanoseconds = 0}: Pick<Delivered, 'time' | 'nanoseconds'>): bigint {
   return BigInt(Math.round(time * 1000)) * 1000n + BigInt(nanoseconds)
 }

@@ -1,3 +1,6 @@
+// Prints the messages of `consumer next` and `consumer sub`. `message` is called for each message,
+// and `chunk` after all those of one read of the socket. These are acknowledged together, and only
+// after stdout has accepted them, so that a message that could not be printed is delivered again.
 import type {Integer} from '#core/base/integers.ts'
 import {delay} from '#core/base/timer.ts'
 import type {Printing} from '#core/codecs/printing.ts'
@@ -54,7 +57,7 @@ function openWriter({form, format, decoder}: Printing, output: OutputStream): Wr
   return decoder ? new DecodingWriter(decoder, writer) : writer
 }
 
-const OUTCOMES: Record<Acknowledgement, string> = {
+const ACKNOWLEDGEMENT_LINES: Record<Acknowledgement, string> = {
   '+ACK': 'Acknowledged message',
   '-NAK': 'Negative Acknowledged message',
   '+TERM': 'Terminated message',
@@ -87,9 +90,14 @@ class Printer implements Receiver {
   private readonly options: PrintOptions
   /** Reply subjects of printed messages that are not acknowledged yet. */
   private replies: string[] = []
-  private pending = 0
-  /** Printed after the current message. */
-  private outcome = ''
+  /** How many messages the consumer had not delivered yet, as of the last message. */
+  private pendingInConsumer = 0
+  /**
+   * The line about the acknowledgement of the last message, or ''. It is printed before the next
+   * message, or at the end, when the server has confirmed all acknowledgements.
+   */
+  private acknowledgementLine = ''
+  /** Receiving pauses until the last chunk is ready to be acknowledged. */
   busy: Promise<void> | undefined
 
   constructor(
@@ -100,6 +108,8 @@ class Printer implements Receiver {
   ) {
     const {acknowledge, printing} = options
     this.writer = openWriter(printing, output)
+    // A pull consumer sends only the requested number of messages. Those of a push consumer are
+    // acknowledged only if the reader of stdout stays, which `prepare` makes it possible to notice.
     this.acknowledger =
       acknowledge &&
       new Acknowledger(connection, {kind: acknowledge, isRequested: !isPush(info.config)})
@@ -111,44 +121,54 @@ class Printer implements Receiver {
 
   message(frame: Frame, delivered: Delivered): void {
     const {acknowledge, quiet, printing} = this.options
-    this.printOutcome()
+    this.printAcknowledgementLine()
+    // These commands do not number messages, and match no replies.
     this.writer.message(frame, {number: 0, isReply: false, from: {origin: this.origin, delivered}})
     if (!acknowledge) return
     this.replies.push(frame.reply)
-    this.pending = delivered.pending
-    if (!quiet && printing.form === 'text' && !printing.format) this.outcome = OUTCOMES[acknowledge]
+    this.pendingInConsumer = delivered.pending
+    if (!quiet && printing.form === 'text' && !printing.format) {
+      this.acknowledgementLine = ACKNOWLEDGEMENT_LINES[acknowledge]
+    }
   }
 
   chunk(): void {
-    const {output, acknowledger, options, replies, pending} = this
+    const {output, acknowledger, options, replies, pendingInConsumer} = this
     this.replies = []
+    // Undefined if the operating system has accepted the output at once.
     const printed = output.taken()
-    const taken = options.delay ? this.waitRandomly(printed, options.delay) : printed
-    acknowledger?.sendWhenRead({replies, taken, end: output.position, pending})
-    this.busy = taken
+    const readyToAcknowledge = options.delay ? this.waitRandomly(printed, options.delay) : printed
+    acknowledger?.sendWhenRead({
+      replies,
+      taken: readyToAcknowledge,
+      end: output.position,
+      pending: pendingInConsumer,
+    })
+    this.busy = readyToAcknowledge
 
-    const free = () => {
-      if (this.busy === taken) this.busy = undefined
+    const resume = () => {
+      if (this.busy === readyToAcknowledge) this.busy = undefined
     }
 
-    taken?.then(free, () => {})
+    // If the output fails, `busy` keeps the rejection, which ends the receiving.
+    readyToAcknowledge?.then(resume, () => {})
   }
 
-  /** Waits for a random time after the messages were printed. */
+  /** Waits for a random time after the messages were printed, and adds it to their line. */
   private async waitRandomly(printed: Promise<void> | undefined, maximum: number): Promise<void> {
     const time = Math.random() * maximum
-    if (this.outcome) this.outcome += ` after ${goDuration(time)} delay`
+    if (this.acknowledgementLine) this.acknowledgementLine += ` after ${goDuration(time)} delay`
     await printed
     await delay(time)
   }
 
-  private printOutcome(): void {
-    if (this.outcome) this.output.writeText(`${this.outcome}\n\n`)
-    this.outcome = ''
+  private printAcknowledgementLine(): void {
+    if (this.acknowledgementLine) this.output.writeText(`${this.acknowledgementLine}\n\n`)
+    this.acknowledgementLine = ''
   }
 
   /**
-   * Resolves when `work` is done.
+   * Resolves when `work` is done, and the server has confirmed any acknowledgements.
    *
    * @throws as Acknowledger.finish
    */
@@ -157,7 +177,7 @@ class Printer implements Receiver {
     const {timeout, reporter} = options
     await (acknowledger?.finish(work, {
       timeout: () => timeout,
-      confirmed: () => this.printOutcome(),
+      confirmed: () => this.printAcknowledgementLine(),
       reporter,
     }) ?? work)
   }

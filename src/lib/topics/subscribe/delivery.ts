@@ -27,6 +27,7 @@ const BACKUP_GRACE_MS = 30_000
 
 export type MessagePipeline = {
   sink: MessageSink
+  /** Which messages count and when to end. It also has the trigger, and the count so far. */
   limits: LimitOptions
   /** Aborted by an interrupt, or when the command of --trigger fails. */
   stop: AbortSignal
@@ -34,7 +35,7 @@ export type MessagePipeline = {
   finish(receiving: Promise<void>): Promise<CaptureResult | ReportResult | undefined>
 }
 
-type DeliveryParts = Pick<MessagePipeline, 'limits' | 'stop'> & {
+type PipelineParts = Pick<MessagePipeline, 'limits' | 'stop'> & {
   host: SubscribeEnvironment
   flags: SubscribeFlags
   output: OutputStream
@@ -42,11 +43,12 @@ type DeliveryParts = Pick<MessagePipeline, 'limits' | 'stop'> & {
   acknowledger?: Acknowledger
   backup?: BackupSink
   worker?: Worker
+  /** Absent if the sink only outputs messages. A worker has this function, but no result. */
   result?(): CaptureResult | ReportResult | undefined
 }
 
 /** Opens what takes the messages: the output, a backup or a program, and their acknowledgement. */
-export async function openDelivery(
+export async function openPipeline(
   host: SubscribeEnvironment,
   subjects: string[],
   flags: SubscribeFlags,
@@ -85,32 +87,35 @@ export async function openDelivery(
  * 3. Too few messages for --expect.
  * 4. An interrupt before the end that --terminate-at-end asks for.
  *
- * `throwBetterReason` has the exceptions.
+ * `throwIfTriggerOrExpectFailed` has the exceptions.
  */
-async function finish(receiving: Promise<void>, parts: DeliveryParts) {
+async function finish(receiving: Promise<void>, parts: PipelineParts) {
   const {host, flags, limits, backup, worker, result} = parts
   try {
     await waitForMessages(receiving, parts)
     await limits.trigger?.finish()
   } catch (error) {
-    await throwBetterReason(error, parts)
+    await throwIfTriggerOrExpectFailed(error, parts)
     throw error
   } finally {
-    backup?.stop()
+    backup?.salvage()
     await Promise.all([worker?.stop(), limits.trigger?.stop()])
   }
 
+  // Unlike `interrupt`, `interruption.reason` is also set while --drain-timeout is running.
   checkExpected(flags, limits, host.interruption.reason, result?.())
   checkEnd(flags, limits, host.interruption.reason, result?.())
   return result?.()
 }
 
 /** Resolves when the last message is written, and all acknowledgements are confirmed. */
-function waitForMessages(receiving: Promise<void>, parts: DeliveryParts): Promise<void> {
+function waitForMessages(receiving: Promise<void>, parts: PipelineParts): Promise<void> {
   const {host, flags, limits, filter, output, acknowledger, result} = parts
   const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
-  const hasOtherPurpose = result || savesMessages(flags) || flags.expect || limits.trigger
-  if (!acknowledger) return hasOtherPurpose ? written : output.whileRead(written)
+  // A command that only prints ends as soon as the reader of stdout exits, even without another
+  // message. Any other one notices this only when a write fails.
+  const doesMoreThanPrint = result || savesMessages(flags) || flags.expect || limits.trigger
+  if (!acknowledger) return doesMoreThanPrint ? written : output.whileRead(written)
 
   const timeout = () => (host.interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
   return acknowledger.finish(written, {timeout, reporter: host.reporter})
@@ -120,7 +125,7 @@ function waitForMessages(receiving: Promise<void>, parts: DeliveryParts): Promis
  * A closed stdout counts as success, so it must not hide a failure of --trigger or --expect. And if
  * a failed trigger has stopped the reception, it is the cause of the error.
  */
-async function throwBetterReason(error: unknown, parts: DeliveryParts): Promise<void> {
+async function throwIfTriggerOrExpectFailed(error: unknown, parts: PipelineParts): Promise<void> {
   const {host, flags, limits, stop} = parts
   const isOutputClosed = error instanceof OutputClosed
   if (isOutputClosed || stop.aborted) await limits.trigger?.finish()
@@ -162,7 +167,9 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   const {Acknowledger} = await import('#core/jetstream/consume/acknowledger.ts')
   const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
+  // Finds the consumers that need no acknowledgements, and so never confirm one.
   const needsNone = createPolicyLookup(api)
+  // A fixed number of messages is acknowledged once written, even if the reader of stdout exits.
   const isRequested = Boolean(flags.count ?? flags.expect)
   const isSaved = savesMessages(flags)
   return new Acknowledger(api.connection, {kind: '+ACK', isRequested, isSaved, needsNone})

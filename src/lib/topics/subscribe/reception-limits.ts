@@ -58,12 +58,12 @@ export class ReceptionLimits {
   }
 
   /** Starts the time limit, unless it has to wait for a trigger. */
-  begin(): void {
+  startWaitIfNoTrigger(): void {
     if (!this.options.trigger) this.startTimer()
   }
 
   /** To be called when the server has the subscription or the consumer. */
-  ready(): void {
+  startTrigger(): void {
     void this.options.trigger?.start().then(() => this.startTimer())
   }
 

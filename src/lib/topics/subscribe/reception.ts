@@ -1,3 +1,7 @@
+// Receives Core NATS messages. The subscriptions are tapped: they bypass nats.js, and call the
+// `Listener` directly. It gets `message` for each message, `chunk` after all those of one read of
+// the socket, and `error` if a subscription is refused or one of these methods throws. While the
+// recipient is `busy`, the socket is not read, and messages wait at the server.
 import {deferred, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {delay} from '#core/base/timer.ts'
@@ -12,7 +16,7 @@ import {type LimitOptions, ReceptionLimits} from './reception-limits.ts'
 /** How long to wait for messages in flight after an interruption. */
 const DRAIN_MS = 400
 /** The oldest requests without a reply are forgotten beyond this number. */
-const OPEN_REQUESTS = 100_000
+const MAX_OPEN_REQUESTS = 100_000
 /** If the connection is lost this soon after a pause, the pause is the reason. */
 const SLOW_MS = 1000
 
@@ -57,28 +61,33 @@ export class Reception implements Listener {
   private readonly numbered: Numbered = {number: 0, isReply: false}
   /** For --match-replies: the numbers of unanswered requests, by their reply subject. */
   private readonly openRequests = new Map<string, number>()
-  private readonly over = deferred<void>()
+  /** Resolved by --count, --wait or an interrupt. Rejected by an error, or a closed connection. */
+  private readonly ended = deferred<void>()
   private readonly outages = new Outages()
   private nc!: NatsConnection
-  private repliesId = -1
-  private paused = false
-  private resumed = Number.NEGATIVE_INFINITY
-  private closed = false
+  /** The ID of the subscription for --match-replies; -1 without that flag. */
+  private repliesSid = -1
+  private isPaused = false
+  /** The `performance.now()` at which the last pause ended. */
+  private resumedAt = Number.NEGATIVE_INFINITY
+  private isClosed = false
 
   constructor(plan: ReceptionOptions, recipient: Recipient, hooks: Hooks) {
     this.plan = plan
     this.recipient = recipient
     this.hooks = hooks
-    this.over.catch(() => {})
-    this.limits = new ReceptionLimits(plan, this.over.resolve, () => this.paused)
+    // `run` reports a rejection. This keeps Node from treating it as unhandled before that.
+    this.ended.catch(() => {})
+    // The limits end the reception after --wait, and do not count the time of a pause.
+    this.limits = new ReceptionLimits(plan, this.ended.resolve, () => this.isPaused)
   }
 
   async run(nc: NatsConnection, interrupt: AbortSignal): Promise<void> {
     this.nc = nc
     const subscriptions = this.subscribe(nc)
-    interrupt.addEventListener('abort', () => this.over.resolve())
+    interrupt.addEventListener('abort', () => this.ended.resolve())
     nc.closed().then((error) =>
-      this.over.reject(
+      this.ended.reject(
         error ?? new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}),
       ),
     )
@@ -88,12 +97,12 @@ export class Reception implements Listener {
       renewed: () => this.onReconnected(),
     })
     try {
-      await Promise.race([confirmSubscriptions(nc), this.over])
+      await Promise.race([confirmSubscriptions(nc), this.ended])
       this.hooks.ready()
-      this.limits.begin()
-      this.limits.ready()
-      if (interrupt.aborted) this.over.resolve()
-      await this.over
+      this.limits.startWaitIfNoTrigger()
+      this.limits.startTrigger()
+      if (interrupt.aborted) this.ended.resolve()
+      await this.ended
 
       if (interrupt.aborted) {
         const drained = Promise.allSettled(
@@ -102,7 +111,7 @@ export class Reception implements Listener {
         await Promise.race([drained, delay(DRAIN_MS)])
       }
     } finally {
-      this.closed = true
+      this.isClosed = true
       this.limits.close()
       resumeReading(nc)
       for (const subscription of subscriptions) {
@@ -129,28 +138,29 @@ export class Reception implements Listener {
     if (replies) {
       const subscription = tapSubscription(nc, replies, this)
       subscriptions.push(subscription)
-      this.repliesId = subscription.getID()
+      this.repliesSid = subscription.getID()
     }
 
     return subscriptions
   }
 
   message(frame: Frame): void {
-    if (this.closed) return
-    if (frame.sid === this.repliesId) {
+    if (this.isClosed) return
+    if (frame.sid === this.repliesSid) {
       const request = this.openRequests.get(frame.subject)
       if (request === undefined) return
       this.openRequests.delete(frame.subject)
       this.deliver(frame, request, true)
     } else if (this.limits.accept(frame)) {
-      if (this.repliesId >= 0 && frame.replyEnd > frame.replyStart) this.expectReply(frame.reply)
+      // Comparing the offsets finds a reply subject without creating a string.
+      if (this.repliesSid >= 0 && frame.replyEnd > frame.replyStart) this.expectReply(frame.reply)
       this.deliver(frame, this.limits.received, false)
     }
   }
 
   private expectReply(subject: string): void {
     this.openRequests.set(subject, this.limits.received)
-    if (this.openRequests.size > OPEN_REQUESTS) {
+    if (this.openRequests.size > MAX_OPEN_REQUESTS) {
       this.openRequests.delete(this.openRequests.keys().next().value!)
     }
   }
@@ -159,38 +169,38 @@ export class Reception implements Listener {
     this.numbered.number = number
     this.numbered.isReply = isReply
     this.recipient.message(frame, this.numbered)
-    if (this.limits.isReached && this.openRequests.size === 0) this.over.resolve()
+    if (this.limits.isReached && this.openRequests.size === 0) this.ended.resolve()
   }
 
   chunk(): void {
-    if (this.closed) return
+    if (this.isClosed) return
 
     this.limits.chunk()
     this.recipient.chunk?.()
 
     const {busy} = this.recipient
-    if (busy && !this.paused) {
-      this.paused = true
+    if (busy && !this.isPaused) {
+      this.isPaused = true
       pauseReading(this.nc)
       busy.then(() => {
-        this.paused = false
-        this.resumed = performance.now()
+        this.isPaused = false
+        this.resumedAt = performance.now()
         this.limits.restart()
         resumeReading(this.nc)
-      }, this.over.reject)
+      }, this.ended.reject)
     }
   }
 
   error(thrown: unknown): void {
-    if (!this.hooks.refused?.(thrown)) this.over.reject(thrown)
+    if (!this.hooks.refused?.(thrown)) this.ended.reject(thrown)
   }
 
   private onDisconnected(silence: number): void {
-    if (this.closed) return
+    if (this.isClosed) return
 
     // A server buffers a limited amount for a connection that does not read, and then closes it
     // without an error.
-    const isSlowConsumer = this.paused || performance.now() - this.resumed <= SLOW_MS
+    const isSlowConsumer = this.isPaused || performance.now() - this.resumedAt <= SLOW_MS
     this.outages.begin(silence, isSlowConsumer)
     if (isSlowConsumer) {
       this.hooks.reporter.inform(
@@ -233,9 +243,9 @@ class Outages {
     if (this.since > 0) this.end()
 
     const slow = this.asSlowConsumer
-    const reason = slow > 0 ? ` (${often(slow)} because the output was read too slowly)` : ''
-    return `The connection was lost ${often(this.count)}${reason}, for ${duration(this.totalMs)} in total: messages published meanwhile are missing`
+    const reason = slow > 0 ? ` (${formatTimes(slow)} because the output was read too slowly)` : ''
+    return `The connection was lost ${formatTimes(this.count)}${reason}, for ${duration(this.totalMs)} in total: messages published meanwhile are missing`
   }
 }
 
-const often = (times: number) => (times === 1 ? 'once' : `${times} times`)
+const formatTimes = (times: number) => (times === 1 ? 'once' : `${times} times`)

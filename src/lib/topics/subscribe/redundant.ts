@@ -1,3 +1,6 @@
+// Each rule names `flags` that have no effect: if one of `beside` is given too, or if none of
+// `needs` is. A rule with both applies only if both are true. Such a flag is a usage error. With
+// NATS_COMPAT=go it is ignored instead, and the flag in `beside` keeps its effect.
 import type {RedundantFlags} from '#core/flags/redundant.ts'
 
 /** The first of these that is given counts. */
@@ -8,6 +11,7 @@ const TIMES = ['timestamp', 'delta-time']
 const WITHOUT_BODY = ['headers-only', 'subjects-only']
 
 export const redundantFlags: RedundantFlags[] = [
+  // The rule for the first start has an empty `beside`, and never applies.
   ...STARTS.map((name, i) => ({
     flags: [name],
     beside: STARTS.slice(0, i),
@@ -26,6 +30,7 @@ export const redundantFlags: RedundantFlags[] = [
     flags: ['report-top'],
     needs: {what: 'a report', anyOf: REPORTS},
     why: 'add --report-subjects or --report-subscriptions',
+    // Scripts for the Go client may pass its default.
     except: 10,
   },
   {

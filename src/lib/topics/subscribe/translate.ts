@@ -6,7 +6,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {type Details, type MessageSink, type Received, toReceived, type Writer} from './writers.ts'
 
 /** Receiving pauses when this many bytes wait for the program. */
-const QUEUE_BYTES = 4 * 1024 * 1024
+const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 /** How long translation continues after an interruption. */
 const GRACE_MS = 300
 
@@ -16,15 +16,18 @@ export class TranslatingSink implements MessageSink {
   private readonly writer: Writer
   private readonly reporter: Reporter
   private readonly interrupt: AbortSignal
+  /** Kills the program, and leaves the rest of the queue untranslated. */
   private readonly stop = new AbortController()
   private queue: Received[] = []
-  private queued = 0
+  private queuedBytes = 0
   private failures = 0
   private total = 0
+  /** Resolves when the queue is empty; undefined while no message waits or is translated. */
   working: Promise<void> | undefined
-  /** Resolves when there is room in the queue; undefined if there is. */
+  /** Set while the queue is full. The source of the messages pauses until it resolves. */
   busy: Promise<void> | undefined
-  private release: () => void = () => {}
+  /** Resolves and clears `busy`. Each `pause` sets a new function. */
+  private resume: () => void = () => {}
 
   constructor(command: string, writer: Writer, reporter: Reporter, interrupt: AbortSignal) {
     this.translation = new Translation(command)
@@ -36,16 +39,17 @@ export class TranslatingSink implements MessageSink {
   message(frame: Frame, details: Details): void {
     const received = toReceived(frame, details)
     const {message} = received
+    // The bytes of a frame are valid only during this call.
     message.data = Buffer.from(message.data)
     this.queue.push(received)
-    this.queued += message.data.length
-    if (this.queued > QUEUE_BYTES) this.pause()
+    this.queuedBytes += message.data.length
+    if (this.queuedBytes > MAX_QUEUED_BYTES) this.pause()
     this.working ??= this.work()
   }
 
   private pause(): void {
     this.busy ??= new Promise((resolve) => {
-      this.release = () => {
+      this.resume = () => {
         this.busy = undefined
         resolve()
       }
@@ -77,6 +81,7 @@ export class TranslatingSink implements MessageSink {
       const {message} = received
       const size = message.data.length
       const {stdout, failure} = await this.translation.run(message, this.stop.signal)
+      // Ctrl+C in a terminal also reaches the program, so this is no failure of the message.
       if (failure && this.interrupt.aborted) this.stop.abort()
 
       if (this.stop.signal.aborted) {
@@ -95,16 +100,17 @@ export class TranslatingSink implements MessageSink {
       // A message without an acknowledgement is delivered again.
       const acknowledgeTo = failure ? undefined : received.acknowledgeTo
       this.writer.write({...received, message: {...message, data: stdout}, acknowledgeTo})
+      // This makes the writer pass on its output and acknowledgement.
       this.writer.chunk()
       await this.writer.busy
-      this.queued -= size
+      this.queuedBytes -= size
 
       // Continue before the queue is empty: servers disconnect clients that do not read for a long
       // time.
-      if (this.queued <= QUEUE_BYTES / 2) this.release()
+      if (this.queuedBytes <= MAX_QUEUED_BYTES / 2) this.resume()
     }
 
-    this.release()
+    this.resume()
     this.working = undefined
   }
 }

@@ -47,7 +47,7 @@ type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply
 export class Worker implements MessageSink {
   private readonly options: WorkerOptions
   private readonly stopped = new AbortController()
-  private readonly signal: AbortSignal
+  private readonly abandoned: AbortSignal
   private consumer!: {api: JetStreamApi; info: ConsumerInfo}
   /** The message of the running program, and those that a push consumer has sent ahead. */
   private readonly jobs: Job[] = []
@@ -56,8 +56,8 @@ export class Worker implements MessageSink {
   /** Where the system does not report the exit of a reader, a write of our own has to show it. */
   private readonly copy = this.readers[0].needsProbe ? new OutputStream() : undefined
   private isRunning = false
-  private total = 0
-  private failures = 0
+  private finishedJobs = 0
+  private failedJobs = 0
   /** Stays rejected after an error, so that no further program starts. */
   working: Promise<void> | undefined
   /** With --drain-timeout, once there is a consumer. The source must then take no new messages. */
@@ -65,12 +65,12 @@ export class Worker implements MessageSink {
 
   constructor(options: WorkerOptions) {
     this.options = options
-    this.signal = AbortSignal.any([
+    this.abandoned = AbortSignal.any([
       options.stop ?? options.interruption.signal,
       this.stopped.signal,
     ])
     // A second signal would leave no time to do this after the program has ended.
-    this.signal.addEventListener('abort', () => this.reportUnfinished())
+    this.abandoned.addEventListener('abort', () => this.reportUnfinished())
   }
 
   /** @throws as requireSingleAcks */
@@ -90,7 +90,7 @@ export class Worker implements MessageSink {
   add(frame: Frame, {sequence, deliveries}: Delivered): void {
     const message = {...frameToMessage(frame), data: Buffer.from(frame.body)}
     this.jobs.push({message, reply: frame.reply, sequence, deliveries})
-    this.working ??= this.work()
+    this.working ??= this.processJobs()
 
     // The source or `end` reports the error.
     this.working.catch(() => {})
@@ -104,9 +104,9 @@ export class Worker implements MessageSink {
    */
   async end(): Promise<void> {
     await this.working
-    if (this.failures === 0) return
+    if (this.failedJobs === 0) return
 
-    const share = `${formatNumber(this.failures)} of ${counted(this.total, 'message')}`
+    const share = `${formatNumber(this.failedJobs)} of ${counted(this.finishedJobs, 'message')}`
     throw new CliError(`--command: ${this.options.argv[0]} failed for ${share}`, {
       exitCode: ExitCode.Partial,
     })
@@ -131,17 +131,17 @@ export class Worker implements MessageSink {
       reporter.inform(`${describeJob(job)}: ${what}; ${outcome}`)
     }
 
-    const {reason} = this.signal
+    const {reason} = this.abandoned
     if (this.jobs.length > 0 && reason instanceof Interrupted) {
       reason.hint = describeDraining(drainTimeout)
     }
   }
 
-  private async work(): Promise<void> {
+  private async processJobs(): Promise<void> {
     const {jobs} = this
     const {api, info} = this.consumer
     const listReplies = () => jobs.map(({reply}) => reply)
-    const stopReporting = reportProgress(api.connection, info.config, listReplies)
+    const stopSendingInProgress = reportProgress(api.connection, info.config, listReplies)
 
     try {
       for (let job = jobs[0]; job; job = jobs[0]) {
@@ -149,13 +149,15 @@ export class Worker implements MessageSink {
 
         // Another "in progress" would replace the delay of a negative acknowledgement.
         jobs.shift()
-        if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.signal)) continue
+        if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.abandoned)) {
+          continue
+        }
         this.options.reporter.inform(
           `The acknowledgement of message ${job.sequence} was not confirmed: it may be delivered again`,
         )
       }
     } finally {
-      stopReporting()
+      stopSendingInProgress()
     }
 
     this.working = undefined
@@ -167,19 +169,19 @@ export class Worker implements MessageSink {
     const [program] = argv
     const {message, sequence, deliveries} = job
     const hint = `message ${sequence} was not acknowledged`
-    await waitForOutput(this.signal)
-    const connection = await env()
-    this.signal.throwIfAborted()
+    await waitForOutput(this.abandoned)
+    const connectionVariables = await env()
+    this.abandoned.throwIfAborted()
 
     const variables = {
-      ...connection,
+      ...connectionVariables,
       ...toVariables(message),
       NATS_REQUEST_HEADERS: fitVariable(headerLines(message.headers ?? []).join('\n')),
       NATS_REQUEST_SEQUENCE: String(sequence),
       NATS_REQUEST_DELIVERIES: String(deliveries),
     }
     const stdout = this.copy ?? 1
-    const options = {env: variables, input: message.data, stdout, stop: this.signal} as const
+    const options = {env: variables, input: message.data, stdout, stop: this.abandoned} as const
     this.isRunning = true
     const {code, signal} = await runChild(argv, options)
       .catch((error: Error) => {
@@ -190,18 +192,18 @@ export class Worker implements MessageSink {
       })
 
     // A program may exit with 0 after SIGTERM.
-    this.signal.throwIfAborted()
+    this.abandoned.throwIfAborted()
 
     // Each further message would fail in the same way, and use up its deliveries.
     if (await this.hasLostReader({code, signal})) {
       throw new CliError(`--command: the pipe for the output of ${program} was closed`, {hint})
     }
 
-    this.total++
+    this.finishedJobs++
     const failure = describeFailure(code, signal)
     if (!failure) return '+ACK'
 
-    this.failures++
+    this.failedJobs++
     const isFinal = code === TERMINATE_CODE
     const outcome = isFinal ? 'terminated' : this.describeNak(job)
     reporter.inform(`${describeJob(job)}: ${program}: ${failure}; ${outcome}`)

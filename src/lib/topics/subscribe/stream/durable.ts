@@ -1,3 +1,6 @@
+// Reads with the consumer of --durable. A reader that does not acknowledge gets only some messages:
+// the consumer is blocked at its max ack pending, and repeats messages after its ack wait. With
+// --terminate-at-end such a reader ends at either point, which is called `untilBlocked`.
 import {UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -19,7 +22,7 @@ import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isSummary, STARTS, type SubscribeFlags} from '../flags.ts'
 import type {Intake} from './intake.ts'
-import {describeStart, readStart} from './source.ts'
+import {describeStartForStream, startFromFlags} from './source.ts'
 
 /** How often to check whether a push consumer is empty. */
 const CHECK_MS = 500
@@ -27,7 +30,8 @@ const CHECK_MS = 500
 /**
  * Finds the consumer of --durable, or creates a pull consumer that starts where the flags say.
  *
- * @returns also whether its messages are to be acknowledged, or stay pending
+ * @returns `acknowledged` if its messages are to be acknowledged; `leavesPending` if they are not,
+ *   although the consumer expects it
  * @throws UsageError if --ack does not fit the consumer
  */
 export async function openDurable(
@@ -37,11 +41,13 @@ export async function openDurable(
   flags: SubscribeFlags,
   reporter: Reporter,
 ): Promise<{info: ConsumerInfo; acknowledged: boolean; leavesPending: boolean}> {
+  // Undefined if there is no such consumer. If the user may not look it up, it is assumed to exist,
+  // and this has only its names: `created` is missing.
   const existing = await ifFound(consumerInfoIfPermitted(api, stream, name))
   const info = existing ?? (await createDurable(api, stream, name, flags))
   const {ack_policy: policy = 'explicit'} = info.config
-  const wanted = policy === 'explicit' || policy === 'all'
-  if (flags.ack && !wanted) {
+  const expectsAcks = policy === 'explicit' || policy === 'all'
+  if (flags.ack && !expectsAcks) {
     throw new UsageError(
       `--ack and the consumer ${stream} > ${name} contradict each other: its ack policy is ${policy}`,
       'leave out --ack',
@@ -56,25 +62,27 @@ export async function openDurable(
   }
   if (flags.ack === false) await warnIfDeliveryDeletes(api, info, reporter)
 
-  const acknowledged = wanted && flags.ack !== false && !isSummary(flags)
+  const acknowledged = expectsAcks && flags.ack !== false && !isSummary(flags)
   const subscribing = `Subscribing to JetStream Stream "${stream}" using`
-  const ignored = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
+  const ignoredStart = STARTS.find((start) => flags[start] !== undefined && flags[start] !== false)
   if (!existing) {
-    reporter.notice(`${subscribing} new pull consumer "${name}" ${describeStart(flags)}`)
+    reporter.notice(`${subscribing} new pull consumer "${name}" ${describeStartForStream(flags)}`)
   } else if (existing.created) {
     reporter.notice(
       `${subscribing} existing ${isPush(info.config) ? 'push' : 'pull'} consumer "${name}"`,
     )
-    if (ignored) {
+    if (ignoredStart) {
       reporter.inform(
-        `The consumer exists and continues from its position: --${ignored} is ignored`,
+        `The consumer exists and continues from its position: --${ignoredStart} is ignored`,
       )
     }
   } else {
     reporter.notice(`${subscribing} consumer "${name}"`)
-    if (ignored) reporter.inform(`Not permitted to look up the consumer: --${ignored} is ignored`)
+    if (ignoredStart) {
+      reporter.inform(`Not permitted to look up the consumer: --${ignoredStart} is ignored`)
+    }
   }
-  const leavesPending = wanted && !acknowledged
+  const leavesPending = expectsAcks && !acknowledged
   if (leavesPending) reporter.notice('Messages are not acknowledged, and will be delivered again')
   return {info, acknowledged, leavesPending}
 }
@@ -85,7 +93,8 @@ async function createDurable(
   name: string,
   flags: SubscribeFlags,
 ) {
-  const start = readStart(flags)
+  const start = startFromFlags(flags)
+  // The server requires a filter for the deliver policy last_per_subject.
   const filter = 'lastPerSubject' in start ? {filter_subject: '>'} : {}
   const config = {
     name,
@@ -94,6 +103,7 @@ async function createDurable(
     ...deliverPolicy(start),
     ...filter,
   }
+  // `sendConsumer` needs the announcement of a loss. This one, for a new consumer, asks nothing.
   return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
 }
 
@@ -157,18 +167,19 @@ export type DurableOptions = {
   count: number
   /** End when the consumer has no more messages. */
   untilEmpty?: boolean
-  /** See `PullOptions`. */
+  /** With `untilEmpty`: also end at max ack pending, and before a message is repeated. */
   untilBlocked?: boolean
   /** Request one message at a time, because processing takes long. */
   oneByOne?: boolean
-  /** See `PullOptions` and `PushOptions`. */
+  /** Ends reading after the messages that are requested or on their way. */
   drain?: AbortSignal
   reporter: Reporter
 }
 
 /**
- * Receives messages of a consumer until the intake is finished.
+ * Receives messages of a consumer until the intake stops, or the options end the reading.
  *
+ * @param intake passes the messages to the sink, and applies --count and --wait
  * @throws as Pull.run and Push.run
  */
 export async function readDurable(
@@ -178,8 +189,8 @@ export async function readDurable(
   {count, untilEmpty, untilBlocked, oneByOne, drain, reporter}: DurableOptions,
 ): Promise<void> {
   const interrupt = intake.signal
-  // A slow reader of stdout can outlast the ack wait.
-  intake.endsAtRepetition = untilBlocked === true
+  // If the reader of stdout is slow, the ack wait can expire, and redeliveries arrive.
+  intake.endsAtRedelivery = untilBlocked === true
   if (!isPush(info.config)) {
     const limits = {
       count: count || Infinity,
@@ -192,7 +203,7 @@ export async function readDurable(
   }
 
   if (untilEmpty && !info.num_pending) return
-  // A short ack wait would end before the checks do.
+  // Do not wait for the checks of `endWhenEmpty`: a short ack wait would expire before them.
   intake.endsAtLast = untilBlocked === true
   const stopChecking = untilEmpty ? endWhenEmpty(api, info, intake, untilBlocked) : undefined
   try {
@@ -203,7 +214,7 @@ export async function readDurable(
 }
 
 /**
- * Finishes the intake when a push consumer is empty, which is checked until the returned function
+ * Stops the intake when a push consumer is empty, which is checked until the returned function
  * is called.
  */
 function endWhenEmpty(
@@ -212,8 +223,8 @@ function endWhenEmpty(
   intake: Intake,
   untilBlocked?: boolean,
 ): () => void {
-  let before = intake.received
-  let empty = 0
+  let receivedAtLastCheck = intake.received
+  let emptyChecksInARow = 0
   const checkEmpty = async () => {
     const isEmpty = await api
       .ifPermitted((api) => consumerInfo(api, stream_name, name))
@@ -223,11 +234,12 @@ function endWhenEmpty(
         (info) => !info || isAtEnd(info, untilBlocked),
         () => false,
       )
-    empty = isEmpty && intake.received === before ? empty + 1 : 0
-    before = intake.received
+    emptyChecksInARow =
+      isEmpty && intake.received === receivedAtLastCheck ? emptyChecksInARow + 1 : 0
+    receivedAtLastCheck = intake.received
 
     // The first time, a message may still be in flight.
-    if (empty > 1) intake.finish()
+    if (emptyChecksInARow > 1) intake.stopReceiving()
   }
 
   const timer = setInterval(checkEmpty, CHECK_MS)

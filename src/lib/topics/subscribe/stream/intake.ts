@@ -1,3 +1,6 @@
+// An intake is the `Receiver` between the reader of a stream and the sink. It filters, counts and
+// numbers the messages. `stopReceiving` aborts `signal`, which ends the reader. After that, the
+// caller calls `end`, which waits until the sink has processed all messages.
 import {matcher} from '#core/message/subject.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
@@ -8,17 +11,19 @@ import type {Details, MessageOrigin, MessageSink} from '../writers.ts'
 export class Intake implements Receiver {
   private readonly sink: MessageSink
   private readonly interrupt: AbortSignal
-  private readonly over = new AbortController()
+  private readonly stopped = new AbortController()
   /** Aborted when no more messages are wanted. */
-  readonly signal = this.over.signal
-  /** Whether to finish after a message that leaves none pending. */
+  readonly signal = this.stopped.signal
+  /** Whether to stop after a message that leaves none pending. */
   endsAtLast = false
-  /** Whether to finish before the redelivery of a message that was new in this read. */
-  endsAtRepetition = false
-  private firstNew: Delivered['sequence'] | undefined
+  /** Whether to stop before the redelivery of a message that was new in this read. */
+  endsAtRedelivery = false
+  /** The first message that had its first delivery in this read. Only with `endsAtRedelivery`. */
+  private firstNewSequence: Delivered['sequence'] | undefined
   private readonly limits: ReceptionLimits
   private readonly tally: LimitOptions['tally']
-  private readonly subscriptions: ((subject: string) => boolean)[]
+  /** One for each subject; empty unless a report or graph has to tell several subjects apart. */
+  private readonly subjectMatchers: ((subject: string) => boolean)[]
   /** Reused for all messages. */
   private readonly details: Required<Details>
 
@@ -35,7 +40,7 @@ export class Intake implements Receiver {
     this.interrupt = interrupt
     this.limits = new ReceptionLimits(
       options,
-      () => this.finish(),
+      () => this.stopReceiving(),
       () => this.busy !== undefined,
     )
 
@@ -45,24 +50,28 @@ export class Intake implements Receiver {
       from: {origin, delivered: {sequence: 0, pending: 0, time: 0}},
     }
     for (const [id, subject] of subjects.entries()) sink.subscribed?.(id, subject)
-    const several = subjects.length > 1 && sink.subscribed
-    this.subscriptions = several ? subjects.map((subject) => matcher([subject])) : []
-    interrupt.addEventListener('abort', () => this.finish())
-    if (interrupt.aborted) this.finish()
+    // Only reports and graphs have the method `subscribed`.
+    const distinguishesSubjects = subjects.length > 1 && sink.subscribed
+    this.subjectMatchers = distinguishesSubjects
+      ? subjects.map((subject) => matcher([subject]))
+      : []
+    interrupt.addEventListener('abort', () => this.stopReceiving())
+    if (interrupt.aborted) this.stopReceiving()
   }
 
-  finish(): void {
+  stopReceiving(): void {
     this.limits.close()
-    this.over.abort()
+    this.stopped.abort()
   }
 
-  /** Starts the time limit. */
-  begin(): void {
-    this.limits.begin()
+  /** Starts the time limit of --wait. With --trigger, that starts when the trigger has ended. */
+  startWaitIfNoTrigger(): void {
+    this.limits.startWaitIfNoTrigger()
   }
 
+  /** Starts --trigger. To be called once messages that are stored from now on will be read. */
   ready(): void {
-    this.limits.ready()
+    this.limits.startTrigger()
   }
 
   get received(): number {
@@ -74,29 +83,30 @@ export class Intake implements Receiver {
     return this.details.from.delivered.pending
   }
 
+  /** Returns true if the reader is to stop. A message that is dropped does not stop it. */
   message(frame: Frame, delivered: Delivered): boolean {
-    if (this.endsAtRepetition && this.isRepetition(delivered)) this.finish()
+    if (this.endsAtRedelivery && this.isRepetition(delivered)) this.stopReceiving()
     if (this.signal.aborted) return true
     if (!this.limits.accept(frame, delivered)) return false
 
-    // The subscription of a consumer can change, so the ID is the position of the subject that
-    // matches.
+    // Reports and graphs count by `sid`. The real one is that of the reader's inbox, which can
+    // change. So it is replaced by the ID that the constructor gave to the matching subject.
     frame.sid =
-      this.subscriptions.length > 0
-        ? this.subscriptions.findIndex((matches) => matches(frame.subject))
+      this.subjectMatchers.length > 0
+        ? this.subjectMatchers.findIndex((matches) => matches(frame.subject))
         : 0
 
     const {details, limits} = this
     details.number = limits.received
     details.from.delivered = delivered
     this.sink.message(frame, details)
-    if (limits.isReached || (this.endsAtLast && delivered.pending === 0)) this.finish()
+    if (limits.isReached || (this.endsAtLast && delivered.pending === 0)) this.stopReceiving()
     return this.signal.aborted
   }
 
   private isRepetition({sequence, deliveries}: Delivered): boolean {
-    if (deliveries !== 1) return sequence >= (this.firstNew ?? Infinity)
-    this.firstNew ??= sequence
+    if (deliveries !== 1) return sequence >= (this.firstNewSequence ?? Infinity)
+    this.firstNewSequence ??= sequence
     return false
   }
 
@@ -109,12 +119,13 @@ export class Intake implements Receiver {
     this.sink.working?.then(restart, restart)
   }
 
+  /** Reading pauses while a program has messages left (`working`), or output is slow (`busy`). */
   get busy(): Promise<void> | undefined {
     return this.sink.working ?? this.sink.busy
   }
 
   async end(): Promise<void> {
-    this.finish()
+    this.stopReceiving()
     await this.sink.end(this.interrupt.aborted)
 
     const isLast = this.received > 0 && this.pending === 0

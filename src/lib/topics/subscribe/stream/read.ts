@@ -7,7 +7,12 @@ import type {SubscribeFlags} from '../flags.ts'
 import type {LimitOptions} from '../reception-limits.ts'
 import type {MessageSink} from '../writers.ts'
 import {Intake} from './intake.ts'
-import {describeStart, describeStartFlags, findSourceStream, planSlice} from './source.ts'
+import {
+  describeStartForStream,
+  describeStartForSubjects,
+  findSourceStream,
+  planSlice,
+} from './source.ts'
 
 type ReadOptions = {
   subjects: string[]
@@ -49,19 +54,23 @@ async function readFromConsumer(
   const hasCommand = flags.command !== undefined
   const isBackup = flags.backup !== undefined
   const untilEmpty = flags['terminate-at-end']
+  // Without acknowledgements the end may be out of reach: the consumer stops at max ack pending.
   const untilBlocked = untilEmpty && leavesPending
-  // A backup acknowledges its messages only at the end.
+  // A backup acknowledges its messages only at the end, so it has the same limit.
   const count = isBackup || untilBlocked ? limitToMaxAckPending(info, limits.count) : limits.count
   if (isBackup && count !== limits.count) {
     reporter.inform(
       `The backup is limited to ${counted(count, 'message')} by the consumer's max ack pending`,
     )
   }
+  // The lower count of `untilBlocked` is not checked: the consumer sends nothing beyond it.
   checkPushCount(info, {count: isBackup ? count : limits.count, hasCommand}, reporter)
 
+  // Reports show the name of the consumer in place of a subject.
   const plan = {...limits, count, subjects: [`${stream} > ${consumer}`]}
   const intake = new Intake(plan, {stream, consumer, acknowledged}, sink, interrupt)
-  intake.begin()
+  intake.startWaitIfNoTrigger()
+  // The consumer exists, so it misses no message of --trigger.
   intake.ready()
 
   // Without acknowledgements, all messages must be fetched within one ack wait.
@@ -81,21 +90,24 @@ async function readFromStartPosition(
   {subjects, flags, sink, limits, interrupt, reporter}: ReadOptions,
 ): Promise<void> {
   const {direct} = flags
+  // The subjects, the start and the end of what is read.
   const slice = await planSlice(api, stream, subjects, flags, reporter)
-  reporter.notice(await describe(api, stream, subjects, flags))
+  reporter.notice(await describeSubscription(api, stream, subjects, flags))
   if (limits.ignore.length > 0) reporter.notice(`Ignored subjects: ${limits.ignore.join(', ')}`)
   const plan = {...limits, subjects: subjects.length > 0 ? subjects : ['>']}
   const intake = new Intake(plan, {stream, direct}, sink, interrupt)
 
   const {readSlice} = await import('#core/jetstream/read/reader.ts')
   const method = direct ? (await import('#core/jetstream/read/direct.ts')).readDirect : undefined
+  // If the stream is deleted and created again, a backup fails, because its sequences must rise.
   const needsOneStream = flags.backup !== undefined
-  intake.begin()
+  intake.startWaitIfNoTrigger()
+  // It calls `intake.ready` itself. Without a `method`, it chooses one.
   await readSlice(api, slice, intake, {method, needsOneStream, reporter, interrupt: intake.signal})
   await intake.end()
 }
 
-async function describe(
+async function describeSubscription(
   api: JetStreamApi,
   stream: string,
   subjects: string[],
@@ -103,10 +115,10 @@ async function describe(
 ): Promise<string> {
   if (!flags.direct) {
     const names = subjects.length > 0 ? subjects.join(', ') : '>'
-    return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartFlags(flags)}`
+    return `Subscribing to ${subjects.length > 1 ? 'subjects' : 'subject'} ${names} ${describeStartForSubjects(flags)}`
   }
   const names = subjects.length > 0 ? subjects : await fetchSubjects(api, stream)
-  return `Subscribing to JetStream Stream (direct) holding messages with subject ${names.join(', ')} ${describeStart(flags)}`
+  return `Subscribing to JetStream Stream (direct) holding messages with subject ${names.join(', ')} ${describeStartForStream(flags)}`
 }
 
 /** The subjects of a stream, if this user may see them. */

@@ -66,12 +66,14 @@ export async function planSlice(
     ...(subjects.length > 1 ? [{what: 'several subjects', needs: 'severalFilters'} as const] : []),
     ...(flags.direct ? [{what: '--direct', needs: 'batchedGet'} as const] : []),
   ]
-  // The state has the version of the server, without the permission for the account's information.
-  const state = features.length > 0 ? await readState(api, stream, flags) : undefined
-  const uncertain = features.filter(({needs}) => !state || !streamServerHas(api, state, needs))
+  // The state of a stream also has the version of its server. It is asked first, because
+  // `checkFeatures` may need the account's information, which takes another permission. `state` is
+  // undefined if it is not needed for this, or not permitted. Later steps then ask for themselves.
+  const state = features.length > 0 ? await fetchStateIfPermitted(api, stream, flags) : undefined
+  const unconfirmed = features.filter(({needs}) => !state || !streamServerHas(api, state, needs))
   await checkFeatures(
     api,
-    uncertain.map(({what, needs}) => toRequirement(what, needs)),
+    unconfirmed.map(({what, needs}) => toRequirement(what, needs)),
   )
 
   const sequence = flags['start-sequence']
@@ -82,17 +84,18 @@ export async function planSlice(
   }
 
   const headersOnly = flags['headers-only'] || flags['subjects-only']
-  const slice = {stream, subjects, start: readStart(flags), headersOnly, state}
+  const slice = {stream, subjects, start: startFromFlags(flags), headersOnly, state}
   if (!flags['terminate-at-end']) return slice
   if (state) return {...slice, end: state.lastSequence}
+  // This sets `end`, and `state` if the user may read it.
   return {...slice, ...(await currentEnd(api, stream, reporter))}
 }
 
-/** Only --direct can read without a leader, so all other readers wait for one. */
-const readState = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
+/** --direct can read without a leader, and takes the state of any replica. Others wait for one. */
+const fetchStateIfPermitted = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
   direct ? api.ifPermitted((api) => availableState(api, stream)) : stateIfPermitted(api, stream)
 
-export function readStart(flags: SubscribeFlags): Start {
+export function startFromFlags(flags: SubscribeFlags): Start {
   if (flags.last) return {last: true}
   if (flags['last-per-subject']) return {lastPerSubject: true}
   if (flags.new) return {new: true}
@@ -101,7 +104,7 @@ export function readStart(flags: SubscribeFlags): Start {
 }
 
 /** The start in the words of the Go client, after `Subscribing to subject orders.>`. */
-export function describeStartFlags(flags: SubscribeFlags): string {
+export function describeStartForSubjects(flags: SubscribeFlags): string {
   const {since, 'start-sequence': sequence} = flags
   if (flags.last) return 'from last received message'
   if (flags['last-per-subject']) return 'for last message per subject'
@@ -110,8 +113,8 @@ export function describeStartFlags(flags: SubscribeFlags): string {
   return sequence === undefined ? 'from first received message' : `starting at sequence ${sequence}`
 }
 
-/** The same, after `… holding messages with subject orders.>`. */
-export function describeStart(flags: SubscribeFlags): string {
+/** The start in the words of the Go client, after `… holding messages with subject orders.>`. */
+export function describeStartForStream(flags: SubscribeFlags): string {
   const {since, 'start-sequence': sequence} = flags
   if (flags.last) return 'starting with the last message received'
   if (flags['last-per-subject']) return 'for the last messages for each subject in the Stream'
