@@ -1,3 +1,8 @@
+// --command runs a program for each message of a consumer, and acknowledges by its exit code. A job
+// is a message that waits for the program, or has it running. Jobs run one at a time. A worker can
+// end early in two ways. It drains after SIGTERM with --drain-timeout: the consumer is asked for no
+// more messages, and all jobs are finished. Or an interrupt or `stop` abandons the jobs:
+// the program is killed, and no further message is acknowledged.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -17,51 +22,52 @@ import {headerLines} from '#core/message/record.ts'
 import {waitForOutput} from '#core/os/pipe-queue.ts'
 import {Interrupted, type Interruption} from '#core/os/signals.ts'
 import {counted, formatNumber, goDuration} from '#core/output/human.ts'
-import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
-import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {type ChildExit, runChild} from './child.ts'
 import {type MessageCommand, TERMINATE_CODE} from './command-flags.ts'
+import {ProgramOutput} from './program-output.ts'
 import {type Details, frameToMessage, type MessageSink} from './writers.ts'
 
 type WorkerOptions = MessageCommand & {
   /** The connection settings, for the program. A reconnect can renew their secrets. */
   env: () => Promise<Variables>
   interruption: Interruption
-  /** Has the effect of an interruption. */
+  /** Abandons the jobs, in place of `interruption.signal`. */
   stop?: AbortSignal
   reporter: Reporter
 }
 
-/** The exit code of a shell whose command has died of SIGPIPE. */
-const SIGPIPE_CODE = 141
-/** Time for the system to report that the reader of a pipe has exited. */
-const READER_MS = 20
+const STDOUT = 1
 const LAST_DELIVERY = 'that was its last delivery'
 
 type Job = Pick<Delivered, 'sequence' | 'deliveries'> & {message: Message; reply: string}
 
-/** `--command`: runs a program for one message at a time, and acknowledges by its exit code. */
+/** Call `useConsumer`, pass the messages, wait with `end`, and in any case call `stop`. */
 export class Worker implements MessageSink {
   private readonly options: WorkerOptions
-  private readonly stopped = new AbortController()
-  private readonly abandoned: AbortSignal
+  private readonly output = new ProgramOutput()
   private consumer!: {api: JetStreamApi; info: ConsumerInfo}
-  /** The message of the running program, and those that a push consumer has sent ahead. */
+
+  /** The current job, followed by those that a push consumer has sent ahead. */
   private readonly jobs: Job[] = []
-  /** The readers of stdout and stderr, which the program shares. */
-  private readonly readers = [new PipeReader(1), new PipeReader(2)] as const
-  /** Where the system does not report the exit of a reader, a write of our own has to show it. */
-  private readonly copy = this.readers[0].needsProbe ? new OutputStream() : undefined
-  private isRunning = false
+  /** The first of `jobs`, but only while its program runs. */
+  private runningJob: Job | undefined
+  /** The jobs whose exit code was used, including the failed ones. */
   private finishedJobs = 0
   private failedJobs = 0
-  /** Stays rejected after an error, so that no further program starts. */
+  /**
+   * Resolves when all jobs are acknowledged; undefined while there are none. It stays rejected
+   * after an error, so that no further program starts.
+   */
   working: Promise<void> | undefined
-  /** With --drain-timeout, once there is a consumer. The source must then take no new messages. */
+
+  /** Aborted when the source of messages is to drain. `useConsumer` sets it for --drain-timeout. */
   drain: AbortSignal | undefined
+  private readonly stopped = new AbortController()
+  /** Aborted by an interrupt, or by `stopped`. */
+  private readonly abandoned: AbortSignal
 
   constructor(options: WorkerOptions) {
     this.options = options
@@ -69,8 +75,11 @@ export class Worker implements MessageSink {
       options.stop ?? options.interruption.signal,
       this.stopped.signal,
     ])
-    // A second signal would leave no time to do this after the program has ended.
-    this.abandoned.addEventListener('abort', () => this.reportUnfinished())
+    // Report at once, and not when the program has ended: a second signal ends this process sooner.
+    this.abandoned.addEventListener('abort', () => {
+      this.reportAbandonedJobs()
+      this.addDrainHint()
+    })
   }
 
   /** @throws as requireSingleAcks */
@@ -87,6 +96,7 @@ export class Worker implements MessageSink {
     if (from) this.add(frame, from.delivered)
   }
 
+  /** Queues a job. Its body is copied, because a frame is valid only during this call. */
   add(frame: Frame, {sequence, deliveries}: Delivered): void {
     const message = {...frameToMessage(frame), data: Buffer.from(frame.body)}
     this.jobs.push({message, reply: frame.reply, sequence, deliveries})
@@ -116,13 +126,14 @@ export class Worker implements MessageSink {
   async stop(): Promise<void> {
     this.stopped.abort()
     await this.working?.catch(() => {})
-    for (const reader of this.readers) reader.close()
+    this.output.close()
   }
 
-  private reportUnfinished(): void {
-    const {argv, drainTimeout, reporter} = this.options
-    for (const [index, job] of this.jobs.entries()) {
-      const isKilled = index === 0 && this.isRunning
+  /** Names the job that is killed, and the waiting ones that will not be delivered again. */
+  private reportAbandonedJobs(): void {
+    const {argv, reporter} = this.options
+    for (const job of this.jobs) {
+      const isKilled = job === this.runningJob
       const isLast = this.isLastDelivery(job)
       if (!isKilled && !isLast) continue
 
@@ -130,28 +141,38 @@ export class Worker implements MessageSink {
       const outcome = isLast ? LAST_DELIVERY : 'it will be delivered again'
       reporter.inform(`${describeJob(job)}: ${what}; ${outcome}`)
     }
+  }
 
+  /** If an interrupt abandons jobs, its error ends the command, and gets a hint about draining. */
+  private addDrainHint(): void {
     const {reason} = this.abandoned
     if (this.jobs.length > 0 && reason instanceof Interrupted) {
-      reason.hint = describeDraining(drainTimeout)
+      reason.hint = describeDraining(this.options.drainTimeout)
     }
   }
 
+  /** Runs and acknowledges jobs until none is left, including those that arrive meanwhile. */
   private async processJobs(): Promise<void> {
-    const {jobs} = this
+    const {jobs, abandoned} = this
     const {api, info} = this.consumer
+    // The server regularly gets "in progress" for all of `jobs`, so their ack wait does not expire.
     const listReplies = () => jobs.map(({reply}) => reply)
     const stopSendingInProgress = reportProgress(api.connection, info.config, listReplies)
 
     try {
       for (let job = jobs[0]; job; job = jobs[0]) {
-        const acknowledgement = await this.run(job)
+        const exit = await this.runProgram(job)
+        const acknowledgement = this.finishJob(job, exit)
 
-        // Another "in progress" would replace the delay of a negative acknowledgement.
+        // Remove the job first: a later "in progress" would replace the delay of --nak-delay.
         jobs.shift()
-        if (await sendConfirmed(api.connection, job.reply, acknowledgement, this.abandoned)) {
-          continue
-        }
+        const isConfirmed = await sendConfirmed(
+          api.connection,
+          job.reply,
+          acknowledgement,
+          abandoned,
+        )
+        if (isConfirmed) continue
         this.options.reporter.inform(
           `The acknowledgement of message ${job.sequence} was not confirmed: it may be delivered again`,
         )
@@ -163,15 +184,19 @@ export class Worker implements MessageSink {
     this.working = undefined
   }
 
-  /** Runs the program, and returns the acknowledgement for its exit code. */
-  private async run(job: Job): Promise<string> {
-    const {argv, env, nakDelay, reporter} = this.options
+  /**
+   * @throws if there is no exit code that says something about the message: the job was abandoned,
+   *   the program cannot be started, or its output was closed
+   */
+  private async runProgram(job: Job): Promise<ChildExit> {
+    const {abandoned, output} = this
+    const {argv, env} = this.options
     const [program] = argv
     const {message, sequence, deliveries} = job
     const hint = `message ${sequence} was not acknowledged`
-    await waitForOutput(this.abandoned)
+    await waitForOutput(abandoned)
     const connectionVariables = await env()
-    this.abandoned.throwIfAborted()
+    abandoned.throwIfAborted()
 
     const variables = {
       ...connectionVariables,
@@ -180,49 +205,40 @@ export class Worker implements MessageSink {
       NATS_REQUEST_SEQUENCE: String(sequence),
       NATS_REQUEST_DELIVERIES: String(deliveries),
     }
-    const stdout = this.copy ?? 1
-    const options = {env: variables, input: message.data, stdout, stop: this.abandoned} as const
-    this.isRunning = true
-    const {code, signal} = await runChild(argv, options)
-      .catch((error: Error) => {
-        throw new CliError(`--command: cannot start ${program}: ${error.message}`, {hint})
-      })
-      .finally(() => {
-        this.isRunning = false
-      })
+    const stdout = output.stdoutCopy ?? STDOUT
 
-    // A program may exit with 0 after SIGTERM.
-    this.abandoned.throwIfAborted()
-
-    // Each further message would fail in the same way, and use up its deliveries.
-    if (await this.hasLostReader({code, signal})) {
-      throw new CliError(`--command: the pipe for the output of ${program} was closed`, {hint})
+    let exit: ChildExit
+    this.runningJob = job
+    try {
+      exit = await runChild(argv, {env: variables, input: message.data, stdout, stop: abandoned})
+    } catch (error) {
+      throw new CliError(`--command: cannot start ${program}: ${(error as Error).message}`, {hint})
+    } finally {
+      this.runningJob = undefined
     }
 
+    // A program that we have sent SIGTERM may exit with 0, although it has not finished.
+    abandoned.throwIfAborted()
+
+    // Each further message would fail in the same way, and use up its deliveries.
+    if (await output.hasLostReader(exit)) {
+      throw new CliError(`--command: the pipe for the output of ${program} was closed`, {hint})
+    }
+    return exit
+  }
+
+  /** Counts a job, reports a failure of its program, and returns the acknowledgement to send. */
+  private finishJob(job: Job, {code, signal}: ChildExit): string {
     this.finishedJobs++
     const failure = describeFailure(code, signal)
     if (!failure) return '+ACK'
 
+    const {argv, nakDelay, reporter} = this.options
     this.failedJobs++
-    const isFinal = code === TERMINATE_CODE
-    const outcome = isFinal ? 'terminated' : this.describeNak(job)
-    reporter.inform(`${describeJob(job)}: ${program}: ${failure}; ${outcome}`)
-    return isFinal ? '+TERM' : encodeNak(nakDelay)
-  }
-
-  /** Programs report a closed pipe in many ways: Python with exit code 120, Node with 1. */
-  private async hasLostReader({code, signal}: ChildExit): Promise<boolean> {
-    const isSigpipe = signal === 'SIGPIPE' || code === SIGPIPE_CODE
-    if (isSigpipe && this.readers[1].needsProbe) return true
-
-    const watched = this.readers.filter(({isWatched}) => isWatched && code !== 0)
-    try {
-      await this.copy?.taken()
-      await Promise.all(watched.map((reader) => reader.stays(READER_MS)))
-      return false
-    } catch {
-      return true
-    }
+    const isTerminated = code === TERMINATE_CODE
+    const outcome = isTerminated ? 'terminated' : this.describeNak(job)
+    reporter.inform(`${describeJob(job)}: ${argv[0]}: ${failure}; ${outcome}`)
+    return isTerminated ? '+TERM' : encodeNak(nakDelay)
   }
 
   private describeNak(job: Job): string {
@@ -266,6 +282,7 @@ export async function processMessages(
     } else {
       const pull = new Pull(api, info, receiver, {...source, timeout: api.timeout, batch: 1})
       await pull.run()
+      // A signal before `count` messages is an error. For a push consumer it is the normal end.
       if (pull.received < count && interruption.reason) throw interruption.reason
     }
 
