@@ -175,11 +175,16 @@ class Printer implements Receiver {
   async finish(work: Promise<void>): Promise<void> {
     const {acknowledger, options} = this
     const {timeout, reporter} = options
-    await (acknowledger?.finish(work, {
+    if (!acknowledger) {
+      await work
+      return
+    }
+
+    await acknowledger.finish(work, {
       timeout: () => timeout,
       confirmed: () => this.printAcknowledgementLine(),
       reporter,
-    }) ?? work)
+    })
   }
 }
 

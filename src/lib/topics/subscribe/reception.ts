@@ -152,8 +152,9 @@ export class Reception implements Listener {
       this.openRequests.delete(frame.subject)
       this.deliver(frame, request, true)
     } else if (this.limits.accept(frame)) {
-      // Comparing the offsets finds a reply subject without creating a string.
-      if (this.repliesSid >= 0 && frame.replyEnd > frame.replyStart) this.expectReply(frame.reply)
+      const matchesReplies = this.repliesSid >= 0
+      const hasReplySubject = frame.replyEnd > frame.replyStart
+      if (matchesReplies && hasReplySubject) this.expectReply(frame.reply)
       this.deliver(frame, this.limits.received, false)
     }
   }

@@ -85,7 +85,7 @@ export class Intake implements Receiver {
 
   /** Returns true if the reader is to stop. A message that is dropped does not stop it. */
   message(frame: Frame, delivered: Delivered): boolean {
-    if (this.endsAtRedelivery && this.isRepetition(delivered)) this.stopReceiving()
+    if (this.endsAtRedelivery) this.stopIfRepeated(delivered)
     if (this.signal.aborted) return true
     if (!this.limits.accept(frame, delivered)) return false
 
@@ -104,10 +104,10 @@ export class Intake implements Receiver {
     return this.signal.aborted
   }
 
-  private isRepetition({sequence, deliveries}: Delivered): boolean {
-    if (deliveries !== 1) return sequence >= (this.firstNewSequence ?? Infinity)
-    this.firstNewSequence ??= sequence
-    return false
+  /** Redeliveries of messages that an earlier reader has left are not repetitions in this read. */
+  private stopIfRepeated({sequence, deliveries}: Delivered): void {
+    if (deliveries === 1) this.firstNewSequence ??= sequence
+    else if (sequence >= (this.firstNewSequence ?? Infinity)) this.stopReceiving()
   }
 
   chunk(): void {
