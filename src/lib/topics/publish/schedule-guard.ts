@@ -98,28 +98,41 @@ export class ScheduleGuard {
    */
   async prepareRetry(message: Outgoing, conflict: ApiError): Promise<void> {
     const pending = this.pending.get(message.subject)!
-    if (pending.attempts++ >= MAX_ATTEMPTS) {
+    if (pending.attempts >= MAX_ATTEMPTS) {
       throw createRefusal(`other messages keep arriving on "${message.subject}"`, conflict)
     }
+    pending.attempts++
 
     // A replicated stream names no sequence while it is storing a message of the subject.
     const [, named] = /: (\d+)$/.exec(conflict.description) ?? []
-    const sequence = named === undefined ? undefined : toInteger(BigInt(named))
-    const isOfThisRun = this.storedByThisRun.has(`${conflict.stream} ${sequence}`)
-    if (sequence === undefined) {
+    if (named === undefined) {
       await delay(RETRY_MS * pending.attempts)
-    } else if (
-      sequence === 0 ||
-      isOfThisRun ||
-      (await this.mayReplace(message, conflict, sequence))
-    ) {
-      pending.replacesOneOfThisRun = isOfThisRun
-      expectSequence(message, sequence)
+      return
     }
+
+    // The sequence 0 means that the subject is empty now.
+    const sequence = toInteger(BigInt(named))
+    const isOfThisRun = this.storedByThisRun.has(`${conflict.stream} ${sequence}`)
+    if (sequence !== 0 && !isOfThisRun) {
+      const verdict = await this.checkLastMessage(message, conflict, sequence)
+      // With the old expectation, the next attempt is stored, or gets the new last sequence.
+      if (verdict === 'gone') return
+    }
+
+    pending.replacesOneOfThisRun = isOfThisRun
+    expectSequence(message, sequence)
   }
 
-  /** Returns false if that message is gone. */
-  private async mayReplace({subject}: Outgoing, conflict: ApiError, seq: Integer) {
+  /**
+   * Reads the last message of the subject, which has the sequence `seq`.
+   *
+   * @throws CliError (8) if the schedule must not replace it
+   */
+  private async checkLastMessage(
+    {subject}: Outgoing,
+    conflict: ApiError,
+    seq: Integer,
+  ): Promise<'replace' | 'gone'> {
     const {stream = ''} = conflict
     // The wrapper tells a missing message (`last` is undefined) from a check that was not possible.
     const read = async (api: JetStreamApi) => ({last: await getMessage(api, stream, {seq})})
@@ -135,16 +148,17 @@ export class ScheduleGuard {
         'denied',
         `the schedule replaces all messages on "${subject}", and ${unchecked} check whether there are any`,
       )
-      return true
+      return 'replace'
     }
 
     const {last} = found
-    if (!last) return false
-    if (toMessage(last).headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return true
+    if (!last) return 'gone'
+    const {headers} = toMessage(last)
+    if (headers?.some(([name]) => REPLACEABLE_HEADERS.test(name))) return 'replace'
 
     // A stream that allows no schedules refuses the next attempt itself, with the right reason.
     const info = await this.api.optional((api) => streamInfo(api, stream))
-    if (info && !info.config.allow_msg_schedules) return true
+    if (info && !info.config.allow_msg_schedules) return 'replace'
     throw createRefusal(
       `it would delete the messages that ${stream} has on "${last.subject}"`,
       conflict,
