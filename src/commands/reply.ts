@@ -86,13 +86,9 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
 
     // A fixed body that does not fit its schema is a mistake in the command line, so encode it once
     // for the error. With a wildcard the subject is not known yet, which can select the schema.
-    if (
-      encoder &&
-      args.body !== undefined &&
-      !args.body.includes('{{') &&
-      !hasWildcard(args.subject)
-    ) {
-      encoder.encode(Buffer.from(args.body), args.subject, parseHeaders(flags.header))
+    const fixedBody = args.body?.includes('{{') ? undefined : args.body
+    if (encoder && fixedBody !== undefined && !hasWildcard(args.subject)) {
+      encoder.encode(Buffer.from(fixedBody), args.subject, parseHeaders(flags.header))
     }
 
     // Aborted by a signal, or when the reader of stdout exits.

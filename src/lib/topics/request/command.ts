@@ -218,7 +218,10 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
         this.notice(streamNotice)
         outcome.isStreamNoticeDue = false
       }
-      if (translation && !(await this.translateBody(reply, translation))) outcome.untranslated++
+      if (translation) {
+        const isTranslated = await this.translateBody(reply, translation)
+        if (!isTranslated) outcome.untranslated++
+      }
       decoder?.apply(reply.message)
       this.show(reply, requests, printsExactBytes)
       if (options.fault) firstFault ??= options.fault(reply.message)
@@ -304,7 +307,8 @@ function refuseIncomplete(
  */
 async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undefined> {
   const {encode, decode, schema, 'reply-schema': replySchemas} = flags
-  if (replySchemas || encode === undefined || !schema) return replySchemas ?? schema
+  if (replySchemas) return replySchemas
+  if (encode === undefined || !schema) return schema
   // With --encode but without --decode, --schema is only for the requests.
   if (decode === undefined) return undefined
 
