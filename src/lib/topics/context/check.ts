@@ -36,9 +36,10 @@ export async function checkContext(
   const faults = describeMissingReferences(saved.context)
   if (faults.length === 0) faults.push(...(await findSettingsFaults(saved)))
   const attempt = flags.connect ? await tryConnection(saved, flags, reporter) : undefined
-  const attemptCode = attempt?.ok === false ? attempt.exitCode : ExitCode.Done
-  const exitCode = faults.length > 0 ? ExitCode.Usage : attemptCode
-  if (attempt?.ok === false && !faults.includes(attempt.error)) faults.push(attempt.error)
+  const failedAttempt = attempt?.ok === false ? attempt : undefined
+  // A fault of the settings decides the exit code, also if it makes the connection fail.
+  const exitCode = faults.length > 0 ? ExitCode.Usage : (failedAttempt?.exitCode ?? ExitCode.Done)
+  if (failedAttempt && !faults.includes(failedAttempt.error)) faults.push(failedAttempt.error)
 
   return {
     result: {...maskedContext(saved, attempt), valid: faults.length === 0, faults},

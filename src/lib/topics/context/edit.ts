@@ -36,10 +36,11 @@ export async function editContext(name: string, reporter: Reporter) {
   // If `parseChanges` throws, the user can edit the text again. Otherwise the callback saves.
   return editText(original, parseChanges, async ({changes, leftOut}) => {
     const isChanged = Object.keys(changes).length > 0
-    const result =
-      isChanged && (await updateContext(name, (saved) => ({...(saved ?? shown), ...changes})))
+    const result = isChanged
+      ? await updateContext(name, (saved) => ({...(saved ?? shown), ...changes}))
+      : {context: shown, changed: false}
     for (const text of leftOut) reporter.inform(text)
-    return result || {context: shown, changed: false}
+    return result
   })
 }
 
@@ -138,9 +139,8 @@ export function contextFromYaml(
 
     // An unknown key is probably misspelt. Leaving it out is harmless only if it sets nothing.
     const problem = `${quote(String(node.value))} is not a valid context setting`
-    if (!/^(|~|null|false)$/.test(isScalar(value) ? String(value.value) : 'something')) {
-      throw fault(offset, problem)
-    }
+    const setsNothing = isScalar(value) && /^(|~|null|false)$/.test(String(value.value))
+    if (!setsNothing) throw fault(offset, problem)
 
     leftOut.push(withLine(offset, `${problem}; it was left out`))
   }

@@ -20,13 +20,13 @@ export function embedFiles(context: Context): Context {
     if (found.state === 'ERROR' && !isPipe(value)) {
       throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
     }
-    // The secret is embedded already, or comes from the program nsc or op.
+    // Only `OK` and `ERROR` are files. Otherwise the secret is embedded, or comes from nsc or op.
     if (found.state !== 'OK' && found.state !== 'ERROR') continue
 
-    // A JWT or seed is saved as it is, and other files as data: URLs. The last argument keeps a
-    // value that may be the secret itself out of errors.
-    const text = readLocation(value, `--embed: ${key}`, acceptsInlineSecret(key))
-    embedded[key] = acceptsInlineSecret(key) ? text.trim() : toDataUrl(text)
+    // A JWT or seed is saved as it is, and masked in errors. Other files become data: URLs.
+    const isInline = acceptsInlineSecret(key)
+    const text = readLocation(value, `--embed: ${key}`, isInline)
+    embedded[key] = isInline ? text.trim() : toDataUrl(text)
   }
   return embedded
 }

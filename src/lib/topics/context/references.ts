@@ -23,6 +23,9 @@ export const acceptsInlineSecret = (key: string): boolean =>
 
 const SEED = /^\s*S[UANCOX][A-Z2-7]{40,}\s*$/
 const JWT = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]*\s*$/
+const URL_PREFIX = /^(\w+:\/\/|data:)/
+/** The home folder or a variable, which is expanded each time the file is read. */
+const EXPANDED_PREFIX = /^[~$]/
 
 /**
  * `embedded` is the secret itself; `nsc` and `op` are other programs; `OK` is an existing file or
@@ -57,8 +60,8 @@ export function checkReference(key: ReferenceKey, value: string): ReferenceState
 /** Makes relative paths absolute, so that the context works in every folder. */
 export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> {
   const resolved = {...settings}
-  // First the file:// URLs, which user, password and token can be too. A path that begins with `~`
-  // or `$` is expanded each time it is read, so it is kept.
+  // First the file:// URLs, which user, password and token can be too. Like plain paths, they are
+  // kept if they begin with `~` or `$`.
   for (const key of [...referenceKeys, 'user', 'password', 'token'] as const) {
     const value = settings[key] ?? ''
     const path = /^file:\/\/[^~$]/.test(value) ? filePath(value) : undefined
@@ -71,13 +74,14 @@ export function withAbsolutePaths(settings: Partial<Context>): Partial<Context> 
   // Then the plain paths.
   for (const key of referenceKeys) {
     const value = settings[key]
-    if (!value || /^(\w+:\/\/|data:)/.test(value) || /^[~$]/.test(value)) continue
+    if (!value || URL_PREFIX.test(value) || EXPANDED_PREFIX.test(value) || isAbsolute(value)) {
+      continue
+    }
 
     // A secret must not be turned into a path, so a value that may be one has to name a file.
     const mayBeInlineSecret = acceptsInlineSecret(key) || mayBeSecret(value)
-    if (!isAbsolute(value) && (!mayBeInlineSecret || !explainUnreadable(value))) {
-      resolved[key] = resolve(value)
-    }
+    const isPath = !mayBeInlineSecret || explainUnreadable(value) === undefined
+    if (isPath) resolved[key] = resolve(value)
   }
   return resolved
 }
