@@ -101,3 +101,18 @@ test('context edit keeps invalid text that is not edited again', async () => {
   expect(readFileSync(kept, 'utf8')).toContain('user: : x')
   expect(store.saved('alpha')).toEqual({description: 'alpha'})
 })
+
+test.each([
+  ['schema', '--schema'],
+  ['import_path', '--import-path'],
+])('context edit refuses %s in the text, and asks nothing', async (key, flag) => {
+  const store = storeOfThree()
+  const {stdout, code} = await open(store, ['edit', 'alpha'], {
+    EDITOR: `sed -i.old "s/^user:.*/${key}: a.proto/"`,
+    TMPDIR: store.home,
+  }).done
+
+  expect(stdout.replace(/\s+/g, ' ')).toContain(`"${key}" can only be set with ${flag}`)
+  expect(code).toBe(1)
+  expect(store.saved('alpha')).toEqual({description: 'alpha'})
+})

@@ -35,6 +35,7 @@ export async function editContext(name: string, reporter: Reporter) {
 
   // If `parseChanges` throws, the user can edit the text again. Otherwise the callback saves.
   return editText(original, parseChanges, async ({changes, leftOut}) => {
+    refuseSchemaChanges(changes)
     const isChanged = Object.keys(changes).length > 0
     const result = isChanged
       ? await updateContext(name, (saved) => ({...(saved ?? shown), ...changes}))
@@ -42,6 +43,17 @@ export async function editContext(name: string, reporter: Reporter) {
     for (const text of leftOut) reporter.inform(text)
     return result
   })
+}
+
+/**
+ * The editor does not show these lists of paths, and would save them as text.
+ *
+ * @throws CliError if the user has added one
+ */
+function refuseSchemaChanges(changes: object): void {
+  for (const [key, flag] of Object.entries({schema: '--schema', import_path: '--import-path'})) {
+    if (key in changes) throw new CliError(`"${key}" can only be set with ${flag}`)
+  }
 }
 
 /** The order of settings in the editor, with comments. */
