@@ -1,4 +1,7 @@
+import {rmSync} from 'node:fs'
+import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
+import {temporaryFolder} from '#support/lifetime.ts'
 import {subscribe, subscribed, subscribeInTerminal, three} from '#support/run/subscribing.ts'
 import {connectTo} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
@@ -106,6 +109,18 @@ test('--translate handles many large bodies at once', async () => {
     ...Array.from({length: 30}, () => ({subject: 'tr-many', data: new Uint8Array(900_000)})),
   )
   expect((await running.done).stdout.trim().split(/\s+/)).toEqual(Array(30).fill('900000'))
+})
+
+test('a translated message that cannot be saved ends the command with an error', async () => {
+  const folder = join(temporaryFolder(), 'dump')
+  const args = ['tr-unsaved', '--translate', 'cat', '--dump', folder]
+  const running = await subscribe(server, args, {alone: true})
+  rmSync(folder, {recursive: true})
+  await client.publish({subject: 'tr-unsaved', data: 'x'})
+
+  const {stderr, code} = await running.done
+  expect(stderr).toMatch(/^nats: error: --dump: cannot write .*1\.json/)
+  expect(code).toBe(1)
 })
 
 test('an interruption prints the report', async () => {

@@ -37,6 +37,8 @@ export type Numbered = {
 export interface Recipient extends Receiver<Numbered> {
   /** A subscription was created; the frames of its messages have this id. */
   subscribed?(id: number, subject: string): void
+  /** Rejects if processing fails after `message` has returned. */
+  readonly failed?: Promise<never>
   /** There are no more messages. Resolves when all are processed. */
   end(interrupted: boolean): Promise<void>
 }
@@ -86,6 +88,7 @@ export class Reception implements Listener {
     this.nc = nc
     const subscriptions = this.subscribe(nc)
     interrupt.addEventListener('abort', () => this.ended.resolve())
+    this.recipient.failed?.catch(this.ended.reject)
     nc.closed().then((error) =>
       this.ended.reject(
         error ?? new CliError('the connection was closed', {exitCode: ExitCode.Unreachable}),
@@ -120,6 +123,7 @@ export class Reception implements Listener {
     }
 
     await this.recipient.end(interrupt.aborted)
+    // Only now, so that an outage that ends while the recipient finishes gets its true duration.
     stopWatching()
     const outages = this.outages.summarize()
     if (outages) this.hooks.reporter.inform(outages)

@@ -1,4 +1,4 @@
-import {CliError, ExitCode} from '#core/base/errors.ts'
+import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {Translation} from '#core/message/program.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -28,6 +28,9 @@ export class TranslatingSink implements MessageSink {
   busy: Promise<void> | undefined
   /** Resolves and clears `busy`. Each `pause` sets a new function. */
   private resume: () => void = () => {}
+  private readonly failure = deferredRejection()
+  /** Rejects if the writer fails. */
+  readonly failed = this.failure.failed
 
   constructor(command: string, writer: Writer, reporter: Reporter, interrupt: AbortSignal) {
     this.translation = new Translation(command)
@@ -44,7 +47,10 @@ export class TranslatingSink implements MessageSink {
     this.queue.push(received)
     this.queuedBytes += message.data.length
     if (this.queuedBytes > MAX_QUEUED_BYTES) this.pause()
-    this.working ??= this.work()
+    if (this.working) return
+
+    this.working = this.work()
+    this.working.catch(this.failure.fail)
   }
 
   private pause(): void {
