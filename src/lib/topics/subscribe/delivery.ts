@@ -35,7 +35,7 @@ export type MessagePipeline = {
   finish(receiving: Promise<void>): Promise<CaptureResult | ReportResult | undefined>
 }
 
-type PipelineParts = Pick<MessagePipeline, 'limits' | 'stop'> & {
+type PipelineParts = Pick<MessagePipeline, 'sink' | 'limits' | 'stop'> & {
   host: SubscribeEnvironment
   flags: SubscribeFlags
   output: OutputStream
@@ -75,7 +75,19 @@ export async function openPipeline(
     ? {sink: backupOrWorker, result: () => backup?.result}
     : await openSink(flags, printing, output, host, acknowledger)
 
-  const parts = {host, flags, limits, stop, filter, output, acknowledger, backup, worker, result}
+  const parts = {
+    host,
+    flags,
+    sink,
+    limits,
+    stop,
+    filter,
+    output,
+    acknowledger,
+    backup,
+    worker,
+    result,
+  }
   return {sink, limits, stop, finish: (receiving) => finish(receiving, parts)}
 }
 
@@ -90,7 +102,7 @@ export async function openPipeline(
  * `throwIfTriggerOrExpectFailed` has the exceptions.
  */
 async function finish(receiving: Promise<void>, parts: PipelineParts) {
-  const {host, flags, limits, backup, worker, result} = parts
+  const {host, flags, sink, limits, backup, worker, result} = parts
   try {
     await waitForMessages(receiving, parts)
     await limits.trigger?.finish()
@@ -98,6 +110,7 @@ async function finish(receiving: Promise<void>, parts: PipelineParts) {
     await throwIfTriggerOrExpectFailed(error, parts)
     throw error
   } finally {
+    sink.close?.()
     backup?.salvage()
     await Promise.all([worker?.stop(), limits.trigger?.stop()])
   }

@@ -61,9 +61,13 @@ export class Report implements MessageSink {
   }
 
   async end(): Promise<void> {
+    this.close()
+    if (!this.options.silent) write(styled`${this.table()}\n\n`)
+  }
+
+  close(): void {
     clearInterval(this.timer)
     this.screen?.close()
-    if (!this.options.silent) write(styled`${this.table()}\n\n`)
   }
 
   get result(): ReportResult {
@@ -157,6 +161,10 @@ export class Graph implements MessageSink {
   }
 
   async end(): Promise<void> {
+    this.close()
+  }
+
+  close(): void {
     clearInterval(this.timer)
     this.screen.close()
   }
