@@ -4,7 +4,7 @@ import {type Settings, servers} from '#core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {findPipeOrDevice} from '#core/os/files.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
-import {assert, randomPayload, rateFlag, size} from '#topics/bench/plan/flags.ts'
+import {assertFlag, randomPayloadFlags, rateFlag, sizeFlag} from '#topics/bench/plan/flags.ts'
 import type {EngineEnvironment} from '#topics/bench/run/engine.ts'
 
 export default class Latency extends BenchCommand {
@@ -20,11 +20,11 @@ export default class Latency extends BenchCommand {
   static override flags = withDefaultsInHelp(
     {
       'server-b': textFlag('URL', 'Server to receive on (required)'),
-      size: size({summary: 'Message size, at least 8 bytes'}),
-      ...randomPayload,
+      size: sizeFlag({summary: 'Message size, at least 8 bytes'}),
+      ...randomPayloadFlags,
       rate: rateFlag({summary: 'Messages per second'}),
       duration: durationFlag({summary: 'How long to publish'}),
-      assert,
+      assert: assertFlag,
       histogram: textFlag(
         'FILE',
         'Save the latency distribution to FILE.histogram (HdrHistogram, milliseconds)',
@@ -34,7 +34,7 @@ export default class Latency extends BenchCommand {
   )
 
   /** Settings of the connection that receives the messages. */
-  private other!: Settings
+  private receivingSettings!: Settings
 
   /** A benchmark result with `receiver`, the server that messages are received from. */
   async run() {
@@ -49,11 +49,12 @@ export default class Latency extends BenchCommand {
     }
 
     const settings = await this.settings()
-    this.other = {
+    this.receivingSettings = {
       ...settings,
       server: servers({value: url, source: {from: 'flag', name: '--server-b'}}),
     }
-    if (this.other.server.source.from === 'default') {
+    // `servers` falls back to the default server if the text names none, such as `,`.
+    if (this.receivingSettings.server.source.from === 'default') {
       throw new UsageError('--server-b must name a server')
     }
 
@@ -68,18 +69,20 @@ export default class Latency extends BenchCommand {
       throughput: rate,
       msgs,
       assert: flags.assert,
+      // This only tells the kind that there is a second server. `host` connects to it.
       'server-b': url,
       histogram: histogram && toHistogramPath(histogram),
     })
   }
 
+  /** Called by `bench`. Adds the receiving connection to the environment of the benchmark. */
   protected override async host(): Promise<EngineEnvironment> {
     const host = await super.host()
-    const connection = await this.connections.open(this.other)
+    const connection = await this.connections.open(this.receivingSettings)
     return {
       ...host,
-      settings: withConnected(host.settings, host.connection),
-      receiving: {connection, settings: withConnected(this.other, connection)},
+      settings: keepConnectedServer(host.settings, host.connection),
+      receiving: {connection, settings: keepConnectedServer(this.receivingSettings, connection)},
     }
   }
 }
@@ -92,7 +95,7 @@ const toHistogramPath = (path: string): string =>
  * Reduces the servers in the settings to the one that the connection has chosen, because the
  * benchmark must use the same one.
  */
-function withConnected(settings: Settings, connection: NatsConnection): Settings {
+function keepConnectedServer(settings: Settings, connection: NatsConnection): Settings {
   const {server} = settings
   const found = server.value.find(({host, port}) => `${host}:${port}` === connection.getServer())
   return found ? {...settings, server: {...server, value: [found]}} : settings

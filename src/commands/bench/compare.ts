@@ -1,7 +1,7 @@
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, textFlag} from '#core/flags/flags.ts'
-import {assertFlag} from '#topics/bench/plan/flags.ts'
+import {createAssertFlag} from '#topics/bench/plan/flags.ts'
 import {checkAll} from '#topics/bench/report/compare/check-all.ts'
 import {
   forReport,
@@ -35,7 +35,7 @@ export default class BenchCompare extends NatsCommand {
     }),
   }
   static override flags = {
-    assert: assertFlag(
+    assert: createAssertFlag(
       'Fail unless this is true for every result, for example "p99 <= 5ms" (repeatable)',
     ),
     html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
@@ -47,6 +47,7 @@ export default class BenchCompare extends NatsCommand {
    */
   async run() {
     const {args, flags} = await this.parse(BenchCompare)
+    // The report and the exit code must not be lost if the reader of stdout exits early.
     this.changes.begin()
     const assertions = (flags.assert ?? []).map(parseAssertion)
     const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
@@ -55,7 +56,8 @@ export default class BenchCompare extends NatsCommand {
     }
 
     const files = await Promise.all(args.files.map((file) => readResults(file, this.interrupt)))
-    const isSingle = files.length === 1
+    const isSingleFile = files.length === 1
+    // A group has the results that are compared with each other, such as the same job in each file.
     const groups = groupResults(files)
     const relative = assertions.find((assertion) => assertion.relative)
     if (relative && groups.every(({entries}) => entries.length < 2)) {
@@ -64,18 +66,21 @@ export default class BenchCompare extends NatsCommand {
       )
     }
 
-    const ofGroups = new Set(groups.flatMap((group) => listComparisonWarnings(group, isSingle)))
-    const warnings = [...listUnmatched(groups, files), ...ofGroups]
+    const groupWarnings = new Set(
+      groups.flatMap((group) => listComparisonWarnings(group, isSingleFile)),
+    )
+    const warnings = [...listUnmatched(groups, files), ...groupWarnings]
     for (const warning of warnings) this.inform(warning)
+    // Prints on stdout, or on stderr if the report is written to stdout.
     this.logBeside(reports, () => renderComparison(files))
-    const checked = checkAll(groups, assertions)
-    const found = checked.map(({text: _, ...finding}) => finding)
-    const comparison = {groups: toComparisonJson(groups), assertions: found, warnings}
-    const findings = {warnings, assertions: checked}
-    const saved = await reports.write(forReport(groups, isSingle), comparison, findings)
+    const checksWithText = checkAll(groups, assertions)
+    const checksForJson = checksWithText.map(({text: _, ...finding}) => finding)
+    const comparison = {groups: toComparisonJson(groups), assertions: checksForJson, warnings}
+    const findingsForHtml = {warnings, assertions: checksWithText}
+    const saved = await reports.write(forReport(groups, isSingleFile), comparison, findingsForHtml)
     for (const sentence of saved) this.notice(sentence)
 
-    const failed = checked.filter(({held}) => !held).map(({text}) => text)
+    const failed = checksWithText.filter(({held}) => !held).map(({text}) => text)
     if (failed.length === 0) return comparison
 
     throw new CliError(describeFailed(failed), {

@@ -52,43 +52,47 @@ export default class BenchRun extends BenchCommand {
   /** `--dry-run` prints the plans. */
   async run() {
     const {args, flags} = await this.parse(BenchRun)
+    // From here on, the command continues if the reader of stdout exits.
     this.changes.begin()
 
-    const plan = await loadPlan(args.plan, this.interrupt)
-    const stages = selectStages(plan.stages, flags.stage)
+    const planFile = await loadPlan(args.plan, this.interrupt)
+    const stages = selectStages(planFile.stages, flags.stage)
     checkStreams(stages)
     const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
-    const plans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
+    // A plan file has stages of jobs, and the "plan" of a job is the settings of one benchmark.
+    const jobPlans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     if (flags['dry-run']) {
-      this.log(() => renderPlanFile({...plan, stages}))
-      const loss = await this.previewLoss(plans)
+      this.log(() => renderPlanFile({...planFile, stages}))
+      const deletions = await this.previewDeletions(jobPlans)
       const result = {
-        name: plan.name,
+        name: planFile.name,
         stages: stages.map(({name, jobs}) => ({
           name,
           jobs: jobs.map((job) => ({name: job.name, plan: job.plan})),
         })),
         /** Number of messages that would be deleted. */
-        messages: loss?.messages,
+        messages: deletions?.messages,
       }
-      if (loss?.isForeign) throw new Exit(ExitCode.Different, result)
+      if (deletions?.isForeign) throw new Exit(ExitCode.Different, result)
       return result
     }
 
     const {runStages} = await import('#topics/bench/commands/plan-file/run.ts')
-    const host = await this.host(flags)
-    const announcement = await this.announcePlans(plans, flags)
+    const environment = await this.host(flags)
+    // Shows what the jobs will delete, and asks if necessary. Requests that delete need the result.
+    const announcement = await this.announcePlans(jobPlans, flags)
     const observer = await this.showProgress()
 
     const {results, failure} = await runStages(
       stages,
-      {...host, announcement, observer},
+      {...environment, announcement, observer},
       this.progressReporter,
     )
     for (const result of results) this.warnAbout(result)
 
     if (results.length > 0) {
       this.logBeside(reports, () => renderResults(results))
+      // The report treats the results like a single file that is given to `bench compare`.
       const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
       for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) {
         this.inform(text)
@@ -100,8 +104,11 @@ export default class BenchRun extends BenchCommand {
     return results
   }
 
-  /** Undefined without a server, which is not needed to look at a plan. */
-  private async previewLoss(plans: BenchmarkPlan[]) {
+  /**
+   * Reports which stored messages the jobs would delete. `isForeign` means that some belong to the
+   * user, not to benchmarks. Undefined without a server, which is not needed to look at a plan.
+   */
+  private async previewDeletions(plans: BenchmarkPlan[]) {
     try {
       await this.connect()
     } catch (error) {
@@ -111,8 +118,8 @@ export default class BenchRun extends BenchCommand {
       return undefined
     }
 
-    const {plan, hasForeignLoss} = await this.forecastPlans(plans, {'dry-run': true})
-    const {forecasts = []} = plan
+    const {plan: lossPlan, hasForeignLoss} = await this.forecastPlans(plans, {'dry-run': true})
+    const {forecasts = []} = lossPlan
     reportForecasts(forecasts, this.reporter)
     const {messages} = addLosses(forecasts.map(({loss}) => loss))
     return {messages, isForeign: hasForeignLoss}

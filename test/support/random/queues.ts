@@ -153,7 +153,7 @@ class Simulation {
     for (const {at, latency} of answers.sort((a, b) => a.at - b.at)) {
       while (at - start > sampled + 100) sample()
       tally.latencies.record(latency)
-      tally.did(1, 128, at)
+      tally.addMessages(1, 128, at)
     }
     sample()
 

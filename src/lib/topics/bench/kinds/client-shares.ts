@@ -1,3 +1,6 @@
+// Divides a benchmark among its clients. Each client has a number, a role such as `publisher`, and
+// for each run a share: how many messages it handles, from which message number, and at what rate.
+
 import type {ClientRole, GroupMember, Share} from '../plan/plan.ts'
 import {type BenchKindName, type BenchmarkPlan, kinds} from './index.ts'
 
@@ -7,12 +10,14 @@ import {type BenchKindName, type BenchmarkPlan, kinds} from './index.ts'
  */
 export function assignRoles(plan: BenchmarkPlan): ClientRole[] {
   const {clients, subscribers} = kinds[plan.kind]
-  const most =
+  const clientCount =
     clients.distribution === 'split'
       ? Math.min(plan.clients, plan.messages ?? Infinity)
       : plan.clients
-  const others = subscribers ? Array<ClientRole>(plan.subscribers!).fill(subscribers.role) : []
-  return [...Array<ClientRole>(most).fill(clients.role), ...others]
+  const subscriberRoles = subscribers
+    ? Array<ClientRole>(plan.subscribers!).fill(subscribers.role)
+    : []
+  return [...Array<ClientRole>(clientCount).fill(clients.role), ...subscriberRoles]
 }
 
 /** The clients whose messages are counted: the subscribers, if there are any. */
@@ -35,14 +40,17 @@ export function countExpectedMessages({
   return messages && messages * (getMeasuredClients(kind).distribution === 'each' ? subscribers : 1)
 }
 
+/** The instruction to prepare one run, which is sent to all threads and agents. */
 export type RunOrder = {
   /** From 0; -1 is the warm-up. */
   number: number
+  /** By the number of the client. */
   shares: Share[]
   /** For agents: by how many milliseconds the coordinator's clock is ahead. */
   shift?: number
 }
 
+/** Lowers the number of messages to those that the stream has. */
 export const limitMessages = (plan: BenchmarkPlan, available = Infinity): BenchmarkPlan =>
   plan.messages === undefined || plan.messages <= available ? plan : {...plan, messages: available}
 
@@ -60,17 +68,18 @@ export const getRunDuration = (
 ): number | undefined => (number < 0 ? warmup : duration)
 
 /**
- * The number of messages in the pool that `members` share: all clients, or those of one machine.
+ * The number of messages that `members` may receive together. They count it down in shared memory
+ * (`MessagePool`), so each machine has its own pool, with an equal part for each of its clients.
  */
 export function countPoolMessages(
   {messages}: BenchmarkPlan,
-  number: number,
+  runNumber: number,
   members: GroupMember[],
-  all: number,
+  totalClients: number,
 ): number {
-  if (messages === undefined || number < 0) return Infinity
+  if (messages === undefined || runNumber < 0) return Infinity
   const part = ({client}: GroupMember) =>
-    Math.floor(messages / all) + (client < messages % all ? 1 : 0)
+    Math.floor(messages / totalClients) + (client < messages % totalClients ? 1 : 0)
   return members.reduce((sum, member) => sum + part(member), 0)
 }
 
@@ -85,32 +94,45 @@ export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] 
   const total = Math.min(plan.messages ?? Infinity, due)
   const {subscribers} = kinds[plan.kind]
   const splits = (role: ClientRole) => splitsMessages(plan, role)
-  const sharing = roles.filter(splits).length
+  const senders = roles.filter(splits).length
   let first = 0
-  let place = 0
+  let sender = 0
 
   return roles.map((role) => {
-    // Subscribers in the same benchmark are informed later how many messages were sent.
+    // Subscribers of the benchmark's own publishers learn only later how many messages were sent.
     if (!splits(role)) return {first: 0, count: subscribers ? Infinity : total}
 
-    const endless = total === Infinity
-    const count = endless
+    const isEndless = total === Infinity
+    const count = isEndless
       ? Infinity
-      : Math.floor(total / sharing) + (place < total % sharing ? 1 : 0)
-    const share: Share = {first: endless ? firstNumber(plan, place / sharing, place) : first, count}
-    if (rate) Object.assign(share, {rate: rate / sharing, phase: (place + 1) / sharing})
+      : Math.floor(total / senders) + (sender < total % senders ? 1 : 0)
+    const share: Share = {
+      first: isEndless ? chooseFirstNumber(plan, sender / senders, sender) : first,
+      count,
+    }
+    if (rate) Object.assign(share, {rate: rate / senders, phase: (sender + 1) / senders})
     first += count
-    place++
+    sender++
     return share
   })
 }
 
-/** The number of a client's first message if the total number of messages is unknown. */
-function firstNumber({subjects = 1}: BenchmarkPlan, part: number, place: number): number {
-  const first = place * NUMBERS_PER_CLIENT
-  return first - (first % subjects) + Math.floor(part * subjects)
+/**
+ * The number of a client's first message if the total number of messages is unknown. The remainder
+ * of a number selects the subject of --multisubject, so each client starts at another subject.
+ *
+ * @param subjectFraction how far into the list of subjects the client starts, from 0 to 1
+ */
+function chooseFirstNumber(
+  {subjects = 1}: BenchmarkPlan,
+  subjectFraction: number,
+  sender: number,
+): number {
+  const first = sender * NUMBERS_PER_CLIENT
+  return first - (first % subjects) + Math.floor(subjectFraction * subjects)
 }
 
+/** More than a client sends in a run, so that the numbers of two clients do not overlap. */
 const NUMBERS_PER_CLIENT = 1e11
 
 /** About what the subjects and headers add to a message. */

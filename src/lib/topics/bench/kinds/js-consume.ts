@@ -1,8 +1,8 @@
 import {
-  batch,
-  consumer,
+  batchFlags,
+  consumerFlags,
   createBenchFlags,
-  expectedSize,
+  expectedSizeFlags,
   sleepFlags,
   streamReadFlags,
 } from '../plan/flags.ts'
@@ -11,7 +11,13 @@ import {getBatchSize, planConsumer, planStream} from './settings.ts'
 
 export const createConsumerFlags = (batchSummary: string) =>
   createBenchFlags(
-    {...streamReadFlags, ...consumer, ...batch(batchSummary), ...sleepFlags, ...expectedSize},
+    {
+      ...streamReadFlags,
+      ...consumerFlags,
+      ...batchFlags(batchSummary),
+      ...sleepFlags,
+      ...expectedSizeFlags,
+    },
     {size: undefined},
   )
 

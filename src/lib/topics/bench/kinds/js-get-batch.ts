@@ -1,5 +1,11 @@
 import {textFlag} from '#core/flags/flags.ts'
-import {batch, batchSleepFlags, createBenchFlags, expectedSize, stream} from '../plan/flags.ts'
+import {
+  batchFlags,
+  batchSleepFlags,
+  createBenchFlags,
+  expectedSizeFlags,
+  streamNameFlags,
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getBatchSize, planFilter, planStream} from './settings.ts'
 
@@ -10,17 +16,18 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
   args: {},
   flags: createBenchFlags(
     {
-      ...stream,
+      ...streamNameFlags,
       filter: textFlag('SUBJECT', 'Only messages on this subject (wildcards allowed)'),
-      ...batch('Messages per batch'),
+      ...batchFlags('Messages per batch'),
       ...batchSleepFlags,
-      ...expectedSize,
+      ...expectedSizeFlags,
     },
     {size: undefined, filter: '>'},
   ),
   onlyReceives: true,
   settings: (options) => ({
     stream: planStream(options),
+    // No consumer is created, but a plan keeps its filter here.
     consumer: {filter: planFilter(options)},
     batch: getBatchSize(options),
   }),

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, sleepFlags, stream} from '../plan/flags.ts'
+import {createBenchFlags, expectedSizeFlags, sleepFlags, streamNameFlags} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planStream} from './settings.ts'
 
@@ -7,7 +7,10 @@ export const jsGetSync: BenchmarkKind<'stream'> = {
   clients: {role: 'getter', distribution: 'split', latencyOf: 'get'},
   timingDescription: `${FROM_START} the last message. The latency is that of a request for one message.`,
   args: {},
-  flags: createBenchFlags({...stream, ...sleepFlags, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags(
+    {...streamNameFlags, ...sleepFlags, ...expectedSizeFlags},
+    {size: undefined},
+  ),
   onlyReceives: true,
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),

@@ -1,8 +1,8 @@
 import {
-  batch,
+  batchFlags,
   createBenchFlags,
-  expectedSize,
-  filter,
+  expectedSizeFlags,
+  filterFlags,
   sleepFlags,
   streamReadFlags,
 } from '../plan/flags.ts'
@@ -17,10 +17,10 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
   flags: createBenchFlags(
     {
       ...streamReadFlags,
-      ...filter,
-      ...batch('Pull up to this many messages at a time (default push, which is faster)'),
+      ...filterFlags,
+      ...batchFlags('Pull up to this many messages at a time (default push, which is faster)'),
       ...sleepFlags,
-      ...expectedSize,
+      ...expectedSizeFlags,
     },
     {size: undefined, batch: undefined},
   ),

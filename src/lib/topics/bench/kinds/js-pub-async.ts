@@ -1,4 +1,4 @@
-import {batch, createBenchFlags, streamPublishFlags, subjectArg} from '../plan/flags.ts'
+import {batchFlags, createBenchFlags, streamPublishFlags, subjectArg} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, planStream} from './settings.ts'
 
@@ -14,7 +14,7 @@ export const jsPubAsync: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,
-    ...batch('Maximum unacknowledged messages of a client'),
+    ...batchFlags('Maximum unacknowledged messages of a client'),
   }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   countsDuplicates: ({stream}) => stream?.dedup === true,

@@ -1,5 +1,5 @@
 import {
-  batch,
+  batchFlags,
   batchSleepFlags,
   createBenchFlags,
   streamPublishFlags,
@@ -14,14 +14,16 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     role: 'publisher',
     distribution: 'split',
     latencyOf: 'atomic batch',
+    // One batch is in flight, and a single answer covers all of it.
     window: (plan) => ({...oneBatch(plan), perAnswer: plan.batch}),
   },
   timingDescription: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,
+    // Replaces the --sleep of `streamPublishFlags`, so it must follow those.
     ...batchSleepFlags,
-    ...batch('Messages per batch'),
+    ...batchFlags('Messages per batch'),
   }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
   fillsBatches: true,

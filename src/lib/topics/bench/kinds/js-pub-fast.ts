@@ -1,5 +1,5 @@
 import {
-  batch,
+  batchFlags,
   createBenchFlags,
   positiveCount,
   streamPublishFlags,
@@ -16,19 +16,21 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
     distribution: 'split',
     latencyOf: 'acknowledgement',
     window: (plan) => {
+      // The "flow" of a fast batch is the number of messages for each acknowledgement.
       const perAnswer = chooseMaxFlow(plan, plan.size)
-      const flags =
+      // A higher --batch only helps if it is what limits the flow, not the memory or the rate.
+      const flagsToRaise =
         perAnswer === plan.batch
           ? '--max-outstanding-acks, --batch or --clients'
           : '--max-outstanding-acks'
-      return {messages: perAnswer * (plan.outstandingAcks ?? 1), perAnswer, flags}
+      return {messages: perAnswer * (plan.outstandingAcks ?? 1), perAnswer, flags: flagsToRaise}
     },
   },
   timingDescription: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
   flags: createBenchFlags({
     ...streamPublishFlags,
-    ...batch('Maximum messages between two acknowledgements'),
+    ...batchFlags('Maximum messages between two acknowledgements'),
     'max-outstanding-acks': positiveCount(
       'a number',
       'Maximum outstanding acknowledgements; a higher value is faster',

@@ -1,5 +1,5 @@
 import {
-  batch,
+  batchFlags,
   createBenchFlags,
   MAX_CLIENTS,
   positiveCount,
@@ -10,8 +10,8 @@ import {STAMP_BYTES} from '../plan/plan.ts'
 import {type BenchmarkKind, FROM_START, oneBatch} from './kind.ts'
 import {getBatchSize, getMessageCount, planStream} from './settings.ts'
 
-const MESSAGES = 10_000
-const RATE = 1000
+const DEFAULT_MESSAGES = 10_000
+const DEFAULT_RATE = 1000
 
 // Latencies and pauses are measured against a schedule, which --sleep does not have.
 const {sleep: _, ...publishOnSchedule} = streamPublishFlags
@@ -29,6 +29,7 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     role: 'subscriber',
     distribution: 'each',
     latencyOf: 'delivery',
+    // Each subscriber gets all messages, so more clients would not help it.
     window: (plan) => ({...oneBatch(plan), flags: '--batch'}),
   },
   timingDescription: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
@@ -36,7 +37,7 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   flags: createBenchFlags(
     {
       ...publishOnSchedule,
-      ...batch(
+      ...batchFlags(
         'Maximum unacknowledged messages of a publisher, and requested ones of a subscriber',
       ),
       subscribers: positiveCount(
@@ -45,17 +46,20 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
         MAX_CLIENTS,
       ),
     },
-    {msgs: String(MESSAGES), throughput: String(RATE)},
+    {msgs: String(DEFAULT_MESSAGES), throughput: String(DEFAULT_RATE)},
   ),
   settings: (options) => ({
-    messages: getMessageCount(options, MESSAGES),
-    rate: (options.throughput ?? RATE) || undefined,
+    messages: getMessageCount(options, DEFAULT_MESSAGES),
+    // --rate 0 means no limit.
+    rate: (options.throughput ?? DEFAULT_RATE) || undefined,
     stream: planStream(options),
     batch: getBatchSize(options),
   }),
   measuresLoss: () => true,
+  // Each body begins with a stamp, which identifies the message.
   minSize: () => STAMP_BYTES,
   setUp: async (context) => (await import('../setup/pubsub.ts')).setUpPubsub(context),
   facts: ['consumer'],
-  workload: async (options) => (await import('../workload/js-pubsub.ts')).storeOrConsume(options),
+  workload: async (options) =>
+    (await import('../workload/js-pubsub.ts')).createPublisherOrSubscriber(options),
 }

@@ -1,3 +1,7 @@
+// This folder has one object for each kind of benchmark, and index.ts lists them. The object has
+// the flags of the kind, and loads its setup and workload. Other code reads its fields. Only a few
+// hints and defaults elsewhere use the name of a kind.
+
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../plan/flags.ts'
 import type {BenchmarkSettings, ClientRole, SettingName, SettingsWith} from '../plan/plan.ts'
@@ -9,11 +13,16 @@ import type {
   WorkloadSetup,
 } from '../workload/workload.ts'
 
+/**
+ * Describes how much a client has in flight at most. It limits nothing: a result uses it to explain
+ * why a rate was not reached.
+ */
 export type ClientWindow = {
+  /** The most messages that a client can have unanswered. */
   messages: number
-  /** How many of them one answer covers. The default is 1. */
+  /** How many of these messages one answer covers. The default is 1. */
   perAnswer?: number
-  /** The flags that allow more in flight. */
+  /** Ends the advice `raise …`: the flags that allow more in flight. */
   flags: string
 }
 
@@ -26,11 +35,16 @@ export const oneBatch = ({batch = 1}: BenchmarkSettings): ClientWindow => ({
 
 type Clients = {
   role: ClientRole
-  /** Whether the clients split the messages, each handle all of them, or take them from a pool. */
+  /**
+   * How the planned messages are distributed:
+   * - `split`: each client has a fixed part of them.
+   * - `each`: each client handles all of them.
+   * - `pool`: the server decides who gets a message, and the clients count down a shared number.
+   */
   distribution: 'split' | 'each' | 'pool'
   /** What the latency measures. */
   latencyOf?: string
-  /** For kinds with a rate: what limits the unanswered messages of a client. */
+  /** For kinds with a rate. Undefined if no fixed number limits the unanswered messages. */
   window?(plan: BenchmarkSettings): ClientWindow | undefined
 }
 
@@ -55,7 +69,11 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** The subject, if the command has one. */
   args: Interfaces.ArgInput
   flags: Interfaces.FlagInput
-  /** Settings that not all kinds have, and defaults that differ from those of other kinds. */
+  /**
+   * Turns the flags into the settings that not all kinds have, and applies defaults that differ
+   * from those of other kinds. The result overrides the common settings of the plan, and must have
+   * those that `Has` names.
+   */
   settings?(
     options: BenchOptions,
   ): Partial<BenchmarkSettings> & Required<Pick<BenchmarkSettings, Exclude<Has, 'subject'>>>
@@ -64,7 +82,8 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** The subjects of the bucket. The `--subjects` of an agent must include them. */
   storedSubjects?(plan: SettingsWith<Has>): string
   /**
-   * The facts that `setUp` collects for the workload. An agent checks that it receives all of them.
+   * The facts about the stream or bucket that `setUp` always collects. An agent, which runs clients
+   * on another machine, gets them from the coordinator and refuses a job without one of them.
    */
   facts?: (keyof WorkloadFacts)[]
   /** Creates the work of one client. */
@@ -74,9 +93,15 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   measuresLoss?(plan: BenchmarkSettings): boolean
   /** Whether the clients count duplicates, although they do not detect loss. */
   countsDuplicates?(plan: BenchmarkSettings): boolean
-  /** The kind to use instead for --find-rate, which needs a rate, and responses or deliveries. */
+  /**
+   * If set, the kind refuses --find-rate, and the error names this kind instead. A search needs a
+   * kind that sends at a rate, and measures the latency of responses or deliveries.
+   */
   findRateAlternative?: string
-  /** The server answers only complete batches. */
+  /**
+   * The server answers only complete batches. So a search must not try rates at which filling a
+   * batch takes too long, and more latencies are needed to tell whether a backlog grows.
+   */
   fillsBatches?: true
   /** The clients only receive: --size is the expected size. */
   onlyReceives?: true

@@ -1,4 +1,9 @@
-import {createBenchFlags, expectedSize, keys, sleepFlags} from '../plan/flags.ts'
+import {
+  createBenchFlags,
+  expectedSizeFlags,
+  kvBucketAndKeyFlags,
+  sleepFlags,
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {planKvBucket} from './settings.ts'
 
@@ -7,7 +12,10 @@ export const kvGet: BenchmarkKind<'bucket'> = {
   clients: {role: 'getter', distribution: 'split', latencyOf: 'get'},
   timingDescription: `${FROM_START} the last value. The latency is that of a request for one value.`,
   args: {},
-  flags: createBenchFlags({...keys, ...sleepFlags, ...expectedSize}, {size: undefined}),
+  flags: createBenchFlags(
+    {...kvBucketAndKeyFlags, ...sleepFlags, ...expectedSizeFlags},
+    {size: undefined},
+  ),
   onlyReceives: true,
   settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),

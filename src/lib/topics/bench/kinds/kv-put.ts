@@ -1,10 +1,10 @@
 import {
   createBenchFlags,
-  keys,
-  messageSize,
-  newKeys,
+  kvBucketAndKeyFlags,
+  messageSizeFlags,
+  newKvBucketFlags,
   sleepFlags,
-  throughput,
+  throughputFlags,
 } from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 import {planKvBucket, planStorage} from './settings.ts'
@@ -14,7 +14,13 @@ export const kvPut: BenchmarkKind<'bucket'> = {
   clients: {role: 'putter', distribution: 'split', latencyOf: 'put', window: oneAtATime},
   timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
-  flags: createBenchFlags({...keys, ...newKeys, ...messageSize, ...throughput, ...sleepFlags}),
+  flags: createBenchFlags({
+    ...kvBucketAndKeyFlags,
+    ...newKvBucketFlags,
+    ...messageSizeFlags,
+    ...throughputFlags,
+    ...sleepFlags,
+  }),
   settings: (options) => ({
     bucket: {
       ...planKvBucket(options),

@@ -2,22 +2,22 @@ import {Flags} from '#core/flags/flags.ts'
 import {
   type BenchOptions,
   createBenchFlags,
-  payload,
+  multisubjectFlags,
+  payloadFlags,
   subjectArg,
-  subjects,
-  throughput,
+  throughputFlags,
 } from '../plan/flags.ts'
 import {type BenchmarkSettings, MARK_BYTES} from '../plan/plan.ts'
 import {MAX_REQUESTS} from '../workload/windows.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount} from './settings.ts'
 
-const rate = {
-  ...throughput.throughput,
+const rateFlag = {
+  ...throughputFlags.throughput,
   summary:
     'Messages per second over all clients, sent on schedule (also --rate); 0 for the default',
 }
-const request = Flags.boolean({summary: 'Send requests to a service on the subject'})
+const requestFlag = Flags.boolean({summary: 'Send requests to a service on the subject'})
 
 /** `bench latency`, and `latency` between two servers. */
 export const latency: BenchmarkKind<'subject'> = {
@@ -26,13 +26,14 @@ export const latency: BenchmarkKind<'subject'> = {
     role: 'requester',
     distribution: 'split',
     latencyOf: 'round trip',
+    // Only requests wait for answers, so only their number in flight is limited.
     window: ({way}) =>
       way === 'request' ? {messages: MAX_REQUESTS, flags: '--clients'} : undefined,
   },
   timingDescription: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission), except for up to 2.5 ms of a late timer.`,
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(
-    {...payload, ...subjects, throughput: rate, request},
+    {...payloadFlags, ...multisubjectFlags, throughput: rateFlag, request: requestFlag},
     {msgs: '10000', throughput: '1000'},
   ),
   settings: (options) => ({
@@ -42,10 +43,15 @@ export const latency: BenchmarkKind<'subject'> = {
   }),
   // A request without a reply is an error.
   measuresLoss: ({way}) => way !== 'request',
+  // A mark in the body has the number of a message. For a request, its reply subject has that.
   minSize: ({request}) => (request ? 0 : MARK_BYTES),
   workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),
 }
 
+/**
+ * `publish` means that a client receives its own messages, and `deliver` that it receives them on a
+ * connection to another server. Only `nats latency` has --server-b.
+ */
 function chooseWay({request, 'server-b': other}: BenchOptions): BenchmarkSettings['way'] {
   if (request) return 'request'
   return other === undefined ? 'publish' : 'deliver'

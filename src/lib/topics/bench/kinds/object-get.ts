@@ -1,4 +1,4 @@
-import {createBenchFlags, objectSize, objects} from '../plan/flags.ts'
+import {createBenchFlags, objectCountAndBucketFlags, objectSizeFlag} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore} from './settings.ts'
 
@@ -9,8 +9,8 @@ export const objectGet: BenchmarkKind<'bucket'> = {
   args: {},
   flags: createBenchFlags(
     {
-      ...objects,
-      size: objectSize({summary: 'Expected size of an object; other sizes are reported'}),
+      ...objectCountAndBucketFlags,
+      size: objectSizeFlag({summary: 'Expected size of an object; other sizes are reported'}),
     },
     {size: undefined, msgs: '100', bucket: 'benchobjects'},
   ),

@@ -1,4 +1,4 @@
-import {createBenchFlags, newObjects, objects} from '../plan/flags.ts'
+import {createBenchFlags, objectCountAndBucketFlags, objectPutFlags} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START} from './kind.ts'
 import {getMessageCount, planObjectStore, planStorage} from './settings.ts'
 
@@ -8,7 +8,7 @@ export const objectPut: BenchmarkKind<'bucket'> = {
   timingDescription: `${FROM_START} the acknowledgement of the last object's metadata. The latency is that of a whole object.`,
   args: {},
   flags: createBenchFlags(
-    {...objects, ...newObjects},
+    {...objectCountAndBucketFlags, ...objectPutFlags},
     {msgs: '100', bucket: 'benchobjects', size: '1MiB'},
   ),
   settings: (options) => ({

@@ -1,4 +1,10 @@
-import {createBenchFlags, payload, sleepFlags, subjectArg, throughput} from '../plan/flags.ts'
+import {
+  createBenchFlags,
+  payloadFlags,
+  sleepFlags,
+  subjectArg,
+  throughputFlags,
+} from '../plan/flags.ts'
 import {type BenchmarkKind, FROM_START, oneAtATime} from './kind.ts'
 
 export const serviceRequest: BenchmarkKind = {
@@ -6,6 +12,6 @@ export const serviceRequest: BenchmarkKind = {
   clients: {role: 'requester', distribution: 'split', latencyOf: 'request', window: oneAtATime},
   timingDescription: `${FROM_START} the last reply. The latency is that of a request, from when it was sent (with a rate: from when it was due) to its reply.`,
   args: subjectArg('Subject of the requests'),
-  flags: createBenchFlags({...payload, ...throughput, ...sleepFlags}),
+  flags: createBenchFlags({...payloadFlags, ...throughputFlags, ...sleepFlags}),
   workload: async (options) => (await import('../workload/latency.ts')).request(options),
 }

@@ -83,7 +83,7 @@ export function planConsumer(options: BenchOptions): ConsumerPlan {
     )
   }
 
-  return {name, acks: (acks ?? 'explicit') as 'explicit', doubleAck: doubleack, filter}
+  return {name, acks: (acks ?? 'explicit') as ConsumerPlan['acks'], doubleAck: doubleack, filter}
 }
 
 /**

@@ -1,4 +1,4 @@
-import {createBenchFlags, expectedSize, multisubject, subjectArg} from '../plan/flags.ts'
+import {createBenchFlags, expectedSizeFlags, multisubjectFlag, subjectArg} from '../plan/flags.ts'
 import type {BenchmarkKind} from './kind.ts'
 
 export const sub: BenchmarkKind<'subject'> = {
@@ -10,10 +10,10 @@ export const sub: BenchmarkKind<'subject'> = {
   flags: createBenchFlags(
     {
       multisubject: {
-        ...multisubject,
+        ...multisubjectFlag,
         summary: 'Subscribe to SUBJECT.*, which publishers with --multisubject use',
       },
-      ...expectedSize,
+      ...expectedSizeFlags,
     },
     {size: undefined},
   ),

@@ -10,43 +10,54 @@ const MIN_GROWTH = 0.015
 /** A pause at the end counts if it is longer than this share of the run. */
 const MAX_PAUSE = 0.1
 /** Standard errors by which the latencies of two parts can differ by chance. */
-const CHANCE = 2.5
+const CHANCE_ERRORS = 2.5
+/** By how much two parts can differ in any case. */
 const JITTER_MS = 5
-const FEW = 20
+/** With fewer latencies, the variance within a part says little. */
+const FEW_SAMPLES = 20
 
-/** In milliseconds. */
+/** `count` messages that were due at about the same time, and had the same latency (both in ms). */
 type Sample = {due: number; latency: number; count: number}
-/** The means of its samples, and the variance of that latency. */
-type Part = {due: number; latency: number; variance: number}
+/** The means of its samples, and how uncertain the mean latency is: its squared standard error. */
+type Part = {due: number; latency: number; varianceOfMean: number}
 
-/** Undefined with fewer than `least` latencies. */
-export function hasBacklogGrown(intervals: LatencyIntervals, least: number): boolean | undefined {
+/** Undefined with fewer than `minLatencies` latencies. */
+export function hasBacklogGrown(
+  intervals: LatencyIntervals,
+  minLatencies: number,
+): boolean | undefined {
   const samples = listSamples(intervals)
     .map(({answered, latency, count}) => ({due: answered - latency, latency, count}))
     .sort((a, b) => a.due - b.due)
   const total = samples.reduce((sum, {count}) => sum + count, 0)
-  if (total < least) return undefined
+  if (total < minLatencies) return undefined
 
-  const parts = split(samples, total, Math.min(PARTS, total)).map(summarize)
-  const length = samples.at(-1)!.due - samples[0]!.due
+  const parts = splitEvenly(samples, total, Math.min(PARTS, total)).map(summarize)
+  const runLength = samples.at(-1)!.due - samples[0]!.due
   // Compare the first and the last third of the run. In each, take the quicker part, because a
   // short pause usually slows down only one.
   const third = Math.ceil(parts.length / 3)
   const early = findQuickest(parts.slice(0, third))
   const late = findQuickest(parts.slice(-third))
   const last = parts.at(-1)!
-  // With few samples, the variance within a part says little. That between neighbours is a minimum.
-  const steps = samples
+  // For few samples, estimate the variance from the differences between neighbours, in which a
+  // steady growth cancels out. A part has only its share of the samples, so its mean varies more.
+  const differences = samples
     .slice(1)
     .map((one, i) => ({...one, latency: one.latency - samples[i]!.latency}))
-  const noise = total < FEW && steps.length > 0 ? summarize(steps).variance * parts.length : 0
+  const minVariance =
+    total < FEW_SAMPLES && differences.length > 0
+      ? summarize(differences).varianceOfMean * parts.length
+      : 0
   const isSlower = (part: Part, allowed: number) =>
     part.latency - early.latency >
-    allowed + CHANCE * Math.sqrt(Math.max(noise, early.variance + part.variance)) + JITTER_MS
+    allowed +
+      CHANCE_ERRORS * Math.sqrt(Math.max(minVariance, early.varianceOfMean + part.varianceOfMean)) +
+      JITTER_MS
 
   return (
     isSlower(late, MIN_GROWTH * (late.due - early.due)) ||
-    isSlower(last, MAX_PAUSE * length) ||
+    isSlower(last, MAX_PAUSE * runLength) ||
     hasStarved(samples, total)
   )
 }
@@ -58,29 +69,32 @@ export function hasBacklogGrown(intervals: LatencyIntervals, least: number): boo
 function hasStarved(samples: Sample[], total: number): boolean {
   const start = samples[0]!.due
   const end = samples.at(-1)!.due
-  const last = samples.filter(({due}) => due > end - (end - start) / 4)
-  const usual = maxOfList(last.map(({latency}) => latency))
+  const lastQuarter = samples.filter(({due}) => due > end - (end - start) / 4)
+  const slowestOfLast = maxOfList(lastQuarter.map(({latency}) => latency))
+  // Answer times are only known to an interval, so the last interval counts as after the run.
   const isStarved = ({due, latency}: Sample) =>
-    due < (start + end) / 2 && due + latency > end - INTERVAL_MS && latency > 1.5 * usual
+    due < (start + end) / 2 && due + latency > end - INTERVAL_MS && latency > 1.5 * slowestOfLast
   const starved = samples.filter(isStarved).reduce((sum, {count}) => sum + count, 0)
+  // At least MIN_GROWTH of the first half must have starved, and more than a single message.
   return starved >= Math.max(2, (MIN_GROWTH * total) / 2)
 }
 
 const findQuickest = (parts: Part[]): Part =>
   parts.reduce((best, part) => (part.latency < best.latency ? part : best))
 
-function split(samples: Sample[], total: number, count: number): Sample[][] {
-  const parts: Sample[][] = Array.from({length: count}, () => [])
-  let index = 0
+/** Cuts `total` messages into parts of equal size. A sample on a border is divided among them. */
+function splitEvenly(samples: Sample[], total: number, partCount: number): Sample[][] {
+  const parts: Sample[][] = Array.from({length: partCount}, () => [])
+  let part = 0
   let placed = 0
   for (const sample of samples) {
     for (let left = sample.count; left > 0; ) {
-      const end = Math.round((total * (index + 1)) / count)
-      const taken = Math.min(left, end - placed)
-      parts[index]!.push({...sample, count: taken})
+      const partEnd = Math.round((total * (part + 1)) / partCount)
+      const taken = Math.min(left, partEnd - placed)
+      parts[part]!.push({...sample, count: taken})
       left -= taken
       placed += taken
-      if (placed === end) index++
+      if (placed === partEnd) part++
     }
   }
   return parts
@@ -91,6 +105,6 @@ function summarize(samples: Sample[]): Part {
   const average = (of: (sample: Sample) => number) =>
     samples.reduce((sum, sample) => sum + of(sample) * sample.count, 0) / total
   const latency = average((sample) => sample.latency)
-  const variance = average((sample) => (sample.latency - latency) ** 2) / total
-  return {due: average((sample) => sample.due), latency, variance}
+  const varianceOfMean = average((sample) => (sample.latency - latency) ** 2) / total
+  return {due: average((sample) => sample.due), latency, varianceOfMean}
 }

@@ -1,11 +1,17 @@
+// Times are compared between threads and machines, so all clients use one clock:
+//
+// - `performance.now()` starts with each thread.
+// - `machineClock()` adds `threadOffset`, and is the same in all threads of a process.
+// - `clock()` also adds `coordinatorOffset`, and is the same on all agents.
+
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '#core/base/timer.ts'
 
 /**
- * The difference between performance.now(), which starts with the thread, and the clock of the
- * machine.
+ * The difference between performance.now() and the clock of the machine. The thread can be
+ * suspended between reading the two, so the quickest of some attempts counts.
  */
-function offsetToMachine(): number {
+function measureThreadOffset(): number {
   let best = {gap: Infinity, offset: 0}
   for (let i = 0; i < 20; i++) {
     const before = Number(process.hrtime.bigint()) / 1e6
@@ -16,27 +22,27 @@ function offsetToMachine(): number {
   return best.offset
 }
 
-let offset = offsetToMachine()
+let threadOffset = measureThreadOffset()
 
 /**
  * On agents: by how many milliseconds the coordinator's clock is ahead of the clock of this
  * machine.
  */
-let shift = 0
+let coordinatorOffset = 0
 
 /** Milliseconds of a monotonic clock that all threads of this process share, after `alignClock`. */
-export const machineClock = (): number => performance.now() + offset
+export const machineClock = (): number => performance.now() + threadOffset
 
 /** The clock of a benchmark: `machineClock`, or on agents the clock of the coordinator. */
-export const clock = (): number => performance.now() + offset + shift
+export const clock = (): number => performance.now() + threadOffset + coordinatorOffset
 
 /**
- * Uses the clock of another machine in this thread.
+ * Makes `clock()` in this thread follow the coordinator's clock. Replaces an earlier value.
  *
- * @param ms by how much that clock is ahead
+ * @param ms by how much that clock is ahead of `machineClock`
  */
 export function shiftClock(ms: number): void {
-  shift = ms
+  coordinatorOffset = ms
 }
 
 /** A comparison of clocks ends when it is this accurate (ms), or after this many rounds. */
@@ -50,45 +56,55 @@ const MAX_ROUNDS = 100
  * @param readOther asks the other thread for its time, which it reads between question and answer
  */
 export async function compareClock(readOther: () => Promise<number>): Promise<number> {
-  let least = -Infinity
-  let most = Infinity
-  for (let round = 0; round < MAX_ROUNDS && most - least > ACCURATE_MS; round++) {
+  let lowerBound = -Infinity
+  let upperBound = Infinity
+  for (let round = 0; round < MAX_ROUNDS && upperBound - lowerBound > ACCURATE_MS; round++) {
     const before = machineClock()
     const other = await readOther()
-    least = Math.max(least, before - other)
-    most = Math.min(most, machineClock() - other)
+    lowerBound = Math.max(lowerBound, before - other)
+    upperBound = Math.min(upperBound, machineClock() - other)
   }
 
   // Threads of Node have the same clock, which is more exact than any measurement.
-  return least <= 0 && most >= 0 ? 0 : (least + most) / 2
+  return lowerBound <= 0 && upperBound >= 0 ? 0 : (lowerBound + upperBound) / 2
 }
 
-/** @param ms the result of `compareClock` in the main thread */
+/**
+ * In a worker thread: sets its `machineClock` to that of the main thread.
+ *
+ * @param ms by how much the main thread is ahead, as `compareClock` has measured there
+ */
 export function alignClock(ms: number): void {
-  offset += ms
+  threadOffset += ms
 }
 
-/** The maximum delay of a Node timer. */
-const COARSE_MS = 2.5
+/** By how much a timer of Node can be late. */
+const MAX_TIMER_DELAY_MS = 2.5
 
-/** Waits until `time`, accurate to a few microseconds. The last milliseconds are busy waiting. */
+/**
+ * Waits until `time`, accurate to a few microseconds, or until the signal is aborted. The last
+ * milliseconds are busy waiting.
+ */
 export async function until(time: number, signal: AbortSignal): Promise<void> {
   for (;;) {
     const left = time - clock()
     if (left <= 0 || signal.aborted) return
-    if (left > COARSE_MS) await sleep(left - COARSE_MS / 2, signal)
+    if (left > MAX_TIMER_DELAY_MS) await sleep(left - MAX_TIMER_DELAY_MS / 2, signal)
     else await nextTurn()
   }
 }
 
 /** Waits for at least `ms`. Only the fraction of a millisecond is busy waiting. */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
+export async function waitExactly(ms: number, signal: AbortSignal): Promise<void> {
   const end = clock() + ms
   if (ms >= 1) await sleep(Math.floor(ms), signal)
   await until(end, signal)
 }
 
-/** Waits with a timer, for at least a millisecond, or until the signal is aborted. */
+/**
+ * Waits with a timer, which can be late, for at least a millisecond. Like the other waits here, it
+ * resolves early if the signal is aborted, and never rejects.
+ */
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
   delay(Math.max(ms, 1), signal).catch(() => {})
 
@@ -110,8 +126,8 @@ export class Pace {
   private readonly start: number
   private readonly interval: number
   private readonly signal: AbortSignal
-  /** When the latest timer of `roughly` fired. */
-  private woken = -Infinity
+  /** When the latest timer of `waitWithTimer` fired. */
+  private timerFiredAt = -Infinity
 
   /**
    * @param rate messages a second
@@ -124,22 +140,23 @@ export class Pace {
     this.signal = signal
   }
 
-  due(index: number): number {
+  /** When a message is to be sent. `index` counts the messages of this client, from 0. */
+  dueTime(index: number): number {
     return this.start + index * this.interval
   }
 
   /**
-   * When the latency of a message that is sent now starts: when it was due, or when the timer fired
-   * that the idle client was waiting for. Any other delay counts, such as a wait for the server, or
-   * a client that hangs for longer than a timer is late.
+   * When the latency of a message that is sent now starts. That is when it was due, or up to
+   * MAX_TIMER_DELAY_MS later if the client was idle and its timer fired late. Any other delay is
+   * part of the latency, such as a wait for the server.
    */
   latencyStart(index: number): number {
-    const due = this.due(index)
-    return Math.min(Math.max(due, this.woken), due + COARSE_MS)
+    const due = this.dueTime(index)
+    return Math.min(Math.max(due, this.timerFiredAt), due + MAX_TIMER_DELAY_MS)
   }
 
   /** The number of messages that are due by now. */
-  count(): number {
+  countDue(): number {
     return Math.max(0, Math.floor((clock() - this.start) / this.interval) + 1)
   }
 
@@ -149,20 +166,20 @@ export class Pace {
    * loaded system suspends a busy process for milliseconds.
    */
   waitWithoutBursts(index: number): Promise<void> {
-    if (this.interval >= MIN_TIMER_INTERVAL_MS) return this.roughly(index)
-    return until(this.due(index), this.signal)
+    if (this.interval >= MIN_TIMER_INTERVAL_MS) return this.waitWithTimer(index)
+    return until(this.dueTime(index), this.signal)
   }
 
   /**
    * Waits for the next unsent message with a timer, which leaves the processor to the server. The
    * latencies must then count from `latencyStart`.
    */
-  async roughly(index: number): Promise<void> {
-    const left = this.due(index) - clock()
+  async waitWithTimer(index: number): Promise<void> {
+    const left = this.dueTime(index) - clock()
     // A client that is late does not wait, but the answers of the server must be read.
     if (left <= 0) return nextTurn()
 
     await sleep(left, this.signal)
-    this.woken = clock()
+    this.timerFiredAt = clock()
   }
 }

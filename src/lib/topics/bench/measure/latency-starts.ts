@@ -17,6 +17,6 @@ export class LatencyStarts {
 
   /** If a later message has replaced its start, a message counts from when it was due. */
   get(pace: Pace, index: number): number {
-    return this.sent - index <= CAPACITY ? this.times[index % CAPACITY]! : pace.due(index)
+    return this.sent - index <= CAPACITY ? this.times[index % CAPACITY]! : pace.dueTime(index)
   }
 }

@@ -6,7 +6,7 @@ export const INTERVAL_MS = 100
 const MAX_INTERVALS = 120
 /** Buckets for each doubling of the latency: the values are within 2.2%. */
 const RESOLUTION = 16
-/** Up to an hour in nanoseconds. */
+/** 2 ** 42 nanoseconds are a little more than an hour, the longest latency that is recorded. */
 const BUCKETS = 42 * RESOLUTION
 
 type Histogram = [bucket: number, count: number][]
@@ -15,43 +15,48 @@ export type LatencyIntervals = {interval: number; histograms: Histogram[]}
 /** Microseconds, by when the messages were answered; null for an interval without any. */
 export type LatencyTimeline = {interval_ms: number; p50: (number | null)[]; p99: (number | null)[]}
 
+/** Collects latencies without reading the clock for each. A timer calls `sample` to date them. */
 export class LatencyRecorder {
-  private readonly counts = new Float64Array(BUCKETS)
+  /** The latencies since the last `sample`, by bucket. */
+  private readonly unassigned = new Float64Array(BUCKETS)
   private recorded: LatencyIntervals = {interval: INTERVAL_MS, histograms: []}
 
   add(nanoseconds: number, count: number): void {
-    this.counts[Math.floor(Math.log2(nanoseconds + 1) * RESOLUTION)]! += count
+    this.unassigned[Math.floor(Math.log2(nanoseconds + 1) * RESOLUTION)]! += count
   }
 
   /**
-   * Assigns the latencies since the last call to their interval.
+   * Moves the latencies of the period since the last call to the intervals of that period. After a
+   * late timer, the period covers several intervals.
    *
-   * @param elapsed milliseconds from the start to the middle of that time
-   * @param length of that time. After a late timer, it covers several intervals.
+   * @param middle milliseconds from the start of the run to the middle of the period
+   * @param length of the period, in milliseconds
    */
-  sample(elapsed: number, length = 0): void {
-    while ((elapsed + length / 2) / this.recorded.interval >= MAX_INTERVALS) {
+  sample(middle: number, length = 0): void {
+    while ((middle + length / 2) / this.recorded.interval >= MAX_INTERVALS) {
       this.recorded = mergeIntervals([this.recorded], 2 * this.recorded.interval)
     }
 
     const {interval, histograms} = this.recorded
     const toIndex = (time: number) => Math.floor(Math.max(0, time) / interval)
-    // The intervals whose middles lie in that time, or else the one that it lies in.
-    const first = Math.min(toIndex(elapsed - length / 2 + interval / 2), toIndex(elapsed))
-    const last = Math.max(toIndex(elapsed + length / 2 - interval / 2), toIndex(elapsed))
+    // The intervals whose middles lie in the period, or else the one that has the period's middle.
+    const first = Math.min(toIndex(middle - length / 2 + interval / 2), toIndex(middle))
+    const last = Math.max(toIndex(middle + length / 2 - interval / 2), toIndex(middle))
     while (histograms.length <= last) histograms.push([])
 
+    // Divide each count evenly among the intervals. The next bucket continues with the next
+    // interval, so that single latencies do not all go to the first one.
     let index = first
-    for (const [bucket, count] of this.counts.entries()) {
-      for (let left = count, shares = last - first + 1; left > 0; shares--) {
-        const share = Math.ceil(left / shares)
+    for (const [bucket, count] of this.unassigned.entries()) {
+      for (let left = count, intervalsLeft = last - first + 1; left > 0; intervalsLeft--) {
+        const share = Math.ceil(left / intervalsLeft)
         histograms[index]!.push([bucket, share])
         left -= share
         index = index === last ? first : index + 1
       }
     }
     for (let i = first; i <= last; i++) histograms[i] = addUp([histograms[i]!])
-    this.counts.fill(0)
+    this.unassigned.fill(0)
   }
 
   get intervals(): LatencyIntervals {
@@ -65,9 +70,12 @@ function addUp(histograms: Histogram[]): Histogram {
   return [...sums].sort(([a], [b]) => a - b)
 }
 
-/** @param least the shortest interval of the result */
-export function mergeIntervals(parts: LatencyIntervals[], least = INTERVAL_MS): LatencyIntervals {
-  const interval = maxOfList([least, ...parts.map((part) => part.interval)])
+/** Adds up timelines, in intervals as long as their longest ones, and at least `minInterval`. */
+export function mergeIntervals(
+  parts: LatencyIntervals[],
+  minInterval = INTERVAL_MS,
+): LatencyIntervals {
+  const interval = maxOfList([minInterval, ...parts.map((part) => part.interval)])
   const histograms: Histogram[] = []
   for (const part of parts) {
     for (const [i, histogram] of part.histograms.entries()) {
@@ -92,10 +100,10 @@ export const listSamples = ({interval, histograms}: LatencyIntervals) =>
 
 /** In microseconds; null without latencies. */
 function readPercentile(histogram: Histogram, share: number): number | null {
-  let below = share * histogram.reduce((sum, [, count]) => sum + count, 0)
+  let remaining = share * histogram.reduce((sum, [, count]) => sum + count, 0)
   for (const [bucket, count] of histogram) {
-    below -= count
-    if (below <= 0) return Number((toNanoseconds(bucket) / 1000).toPrecision(3))
+    remaining -= count
+    if (remaining <= 0) return Number((toNanoseconds(bucket) / 1000).toPrecision(3))
   }
   return null
 }

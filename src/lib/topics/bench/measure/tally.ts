@@ -1,3 +1,9 @@
+// This folder counts and times. Each client has a `Tally` for each run, which becomes its
+// `ClientReport`. The tally also writes its counts to shared memory, so that reading the progress
+// interrupts no client. Reports are sent by agents that can have another version, so the names of
+// their fields must not change.
+// Latencies are recorded in milliseconds, kept in nanoseconds, and reported in microseconds.
+
 import {
   build,
   decodeFromCompressedBase64,
@@ -82,9 +88,12 @@ export type ClientReport = GroupMember &
     started: number
     ended: number
     errorMessages: [message: string, count: number][]
+    /** The error that ended the work of the client. */
     failure?: ErrorDescription
+    /** For `js pubsub`: which messages were acknowledged or received. */
     record?: ClientRecord
     unsent?: Unsent
+    /** The name of its server, and the round trip to it in milliseconds, when the run began. */
     server?: string
     rtt?: number
     quickest_answer?: number
@@ -97,12 +106,13 @@ export type Unsent = {count: number; longest: number; shortest: number}
 const MAX_PARTIAL = 0.999
 
 /**
- * Memory shared by all threads: the messages of each client in this run, followed by its errors.
+ * Memory shared by all threads, with two 8-byte floats for each client. The first half has the
+ * messages of each client in this run, and the second half has their errors.
  */
 export const sharedCounters = (clients: number): SharedArrayBuffer =>
   new SharedArrayBuffer(16 * Math.max(1, clients))
 
-/** Counts the work of one client in one run, also in `cell` of the shared counters. */
+/** Counts the work of one client in one run, and copies the counts to the shared counters. */
 export class Tally {
   /** Messages that were sent at least once. */
   sent = 0
@@ -112,41 +122,50 @@ export class Tally {
   lost = 0
   duplicates = 0
   redelivered = 0
-  /** The shortest time from sending a message to its answer. */
+  /** The shortest time from sending a message to its answer, in milliseconds. */
   quickestAnswer: number | undefined
   readonly latencies = new Latencies()
-  /** Start of the first counted message, and end of the last one. */
+  /**
+   * The measured time, by `clock()`. It starts with the run, or with the first message for `sub`
+   * and `service serve`. It ends with the last message or error.
+   */
   started = 0
   ended = 0
   /** For `js pubsub`: which messages were acknowledged or received. */
   recorder: {toRecord(): ClientRecord} | undefined
-  onCount: (() => void) | undefined
-  private retriesAtCount = 0
+  /** Called after each `addMessages`. */
+  onMessages: (() => void) | undefined
+  private retriesAtLastMessage = 0
   private errors = 0
   private readonly errorMessages = new Map<string, number>()
   private readonly counters: Float64Array
-  private readonly cell: number
+  private readonly client: number
 
-  constructor(counters: Float64Array, cell: number) {
+  constructor(counters: Float64Array, client: number) {
     this.counters = counters
-    this.cell = cell
-    counters[cell] = counters[cell + counters.length / 2] = 0
+    this.client = client
+    counters[client] = counters[client + counters.length / 2] = 0
   }
 
-  /** Counts messages. The measured time ends with the last call, see `stop`. */
-  did(messages: number, bytes: number, now = clock()): void {
+  /** Counts messages, and extends the measured time until `now`. */
+  addMessages(messages: number, bytes: number, now = clock()): void {
     this.messages += messages
     this.bytes += bytes
     this.ended = now
-    this.retriesAtCount = this.retries
-    this.counters[this.cell] = this.messages
-    this.onCount?.()
+    this.retriesAtLastMessage = this.retries
+    this.counters[this.client] = this.messages
+    this.onMessages?.()
   }
 
-  /** The time after the last message only counts if the client was kept from further ones. */
-  stop(wasWaiting: boolean): void {
-    const wasTrying = this.unanswered > 0 || this.retries > this.retriesAtCount
-    if (wasWaiting || wasTrying || this.ended === 0) this.ended = clock()
+  /**
+   * Extends the measured time until now if the client was still waiting for an answer or retrying,
+   * or has counted nothing. Otherwise the time after the last message is left out.
+   *
+   * @param wasHeldUp whether something else kept it from sending, such as a lost connection
+   */
+  endMeasuredTime(wasHeldUp: boolean): void {
+    const wasTrying = this.unanswered > 0 || this.retries > this.retriesAtLastMessage
+    if (wasHeldUp || wasTrying || this.ended === 0) this.ended = clock()
   }
 
   /** For clients that send some messages again: the first `count` messages have been sent. */
@@ -154,23 +173,28 @@ export class Tally {
     this.sent = Math.max(this.sent, count)
   }
 
-  /** Progress of the next message, from 0 to 1. */
-  reached(part: number): void {
-    this.counters[this.cell] = this.messages + Math.min(part, MAX_PARTIAL)
+  /**
+   * Shows in the shared counter that a long transfer advances, so that the engine does not end the
+   * run as idle.
+   *
+   * @param part how much of the next message or batch is done, from 0 to 1
+   */
+  showPartialProgress(part: number): void {
+    this.counters[this.client] = this.messages + Math.min(part, MAX_PARTIAL)
   }
 
-  failed(count: number, error: unknown, now = clock()): void {
+  addErrors(count: number, error: unknown, now = clock()): void {
     const {counters, errorMessages} = this
     this.errors += count
     this.ended = now
-    counters[this.cell + counters.length / 2] = this.errors
+    counters[this.client + counters.length / 2] = this.errors
     const {message} = describeError(error)
     const kind =
       errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
     errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
   }
 
-  /** The messages that all clients on this machine have counted in this run. */
+  /** The messages that all clients on this machine have counted in this run, with partial ones. */
   get messagesOfAll(): number {
     return this.counters.subarray(0, this.counters.length / 2).reduce((sum, count) => sum + count)
   }
@@ -209,10 +233,11 @@ export class Tally {
   }
 }
 
-/** The maximum latency that is recorded, an hour in nanoseconds. */
-const MAX_LATENCY = 3_600_000_000_000
-const MICROSECOND = 1000
+/** The maximum latency that is recorded: an hour. */
+const MAX_LATENCY_NS = 3_600_000_000_000
+const NS_PER_MICROSECOND = 1000
 
+/** A histogram of latencies. `record` adds single ones, and `merge` the summary of another. */
 export class Latencies {
   private readonly histogram: Histogram = build({
     bitBucketSize: 32,
@@ -249,13 +274,15 @@ export class Latencies {
 
   /** Adds the recent values to the histogram. `record` and `summary` do that if necessary. */
   flush(): void {
-    for (let i = 0; i < this.used; i += 2) this.store(this.recent[i]!, this.recent[i + 1]!)
+    for (let i = 0; i < this.used; i += 2) {
+      this.storeInHistogram(this.recent[i]!, this.recent[i + 1]!)
+    }
     this.used = 0
   }
 
-  private store(milliseconds: number, times: number): void {
+  private storeInHistogram(milliseconds: number, times: number): void {
     if (times === 0) return
-    const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY)
+    const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY_NS)
     if (nanoseconds >= 0) {
       this.histogram.recordValueWithCount(nanoseconds, times)
       this.spread.add(times, nanoseconds, 0)
@@ -266,9 +293,9 @@ export class Latencies {
     }
   }
 
-  add({histogram, count, mean, stddev}: LatencyStats): void {
+  merge({histogram, count, mean, stddev}: LatencyStats): void {
     this.histogram.add(decodeHistogram(histogram))
-    this.spread.add(count, mean * MICROSECOND, stddev * MICROSECOND)
+    this.spread.add(count, mean * NS_PER_MICROSECOND, stddev * NS_PER_MICROSECOND)
   }
 
   /** @param of what the latencies measure */
@@ -278,14 +305,15 @@ export class Latencies {
     const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
     if (count === 0 || this.problem) return undefined
 
-    const at = (percentile: number) => histogram.getValueAtPercentile(percentile) / MICROSECOND
+    const at = (percentile: number) =>
+      histogram.getValueAtPercentile(percentile) / NS_PER_MICROSECOND
     return withinExtremes({
       of,
       count,
-      min: min === Number.MAX_SAFE_INTEGER ? 0 : min / MICROSECOND,
-      max: max / MICROSECOND,
-      mean: spread.mean / MICROSECOND,
-      stddev: spread.deviation / MICROSECOND,
+      min: min === Number.MAX_SAFE_INTEGER ? 0 : min / NS_PER_MICROSECOND,
+      max: max / NS_PER_MICROSECOND,
+      mean: spread.mean / NS_PER_MICROSECOND,
+      stddev: spread.deviation / NS_PER_MICROSECOND,
       p50: at(50),
       p90: at(90),
       p95: at(95),
@@ -345,7 +373,7 @@ export function mergeLatencies(latencies: (LatencyStats | undefined)[]): Latency
   if (all.length === 1) return all[0]
 
   const merged = new Latencies()
-  for (const latency of all) merged.add(latency)
+  for (const latency of all) merged.merge(latency)
   const summary = all[0] && merged.summary(all[0].of)
 
   // The extremes of encoded histograms are not exact.
@@ -357,20 +385,24 @@ export function mergeLatencies(latencies: (LatencyStats | undefined)[]): Latency
 }
 
 /** The waits of unsent messages are recorded as this many different values at most. */
-const UNSENT_STEPS = 1000
+const MAX_UNSENT_VALUES = 1000
 
-/** Returns the latencies of a client, including those that unsent messages would have at least. */
+/**
+ * Returns the latencies of a client, including those that unsent messages would have at least.
+ * Those were due at even intervals, so their waits fall evenly from `longest` to `shortest`.
+ */
 export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[]) {
   if (!latency || unsent.length === 0) return latency
 
   const waits = new Latencies()
   for (const {count, longest, shortest} of unsent) {
     // Some kinds have one latency for a batch of messages.
-    const values = Math.ceil(count * Math.min(1, latency.count / messages))
-    const step = Math.ceil(values / UNSENT_STEPS)
-    for (let i = 0; i < values; i += step) {
-      const wait = longest - ((longest - shortest) * i) / values
-      waits.record(Math.max(wait, latency.min / 1000), Math.min(step, values - i))
+    const latencyCount = Math.ceil(count * Math.min(1, latency.count / messages))
+    const perValue = Math.ceil(latencyCount / MAX_UNSENT_VALUES)
+    for (let i = 0; i < latencyCount; i += perValue) {
+      const wait = longest - ((longest - shortest) * i) / latencyCount
+      // No message would have been quicker than the quickest one that was sent.
+      waits.record(Math.max(wait, latency.min / 1000), Math.min(perValue, latencyCount - i))
     }
   }
   return mergeLatencies([latency, waits.summary(latency.of)])

@@ -1,3 +1,6 @@
+// The flags of benchmarks. A name that ends in `Flag` is one flag, or a function that creates one.
+// A name that ends in `Flags` is a group, from which each kind puts its own flags together.
+
 import type {Interfaces} from '@oclif/core'
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
@@ -28,7 +31,8 @@ export const MAX_CLIENTS = 10_000
 export const MAX_PAYLOAD = 64 * 1024 * 1024
 const MAX_RATE = 1e12
 
-const numberFrom1 = (text: string, read: typeof parseCount, max: number): number | undefined => {
+/** Undefined for text that is invalid, or not from 1 to `max`. */
+const parseFrom1 = (text: string, read: typeof parseCount, max: number): number | undefined => {
   const value = Number(read(text) ?? 0)
   return value >= 1 && value <= max ? value : undefined
 }
@@ -47,15 +51,15 @@ export const positiveCount = (
   numberFlag(
     helpValue,
     `${what}; give a whole number from 1 to ${max}${max >= 10_000 ? ', for example 1000 or 10k' : ''}`,
-    (text) => numberFrom1(text, parseCount, max),
+    (text) => parseFrom1(text, parseCount, max),
   )({summary})
 
-const sizeFlag = (examples: string, max: number) =>
+const defineSizeFlag = (examples: string, max: number) =>
   numberFlag('BYTES', `a size; give a number of bytes from 1 up, for example ${examples}`, (text) =>
-    numberFrom1(text, parseBytes, max),
+    parseFrom1(text, parseBytes, max),
   )
-export const size = sizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
-export const objectSize = sizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)
+export const sizeFlag = defineSizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
+export const objectSizeFlag = defineSizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)
 
 export const rateFlag = numberFlag(
   'RATE',
@@ -66,8 +70,9 @@ export const rateFlag = numberFlag(
   },
 )
 
-const choice = (options: string[], summary: string) => Flags.string({options, summary})
+const choiceFlag = (options: string[], summary: string) => Flags.string({options, summary})
 
+/** For a coordinator, which runs its clients on agents. */
 export const agentFlags = {
   agents: textFlag(
     'N|HOST,…',
@@ -76,6 +81,7 @@ export const agentFlags = {
   'control-context': textFlag('NAME', 'Context for the control connection to the agents'),
 }
 
+/** For an agent: the limits of the benchmarks that it accepts. */
 export const limitFlags = {
   'max-clients': positiveCount(
     'a number of clients',
@@ -93,10 +99,10 @@ export const limitFlags = {
   }),
 }
 
-export const assertFlag = (summary: string) =>
+export const createAssertFlag = (summary: string) =>
   Flags.string({helpValue: 'ASSERTION', multiple: true, multipleNonGreedy: true, summary})
 
-export const assert = assertFlag(
+export const assertFlag = createAssertFlag(
   'Exit with 10 unless this is true, for example "p99 < 20ms" (repeatable); see `bench compare`',
 )
 
@@ -112,8 +118,8 @@ export const findRateFlags = (hidden: boolean) => ({
   }),
 })
 
-const run = {
-  assert,
+const commonFlags = {
+  assert: assertFlag,
   clients: positiveCount(
     'a number of clients',
     'Number of clients, each with its own connection',
@@ -130,31 +136,32 @@ const run = {
   html: textFlag('FILE', 'Save a report with charts as a single HTML page'),
   ...agentFlags,
 }
-export const randomPayload = {
+export const randomPayloadFlags = {
   'random-payload': Flags.boolean({
     summary: 'Send random bytes, which do not compress, instead of zeros',
   }),
 }
-export const messageSize = {size: size({summary: 'Message size'}), ...randomPayload}
-export const expectedSize = {
-  size: size({summary: 'Expected size of a message; other sizes are reported'}),
+export const messageSizeFlags = {size: sizeFlag({summary: 'Message size'}), ...randomPayloadFlags}
+export const expectedSizeFlags = {
+  size: sizeFlag({summary: 'Expected size of a message; other sizes are reported'}),
 }
-export const payload = {
-  ...messageSize,
+export const payloadFlags = {
+  ...messageSizeFlags,
   payload: textFlag('FILE', 'Use this file as the body of each message'),
   header,
+  // --force and --dry-run: a stream can store these messages, and delete older ones for them.
   ...lossFlags,
   force,
 }
-export const multisubject = Flags.boolean({
+export const multisubjectFlag = Flags.boolean({
   summary: 'Use many subjects: SUBJECT.000, SUBJECT.001 and so on',
 })
-export const subjects = {
-  multisubject,
+export const multisubjectFlags = {
+  multisubject: multisubjectFlag,
   multisubjectmax: positiveCount('a number of subjects', 'Number of subjects', MAX_SUBJECTS),
   multisubjectrandomize: Flags.boolean({summary: 'Use the subjects in random order'}),
 }
-export const throughput = {
+export const throughputFlags = {
   throughput: rateFlag({
     aliases: ['rate'],
     summary: 'Messages per second over all clients, sent on schedule (also --rate); 0 for no limit',
@@ -164,86 +171,99 @@ export const sleepFlags = {sleep: durationFlag({summary: 'Time between two messa
 export const batchSleepFlags = {
   sleep: durationFlag({summary: 'Time between two batches of a client'}),
 }
-export const publishFlags = {...payload, ...subjects, ...throughput, ...sleepFlags}
+export const publishFlags = {
+  ...payloadFlags,
+  ...multisubjectFlags,
+  ...throughputFlags,
+  ...sleepFlags,
+}
 
-const purge = (what: string) => ({
+const purgeFlags = (what: string) => ({
   purge: Flags.boolean({summary: `Purge the ${what} first; asks unless a benchmark created it`}),
   ...lossFlags,
 })
-export const stream = {stream: textFlag('STREAM', 'Stream to use')}
-const storage = choice(
+export const streamNameFlags = {stream: textFlag('STREAM', 'Stream to use')}
+const storageFlag = choiceFlag(
   ['memory', 'file'],
   'Storage; the stream or bucket of an earlier benchmark is replaced if it differs',
 )
-const replicas = (what: string) =>
+const replicasFlag = (what: string) =>
   positiveCount('a number of replicas', `Replicas of a new ${what}`, 5)
-const newStream = {
+const newStreamFlags = {
   create: Flags.boolean({summary: 'Create the stream, or update one that a benchmark created'}),
-  storage,
-  replicas: replicas('stream'),
+  storage: storageFlag,
+  replicas: replicasFlag('stream'),
   maxbytes: bytesFlag({summary: 'Maximum size of a new stream'}),
   dedup: Flags.boolean({summary: 'Add a unique message ID for deduplication'}),
   dedupwindow: durationNsFlag({summary: 'Duplicate window of a new stream'}),
   persistasync: Flags.boolean({summary: 'Let a new stream acknowledge before writing to disk'}),
 }
-export const streamPublishFlags = {...publishFlags, ...stream, ...purge('stream'), ...newStream}
-export const streamReadFlags = {...stream, ...purge('stream')}
-export const batch = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
+export const streamPublishFlags = {
+  ...publishFlags,
+  ...streamNameFlags,
+  ...purgeFlags('stream'),
+  ...newStreamFlags,
+}
+export const streamReadFlags = {...streamNameFlags, ...purgeFlags('stream')}
+export const batchFlags = (summary: string) => ({batch: positiveCount('a batch', summary, 100_000)})
 
-export const filter = {
+export const filterFlags = {
   filter: repeatable('SUBJECT', 'Only messages on this subject (wildcards allowed)', {
     isOneSubject: true,
   }),
 }
-export const consumer = {
-  ...filter,
+export const consumerFlags = {
+  ...filterFlags,
   consumer: textFlag(
     'CONSUMER',
     'Existing consumer to use; the default one is created and deleted',
   ),
-  acks: choice(['explicit', 'none', 'all'], 'Acknowledgement policy'),
+  acks: choiceFlag(['explicit', 'none', 'all'], 'Acknowledgement policy'),
   doubleack: Flags.boolean({
     allowNo: true,
     summary: 'Take the next message only when the server has confirmed the acknowledgement',
   }),
 }
 
-const bucket = {bucket: textFlag('BUCKET', 'Bucket to use')}
-const newBucket = {
-  storage,
-  replicas: replicas('bucket'),
+const bucketNameFlags = {bucket: textFlag('BUCKET', 'Bucket to use')}
+const newBucketFlags = {
+  storage: storageFlag,
+  replicas: replicasFlag('bucket'),
   maxbytes: bytesFlag({summary: 'Maximum size of a new bucket'}),
 }
-export const keys = {
-  ...bucket,
+export const kvBucketAndKeyFlags = {
+  ...bucketNameFlags,
   randomize: countFlag({
     summary:
       'Choose keys at random from this many, the same ones in every run; 0 uses them in order',
   }),
 }
-export const newKeys = {
-  ...newBucket,
+export const newKvBucketFlags = {
+  ...newBucketFlags,
   history: positiveCount(
     'a number of revisions',
     'Revisions that a new bucket keeps of each key',
     64,
   ),
-  ...purge('bucket'),
+  ...purgeFlags('bucket'),
 }
-export const objects = {
+export const objectCountAndBucketFlags = {
   msgs: positiveCount('a number of objects', 'Number of objects, over all clients'),
-  ...bucket,
+  ...bucketNameFlags,
 }
-export const newObjects = {
-  ...newBucket,
-  size: objectSize({summary: 'Size of an object'}),
-  ...randomPayload,
-  'chunk-size': size({summary: 'Size of the chunks of an object'}),
+export const objectPutFlags = {
+  ...newBucketFlags,
+  size: objectSizeFlag({summary: 'Size of an object'}),
+  ...randomPayloadFlags,
+  'chunk-size': sizeFlag({summary: 'Size of the chunks of an object'}),
   ...lossFlags,
 }
 
-/** Default values of flags. A kind can have other values, or no default (undefined). */
-const DEFAULTS: {[flag: string]: string | undefined} = {
+/**
+ * The defaults that the help shows. They set no flag: `createPlan` and the `settings` of the kinds
+ * apply the real ones, so change both.
+ */
+const DEFAULTS_IN_HELP: {[flag: string]: string | undefined} = {
   clients: '1',
   msgs: '100000',
   repeat: '1',
@@ -267,7 +287,7 @@ const DEFAULTS: {[flag: string]: string | undefined} = {
   history: '1',
 }
 
-const GROUPS = {
+const HELP_GROUPS = {
   Load: [
     'clients',
     'subscribers',
@@ -331,25 +351,32 @@ export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>
  * @param defaults values that differ from DEFAULTS; undefined for no default
  */
 export function createBenchFlags(
-  own: Interfaces.FlagInput,
-  defaults: typeof DEFAULTS = {},
+  flagsOfKind: Interfaces.FlagInput,
+  defaults: typeof DEFAULTS_IN_HELP = {},
 ): Interfaces.FlagInput {
-  const flags = withGroups(GROUPS, {...run, ...findRateFlags(!('throughput' in own)), ...own})
-  const known = Object.entries({...DEFAULTS, ...defaults}).filter(
+  const flags = withGroups(HELP_GROUPS, {
+    ...commonFlags,
+    ...findRateFlags(!('throughput' in flagsOfKind)),
+    ...flagsOfKind,
+  })
+  const shownDefaults = Object.entries({...DEFAULTS_IN_HELP, ...defaults}).filter(
     ([name, value]) => name in flags && value,
   )
-  return withDefaultsInHelp<Interfaces.FlagInput>(flags, Object.fromEntries(known))
+  return withDefaultsInHelp<Interfaces.FlagInput>(flags, Object.fromEntries(shownDefaults))
 }
 
-/** The flags of a benchmark, or the fields of a job in a plan file. */
+/**
+ * The flags of a benchmark, or the fields of a job in a plan file. It has the flags of all kinds,
+ * by their names on the command line. A flag that was not given is undefined.
+ */
 export type BenchOptions = FlagValues<
-  typeof run &
+  typeof commonFlags &
     typeof streamPublishFlags &
-    Omit<typeof consumer, 'filter'> &
-    typeof keys &
-    typeof newKeys &
-    typeof newObjects &
-    ReturnType<typeof batch>
+    Omit<typeof consumerFlags, 'filter'> &
+    typeof kvBucketAndKeyFlags &
+    typeof newKvBucketFlags &
+    typeof objectPutFlags &
+    ReturnType<typeof batchFlags>
 > & {
   subject?: string
   'find-rate'?: boolean

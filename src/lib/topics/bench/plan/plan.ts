@@ -1,3 +1,8 @@
+// This folder says what to run: the settings of a benchmark, and the flags that they come from.
+// Flags or a job of a plan file become "options", and those become a "plan": the settings with
+// their defaults, and the kind. Plans are printed as JSON, and shares are sent to agents that can
+// have another version, so the names of their fields must not change.
+
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 
 /**
@@ -76,14 +81,14 @@ export type StreamPlan = {
 export const OWN_CONSUMER = 'nats-bench'
 
 /**
- * The consumer of a subscriber of `js pubsub`, from what all of them have in common. Subscribers
- * have consecutive client numbers, so each gets another name.
+ * The consumer of a subscriber of `js pubsub`: the template, with a number from 1 after its name.
+ * Subscribers have consecutive client numbers, so the remainder differs for each of them.
  */
 export const getSubscriberConsumer = <Config extends {name?: string}>(
   {subscribers = 1}: BenchmarkSettings,
-  common: Config,
+  template: Config,
   client: number,
-) => ({...common, name: `${common.name}-${(client % subscribers) + 1}`})
+) => ({...template, name: `${template.name}-${(client % subscribers) + 1}`})
 
 /** The subject, or a wildcard for all subjects of `--multisubject`. */
 export const getSubjectFilter = ({subject, subjects}: SettingsWith<'subject'>): string =>
@@ -103,6 +108,7 @@ export type BucketPlan = {
   maxBytes?: number
   history?: number
   purge?: boolean
+  // These are the flags that the user typed, even with their default values.
   /** The settings that are not defaults. They also apply to the bucket of an earlier benchmark. */
   given?: ('storage' | 'replicas' | 'maxbytes' | 'history')[]
   /** Bytes of a chunk of an object. */
@@ -114,10 +120,13 @@ export type BucketPlan = {
 export type ClientRole =
   'publisher' | 'subscriber' | 'requester' | 'responder' | 'consumer' | 'getter' | 'putter'
 
-/** A client's number, from 0, over all threads and agents. */
+/** Identifies a client. Its number counts from 0, over all threads and agents. */
 export type GroupMember = {client: number; role: ClientRole}
 
-/** The messages of one client in a run: `count` of them, from number `first`. */
+/**
+ * The messages of one client in a run: `count` of them, from number `first` of the benchmark.
+ * `count` is Infinity if only the time or an interrupt ends the run. `rate` is that of this client.
+ */
 export type Share = {
   first: number
   count: number
@@ -129,7 +138,10 @@ export type Share = {
 /** The start as a time of `clock()` (clock.ts), and the duration in milliseconds. */
 export type RunTime = {start: number; duration?: number}
 
-/** Bytes of the stamp in each body of `pubsub`: run, publisher, number and time of the message. */
+/**
+ * Bytes of the stamp at the start of each body of `pubsub` and `js pubsub`: run, publisher, number
+ * and time of the message. workload/messages.ts writes and reads stamps and marks.
+ */
 export const STAMP_BYTES = 28
 
 /**
@@ -138,7 +150,10 @@ export const STAMP_BYTES = 28
  */
 export const MARK_BYTES = 8
 
-/** The settings of a plan, with the names of the Go client. */
+/**
+ * The settings of a plan as reports show and compare them, with the names of the Go client. Those
+ * that are not set are undefined.
+ */
 export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
   const {stream, consumer, bucket} = plan
   return {

@@ -12,7 +12,7 @@ import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'
-import {createAndWait, reconfigure, toWanted} from './reconfigure.ts'
+import {createAndWait, reconfigure, withOpenFields} from './reconfigure.ts'
 
 const toBucketOptions = ({storage, replicas, maxBytes}: BucketPlan) => ({
   description: BUCKET_DESCRIPTION,
@@ -40,7 +40,7 @@ export async function checkBenchBucket(
   if (info) return
 
   const kind = plan.kind.startsWith('object') ? OBJECT : KV
-  const wanted = toWanted(toConfig(kind, plan.bucket!), plan)
+  const wanted = withOpenFields(toConfig(kind, plan.bucket!), plan)
   if (creates) await dryRun.createStream(await defaults.complete(wanted))
   else await findBucket(api, kind, plan.bucket!.name)
 }
@@ -65,9 +65,9 @@ async function setUpPutting(
   const config = toConfig(kind, plan.bucket)
   const found = await ifFound(streamInfo(api, config.name))
   const info = found
-    ? await adapt(found, config, context)
+    ? await applyGivenFlags(found, config, context)
     : await createAndWait(
-        {...toWanted(config, plan), bucket: kind},
+        {...withOpenFields(config, plan), bucket: kind},
         `bucket ${plan.bucket.name}`,
         context,
       )
@@ -81,6 +81,7 @@ async function setUpPutting(
   }
 }
 
+/** The flags that can change an existing bucket, with the field of its stream and its title. */
 const SETTINGS = {
   storage: {field: 'storage', title: 'storage'},
   replicas: {field: 'num_replicas', title: 'replicas'},
@@ -89,7 +90,7 @@ const SETTINGS = {
 }
 
 /** Applies the given flags to the bucket of an earlier benchmark. Other buckets are not changed. */
-async function adapt(
+async function applyGivenFlags(
   found: StreamInfo,
   wanted: StreamConfig,
   context: SetupContext<'bucket'>,
@@ -131,9 +132,7 @@ const newKvConfig = ({name, history = 1}: BucketPlan): StreamConfig => ({
   allow_direct: true,
 })
 
-/**
- * @param values number of keys or objects from `0` up to the first missing name, if a run needs it
- */
+/** @param values how many keys or objects `0`, `1`, … exist without a gap; 0 if not counted */
 const collectFacts = ({config}: StreamInfo, values: number) => ({
   direct: config.allow_direct === true,
   values,
@@ -154,25 +153,28 @@ export const setUpGettingObjects = (context: SetupContext<'bucket'>): Promise<Wo
 /**
  * Finds the bucket.
  *
- * @param all wildcard subject of all names
+ * @param wildcard wildcard subject of all names
  * @param subjectOf returns the subject of one name
  */
 async function setUpGetting(
   {plan, api}: SetupContext<'bucket'>,
   kind: BucketKind,
-  all: string,
+  wildcard: string,
   subjectOf: (name: string) => string,
 ): Promise<WorkloadSetup> {
   const info = await findBucket(api, kind, plan.bucket.name)
-  const found = {stream: info.config, leader: info.cluster?.leader}
-  if (plan.messages !== undefined && !plan.warmup) return {facts: collectFacts(info, 0), ...found}
+  const location = {stream: info.config, leader: info.cluster?.leader}
+  // Only a run without a number of messages, such as the warm-up, must know where the names end.
+  if (plan.messages !== undefined && !plan.warmup) {
+    return {facts: collectFacts(info, 0), ...location}
+  }
 
-  const subjects = await listSubjects(api, info, all)
+  const subjects = await listSubjects(api, info, wildcard)
   const present = new Set(subjects.map(({name}) => name))
 
-  // Clients that put without a number of messages take turns with the names, so the last names can
-  // have gaps.
+  // Stop at the first missing name. In a put that ended by time, each client wrote every nth name,
+  // and the quicker clients got further, so the last names can have gaps.
   let values = 0
   while (present.has(subjectOf(String(values)))) values++
-  return {facts: collectFacts(info, values), ...found}
+  return {facts: collectFacts(info, values), ...location}
 }

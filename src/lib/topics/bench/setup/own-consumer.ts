@@ -22,45 +22,49 @@ const MIN_ACK_WAIT_MS = 2000
 const MIN_ACK_PENDING = 1000
 
 /** The metadata with the inbox of the benchmark, which shows others whether it is still running. */
-const OWNER = 'nats-bench-inbox'
+const OWNER_INBOX_KEY = 'nats-bench-inbox'
 const MAX_OWNER_WAIT_MS = 500
 
 /**
  * Creates the durable consumer that all clients share. It is created again for each run, and
  * deleted at the end. If another benchmark uses `nats-bench`, the consumer is called
  * `nats-bench-2`, and so on.
+ *
+ * @param atSetup the stream before the first run
  */
 export async function setUpOwnConsumer(
   context: SetupContext<'consumer'>,
-  first: StreamInfo,
+  atSetup: StreamInfo,
 ): Promise<WorkloadSetup> {
   const {plan, api, reporter} = context
   const stream = context.plan.stream!.name
   const {connection} = api
   const inbox = createInbox(inboxPrefix(connection))
+  // Other benchmarks send a request to this inbox to find out whether the consumer is in use.
   const subscription = connection.subscribe(inbox, {
     callback: (error, request) => void (!error && request.respond()),
   })
-  const config = {...createConsumerConfig(plan), metadata: {[OWNER]: inbox}}
+  const config = {...createConsumerConfig(plan), metadata: {[OWNER_INBOX_KEY]: inbox}}
 
-  const name = await createUnused(context, stream, config)
+  const name = await createWithUnusedName(context, stream, config)
   if (name !== OWN_CONSUMER) {
     reporter.inform(`Using the consumer ${name}, because another benchmark uses ${OWN_CONSUMER}`)
   }
 
   // The first run reads with the consumer that was just created.
-  let isNew = true
+  let isFirstRun = true
   return {
     facts: {consumer: {...config, name}},
     async beforeRun() {
-      if (!isNew) {
+      if (!isFirstRun) {
         await removeOwnConsumer(context, stream, name)
-        const start = chooseStart(first, await streamInfo(api, stream))
+        const start = chooseStartOfLaterRun(atSetup, await streamInfo(api, stream))
         await createOwnConsumer(context, stream, name, {...config, ...start})
       }
-      isNew = false
+      isFirstRun = false
     },
     async close() {
+      // `ifPermitted` returns undefined after a refusal, so success needs another value.
       const isRemoved = await api.ifPermitted((api) =>
         removeOwnConsumer({...context, api}, stream, name).then(() => true),
       )
@@ -73,19 +77,20 @@ export async function setUpOwnConsumer(
 }
 
 /**
- * Lets a later run begin with the same backlog as the first, although publishers have added
- * messages. Other kinds of retention remove what was processed.
+ * Lets a later run begin with the same backlog as the first: it skips as many old messages as
+ * publishers have added since. Other kinds of retention remove what was processed.
  */
-function chooseStart(first: StreamInfo, {config, state}: StreamInfo): ConsumerConfig {
-  const added = minus(state.last_seq, first.state.last_seq)
+function chooseStartOfLaterRun(atSetup: StreamInfo, {config, state}: StreamInfo): ConsumerConfig {
+  const added = minus(state.last_seq, atSetup.state.last_seq)
   if (added <= 0 || config.retention !== 'limits') return {}
 
-  const oldest = minInteger(state.first_seq, plus(first.state.last_seq, 1))
+  // Even if the stream has removed old messages, start no later than with its next message.
+  const oldest = minInteger(state.first_seq, plus(atSetup.state.last_seq, 1))
   return {deliver_policy: 'by_start_sequence', opt_start_seq: plus(oldest, added)}
 }
 
 /** Creates the consumer with the first name that no other benchmark uses, and returns this name. */
-async function createUnused(
+async function createWithUnusedName(
   context: SetupContext,
   stream: string,
   config: ConsumerConfig,
@@ -110,15 +115,17 @@ async function createUnused(
   }
 }
 
+/** Whether the benchmark that created a consumer is still running. In doubt, it is. */
 async function isInUse(
   {connection}: JetStreamApi,
   {config, num_waiting}: ConsumerInfo,
 ): Promise<boolean> {
   if (num_waiting) return true
 
-  const inbox = config.metadata?.[OWNER]
+  const inbox = config.metadata?.[OWNER_INBOX_KEY]
   if (!inbox) return false
-  // Others can write any subject there.
+  // Anybody can put a subject into the metadata, so send no request unless it is an inbox like
+  // ours.
   if (!inbox.startsWith(`${inboxPrefix(connection)}.`)) return true
 
   try {
@@ -129,6 +136,7 @@ async function isInUse(
   }
 }
 
+/** Creates a durable consumer, with a lower max_ack_pending if the server requires that. */
 export async function createOwnConsumer(
   {api, announcement}: SetupContext,
   stream: string,
@@ -155,6 +163,9 @@ export const removeOwnConsumer = (
   name: string,
 ) => ifFound(deleteConsumer(api, stream, name, announcement))
 
+/**
+ * max_ack_pending is twice what all clients request together, so that it holds none of them back.
+ */
 export function createConsumerConfig({
   consumer,
   clients,
@@ -164,8 +175,10 @@ export function createConsumerConfig({
 }: SettingsWith<'consumer'>): ConsumerConfig {
   const {acks = 'explicit', filter = []} = consumer
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
-  const usual = Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3))
-  const ackWait = Math.floor(Math.max(usual, 2 * sleep))
+  const redeliverAfter = Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3))
+  // A client only takes what it finishes in half of the ack wait, and that must be a message or
+  // more.
+  const ackWait = Math.floor(Math.max(redeliverAfter, 2 * sleep))
   return {
     deliver_policy: 'all',
     ack_policy: acks,

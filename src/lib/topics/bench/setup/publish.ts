@@ -1,3 +1,7 @@
+// This folder prepares streams, buckets and consumers, once before the clients of a benchmark
+// start. The `setUp…` functions return the facts that the clients need. For --dry-run, others look
+// for the same errors without changing anything. This file is for publishing to a stream.
+
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -21,8 +25,13 @@ import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {SetupCheck} from './check-context.ts'
 import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
-import {accepts, checkReached, probeByRequest, probeByTrace} from './reach.ts'
-import {createAndWait, reconfigure, toWanted} from './reconfigure.ts'
+import {
+  checkSubjectsReachStream,
+  probeByRequest,
+  probeByTrace,
+  storesSubjectDirectly,
+} from './reach.ts'
+import {createAndWait, reconfigure, withOpenFields} from './reconfigure.ts'
 
 const CREATE_HINT = 'create it with --create, or select another one with --stream'
 
@@ -46,10 +55,10 @@ export async function setUpStream(
   batch?: keyof typeof BATCHES,
 ): Promise<WorkloadSetup> {
   const {plan, api, announcement} = context
-  const version = await checkServer(api, plan, batch)
+  const version = await checkServerVersion(api, plan, batch)
   const target = await findOrCreate(context, version)
   const {config, cluster} = target
-  checkBatches(config, batch)
+  checkAllowsBatches(config, batch)
 
   if (plan.stream.purge) await purgeStream(api, config.name, {}, announcement)
   return {facts: {}, stream: config, leader: cluster?.leader, target}
@@ -60,22 +69,24 @@ export async function checkPublishing(check: SetupCheck): Promise<void> {
   const {api, dryRun, defaults, info} = check
   const plan = check.plan as SettingsWith<'subject' | 'stream'>
   const {name, create, persistAsync = false} = plan.stream
+  // The kinds `js pub atomic` and `js pub fast` are named after their batches.
   const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
-  const wanted = newConfig(plan, await checkServer(api, plan, batch), persistAsync)
+  const wanted = newConfig(plan, await checkServerVersion(api, plan, batch), persistAsync)
   if (!info && !create) throw missingStream(api, name)
   if (!info || (create && isOwnStream(info.config))) {
+    // The stream of an earlier benchmark is checked like a new one, after its storage is released.
     dryRun.deleteStream(name)
-    return dryRun.createStream(await defaults.complete(toWanted(wanted, plan)))
+    return dryRun.createStream(await defaults.complete(withOpenFields(wanted, plan)))
   }
 
   const {config} = info
   if (create) checkSameStorage(config, wanted)
-  await checkReached(config, plan, probeByTrace(api), api.reporter)
-  checkBatches(config, batch)
+  await checkSubjectsReachStream(config, plan, probeByTrace(api), api.reporter)
+  checkAllowsBatches(config, batch)
 }
 
 /** @returns the version of the server */
-async function checkServer(
+async function checkServerVersion(
   api: JetStreamApi,
   plan: SettingsWith<'stream'>,
   batch: keyof typeof BATCHES | undefined,
@@ -88,7 +99,7 @@ async function checkServer(
   return version
 }
 
-function checkBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
+function checkAllowsBatches(config: StreamConfig, batch: keyof typeof BATCHES | undefined): void {
   if (!batch || config[BATCHES[batch].field]) return
   throw new CliError(`stream ${config.name} does not allow ${batch} batches`, {
     hint: USE_OWN_STREAM,
@@ -107,14 +118,16 @@ async function findOrCreate(
   const {plan, api} = context
   const {name, create, persistAsync} = plan.stream
   const found = await ifFound(streamInfo(api, name))
+  // An update cannot turn asynchronous persistence off. It only ends if another setting makes it
+  // necessary to create the stream again.
   const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
   const wanted = newConfig(plan, version, persistAsync || staysAsync)
   if (!found && !create) throw missingStream(api, name)
-  if (!found) return createAndWait(toWanted(wanted, plan), `stream ${name}`, context)
-  if (create && isOwnStream(found.config)) return adapt(found, wanted, context)
+  if (!found) return createAndWait(withOpenFields(wanted, plan), `stream ${name}`, context)
+  if (create && isOwnStream(found.config)) return updateOwnStream(found, wanted, context)
 
   if (create) checkSameStorage(found.config, wanted)
-  await checkReached(found.config, plan, probeByRequest(api), api.reporter)
+  await checkSubjectsReachStream(found.config, plan, probeByRequest(api), api.reporter)
   return found
 }
 
@@ -123,6 +136,8 @@ type NewConfig = StreamConfig & {subjects: string[]}
 /**
  * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
  * same stream.
+ *
+ * @param isAsync whether the stream acknowledges before it writes to disk
  */
 function newConfig(
   plan: SettingsWith<'subject' | 'stream'>,
@@ -151,7 +166,7 @@ function newConfig(
 }
 
 /** Updates the stream of an earlier benchmark for --create. */
-async function adapt(
+async function updateOwnStream(
   found: StreamInfo,
   wanted: NewConfig,
   context: SetupContext<'subject' | 'stream'>,
@@ -159,7 +174,9 @@ async function adapt(
   const {plan, reporter} = context
   const before = found.config
   const {name, subjects = []} = before
-  const all = accepts(before, plan) ? subjects : [...subjects, ...wanted.subjects]
+  const allSubjects = storesSubjectDirectly(before, plan)
+    ? subjects
+    : [...subjects, ...wanted.subjects]
   if (wanted.persist_mode === 'async' && !plan.stream.persistAsync) {
     reporter.inform(
       `Stream ${name} keeps its asynchronous persistence; use another --stream to measure without it`,
@@ -170,7 +187,7 @@ async function adapt(
   const kept = findFixedSetting(plan, before)
     ? {}
     : {...before, ...wanted, description: before.description}
-  return reconfigure(found, {...wanted, ...kept, subjects: all}, `stream ${name}`, context)
+  return reconfigure(found, {...wanted, ...kept, subjects: allSubjects}, `stream ${name}`, context)
 }
 
 function checkSameStorage(

@@ -7,7 +7,7 @@ import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan/pla
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import {createConsumerConfig, createOwnConsumer, removeOwnConsumer} from './own-consumer.ts'
 import {setUpStream} from './publish.ts'
-import {accepts} from './reach.ts'
+import {storesSubjectDirectly} from './reach.ts'
 import {readStoredRun} from './stored-run.ts'
 
 type Context = SetupContext<'subject' | 'stream'>
@@ -22,13 +22,15 @@ const MAX_SEQUENCE = 2 ** 52
 export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
   const {plan, api, reporter} = context
   const stream = plan.stream.name
+  // Refuse an unsuitable stream before it is changed or purged.
   const existing = await ifFound(streamInfo(api, stream))
   if (existing) checkSubscribable(existing)
 
   const setup = await setUpStream(context)
-  const common = planConsumers(context, await streamInfo(api, stream))
+  // Read the stream again: the consumers start after what it has now, which --purge can change.
+  const template = createConsumerTemplate(context, await streamInfo(api, stream))
   const consumers = Array.from({length: plan.subscribers ?? 1}, (_, client) =>
-    getSubscriberConsumer(plan, common, client),
+    getSubscriberConsumer(plan, template, client),
   )
 
   // The result must be reported even if the server is gone.
@@ -37,7 +39,7 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
       for (const {name} of consumers) await removeOwnConsumer(context, stream, name)
     } catch (error) {
       reporter.inform(
-        `The consumers ${common.name}-* were not deleted: ${describeError(error).message}`,
+        `The consumers ${template.name}-* were not deleted: ${describeError(error).message}`,
       )
     }
   }
@@ -51,13 +53,14 @@ export async function setUpPubsub(context: Context): Promise<WorkloadSetup> {
     throw error
   }
 
-  const subjects = common.filter_subject ? [common.filter_subject] : []
+  const subjects = template.filter_subject ? [template.filter_subject] : []
   return {
     ...setup,
-    facts: {consumer: common},
+    // Each subscriber derives the name of its consumer from the template.
+    facts: {consumer: template},
     repair: () => repair(context, consumers),
     readStored: ({stamp, elapsed}, signal) =>
-      readStoredRun(api, {stream, subjects, run: stamp, elapsed}, signal).catch((error) => {
+      readStoredRun(api, {stream, subjects, runHash: stamp, elapsed}, signal).catch((error) => {
         reporter.inform(
           `Cannot check that the messages are still stored: ${describeError(error).message}`,
         )
@@ -78,12 +81,15 @@ export function checkSubscribable({config: {name, retention}, state}: StreamInfo
   }
 }
 
-function planConsumers({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
-  // A transform or mapping changes the subjects. Subscribers recognize the messages by their stamps.
-  const isRenamed = config.subject_transform || !accepts(config, plan)
-  const consumer = {filter: isRenamed ? [] : [getSubjectFilter(plan)]}
+/** The configuration that the consumers of all subscribers share. Its name is their prefix. */
+function createConsumerTemplate({plan}: Context, {config, state}: StreamInfo): NamedConsumer {
+  // If a transform or mapping changes the subjects, the consumers cannot filter by them.
+  // Subscribers then recognize the messages of the benchmark only by the stamps in their bodies.
+  const changesSubjects = config.subject_transform || !storesSubjectDirectly(config, plan)
+  const consumer = {filter: changesSubjects ? [] : [getSubjectFilter(plan)]}
   const inactive = Math.max(MIN_INACTIVE_MS, 2 * plan.idleTimeout) * 1e6
   return {
+    // Each of these consumers has a single client.
     ...createConsumerConfig({...plan, consumer, clients: 1}),
     name: `${OWN_CONSUMER}-${nuid.next()}`,
     inactive_threshold: config.consumer_limits?.inactive_threshold || inactive,

@@ -1,3 +1,6 @@
+// Checks that a stream stores what a benchmark publishes. If the subjects of the stream do not
+// match, a mapping or import can still lead there, which only the server knows. A probe asks it.
+
 import {headers} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
@@ -11,7 +14,10 @@ import {subjectDigits} from '../plan/subjects.ts'
 
 type Plan = SettingsWith<'subject'>
 
-/** Asks the server whether a subject leads to a stream, to another one, or to none. */
+/**
+ * Asks the server whether a subject leads to `stream`, to another stream, or to none. Only the
+ * probe of a dry run can return `unknown`.
+ */
 type Probe = (subject: string, stream: string) => Promise<'same' | 'other' | 'none' | 'unknown'>
 
 /** So many subjects of --multisubject are tried, to find each partition of a mapping. */
@@ -23,7 +29,7 @@ const getSubject = ({subject, subjects}: Plan, index: number): string =>
     : `${subject}.${String(index).padStart(subjectDigits(subjects), '0')}`
 
 /** Whether the stream stores the subjects as they are published. */
-export const accepts = ({subjects = []}: StreamConfig, plan: Plan): boolean =>
+export const storesSubjectDirectly = ({subjects = []}: StreamConfig, plan: Plan): boolean =>
   matcher(subjects)(getSubject(plan, 0))
 
 /**
@@ -32,7 +38,7 @@ export const accepts = ({subjects = []}: StreamConfig, plan: Plan): boolean =>
  *
  * @throws CliError if they do not
  */
-export async function checkReached(
+export async function checkSubjectsReachStream(
   config: StreamConfig,
   plan: Plan,
   probe: Probe,
@@ -42,7 +48,7 @@ export async function checkReached(
   if (mirror) {
     throw new CliError(`stream ${name} is a mirror, which does not accept published messages`)
   }
-  if (accepts(config, plan)) return
+  if (storesSubjectDirectly(config, plan)) return
 
   const reach = (index: number) => probe(getSubject(plan, index), name)
   const first = await reach(0)
@@ -55,9 +61,11 @@ export async function checkReached(
   if (first === 'none') throw wrongStream(config, getSubject(plan, 0))
 
   const length = Math.min(plan.subjects ?? 1, MAX_PROBES) - 1
-  const all = [first, ...(await Promise.all(Array.from({length}, (_, i) => reach(i + 1))))]
-  const allowsOthers = plan.subscribers === undefined && all.includes('same')
-  const wrong = all.findIndex((found) => found === 'none' || (found === 'other' && !allowsOthers))
+  const destinations = [first, ...(await Promise.all(Array.from({length}, (_, i) => reach(i + 1))))]
+  const allowsOtherStreams = plan.subscribers === undefined && destinations.includes('same')
+  const wrong = destinations.findIndex(
+    (found) => found === 'none' || (found === 'other' && !allowsOtherStreams),
+  )
   if (wrong >= 0) throw wrongStream(config, getSubject(plan, wrong))
 }
 
@@ -80,6 +88,8 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
     try {
       const answer = await connection.request(subject, '', {headers: conditions, timeout})
       const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
+      // Every stream refuses this request. So an answer without an error, or one that is no JSON,
+      // comes from another subscriber. Any error but the wrong stream comes from the right one.
       if (!error) return 'none'
       return error.err_code === ErrorCode.StreamNotMatch ? 'other' : 'same'
     } catch (error) {
@@ -103,6 +113,7 @@ export function probeByTrace({connection, timeout}: JetStreamApi): Probe {
     const steps = hops.flatMap((hop) => hop.steps)
     const streams = steps.flatMap((step) => (step.type === 'jetstream' ? step.stream : []))
     if (streams.length > 0) return streams.includes(stream) ? 'same' : 'other'
+    // A server or account that sent no report may still have a stream for the subject.
     return toRoute(subject, false, hops).untraced.length > 0 ? 'unknown' : 'none'
   }
 }

@@ -1,3 +1,5 @@
+// The setup of the benchmarks that read a stream.
+
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
@@ -26,11 +28,16 @@ import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
 import {missingStream} from './publish.ts'
 
 /**
- * Finds the stream, and purges it with --purge.
+ * Finds the stream, checks that the server supports the filters, and purges it with --purge.
  *
+ * @returns the stream before the purge
  * @throws NotFoundError
  */
-async function findStream({plan, api, announcement}: SetupContext<'stream'>): Promise<StreamInfo> {
+async function findAndPurgeStream({
+  plan,
+  api,
+  announcement,
+}: SetupContext<'stream'>): Promise<StreamInfo> {
   const {name, purge} = plan.stream
   const found = await ifFound(streamInfo(api, name))
   if (!found) throw missingStream(api, name, suggestFilling(name))
@@ -55,6 +62,7 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
   if (plan.consumer.name === OWN_CONSUMER) {
     // A benchmark lowers max_ack_pending to what the server allows.
     const config = {...createConsumerConfig(plan), name: OWN_CONSUMER, max_ack_pending: undefined}
+    // The benchmark replaces a consumer that an earlier one has left.
     await dryRun.deleteConsumer(name, OWN_CONSUMER)
     await dryRun.saveConsumer(name, config)
   } else {
@@ -62,9 +70,9 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
   }
 }
 
-/** `js ordered` */
+/** `js ordered`: finds the stream. The clients create their consumers themselves. */
 export async function setUpReading(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
-  const {config, cluster} = await findStream(context)
+  const {config, cluster} = await findAndPurgeStream(context)
   const {name, retention = 'limits'} = config
   if (retention !== 'limits') {
     context.reporter.inform(
@@ -75,9 +83,9 @@ export async function setUpReading(context: SetupContext<'stream'>): Promise<Wor
   return {facts: {retention}, stream: config, leader: cluster?.leader}
 }
 
-/** `js get sync` */
+/** `js get sync`: finds the stream, and which sequences the clients can get. */
 export async function setUpGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
-  const info = await findStream(context)
+  const info = await findAndPurgeStream(context)
   return toGetSetup(info, collectFacts(info))
 }
 
@@ -114,7 +122,7 @@ function collectFacts({config, state}: StreamInfo): GetFacts {
 export async function setUpBatchGetting(context: SetupContext<'stream'>): Promise<WorkloadSetup> {
   const {plan, api} = context
   await checkFeatures(api, [toRequirement('a batched direct get', 'batchedGet')])
-  const info = await findStream(context)
+  const info = await findAndPurgeStream(context)
   const {name} = info.config
   const facts = collectFacts(info)
   if (!facts.direct) {
@@ -130,6 +138,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
       batch: 1,
     })
 
+    // Only the headers are needed. The result is undefined if no message has the subject.
     const first = readDirectMessage({
       headers: Buffer.from(headerBlock(answer) ?? []),
       body: Buffer.alloc(0),
@@ -150,7 +159,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
 export async function setUpConsumer(
   context: SetupContext<'stream' | 'consumer'>,
 ): Promise<WorkloadSetup> {
-  const found = await findStream(context)
+  const found = await findAndPurgeStream(context)
   const {config: stream, cluster} = found
   const {api, plan} = context
   const serverOffset = await measureServerOffset(api, stream.name)
@@ -169,16 +178,22 @@ export async function setUpConsumer(
   return {...setup, facts, readBacklog, stream, leader: cluster?.leader}
 }
 
-/** As in NTP, the quickest of some round trips counts. The error is at most half of it. */
+/**
+ * Measures by how many milliseconds the clock of the stream's leader is ahead of `clock()`. As in
+ * NTP, the quickest of some round trips counts. The error is at most half of it.
+ *
+ * @returns undefined if the server does not report its time
+ */
 async function measureServerOffset(api: JetStreamApi, stream: string) {
   let best = {roundTrip: Infinity, offset: 0}
   for (let round = 0; round < 3; round++) {
     const sent = clock()
     const {ts = ''} = await streamInfo(api, stream)
     const roundTrip = clock() - sent
-    const time = parseMicroseconds(ts)
-    if (time === undefined) return undefined
-    if (roundTrip < best.roundTrip) best = {roundTrip, offset: time - sent - roundTrip / 2}
+    // In milliseconds, with the microseconds as a fraction.
+    const serverTime = parseMicroseconds(ts)
+    if (serverTime === undefined) return undefined
+    if (roundTrip < best.roundTrip) best = {roundTrip, offset: serverTime - sent - roundTrip / 2}
   }
   return best.offset
 }

@@ -17,8 +17,14 @@ import {type BenchmarkSettings, GIB, OWN_CONSUMER} from '../plan/plan.ts'
 import type {SetupContext} from '../workload/workload.ts'
 import {findFixedSetting, isCreatedByBenchmark} from './own-stream.ts'
 
-/** The default size and replicas of a benchmark give way to the limits of the account. */
-export function toWanted(config: StreamConfig, {stream, bucket}: BenchmarkSettings): WantedStream {
+/**
+ * Marks the default size and replicas as open, so that they give way to the limits of the account.
+ * The plan does not say whether a value was typed, so one that equals the default counts as that.
+ */
+export function withOpenFields(
+  config: StreamConfig,
+  {stream, bucket}: BenchmarkSettings,
+): WantedStream {
   const {maxBytes, replicas} = bucket ?? stream!
   const open: OpenField[] = []
   if (maxBytes === GIB) open.push('max_bytes')
@@ -30,51 +36,56 @@ export function toWanted(config: StreamConfig, {stream, bucket}: BenchmarkSettin
  * Gives the stream of an earlier benchmark another configuration. If the server cannot update it,
  * it is deleted and created again. Deletions are reported first, also with --json.
  *
- * @param what `bucket benchbucket`
- * @throws CliError (8) if that would delete a stream or consumer that no benchmark created
+ * @param title such as `bucket benchbucket`
+ * @throws CliError (Conflict) if that would delete a stream or durable consumer of the user
  */
 export async function reconfigure(
   found: StreamInfo,
   wanted: StreamConfig,
-  what: string,
+  title: string,
   context: SetupContext,
 ): Promise<StreamInfo> {
   const {plan, api, announcement, reporter} = context
   const {config, state} = found
-  const setting = findFixedSetting(plan, config)
-  if (setting === undefined) {
+  const unchangeableSetting = findFixedSetting(plan, config)
+  if (unchangeableSetting === undefined) {
     for (const limit of listLoweredLimits(found, wanted)) {
-      reporter.inform(`Deleting the oldest messages of ${what} that exceed ${limit}`)
+      reporter.inform(`Deleting the oldest messages of ${title} that exceed ${limit}`)
     }
 
     const update = (after: StreamConfig) => updateStream(api, config, {config: after}, announcement)
     const updated = await update(wanted).catch(async (error) => {
-      // The account may have made an earlier run choose another size.
-      const kept = await keepSizeAndReplicas(api.asOptional, toWanted(wanted, plan), config)
-      if (!(error instanceof ApiError) || sameValue(kept, wanted)) throw error
-      return update(kept)
+      // An earlier run may have chosen another size or number of replicas, because the account does
+      // not allow the defaults. Then try again with the values that the stream has.
+      const withExistingLimits = await keepSizeAndReplicas(
+        api.asOptional,
+        withOpenFields(wanted, plan),
+        config,
+      )
+      if (!(error instanceof ApiError) || sameValue(withExistingLimits, wanted)) throw error
+      return update(withExistingLimits)
     })
     const isScaled = updated.config.num_replicas !== config.num_replicas
-    return isScaled ? waitForReplicas(updated, what, context) : updated
+    return isScaled ? waitForReplicas(updated, title, context) : updated
   }
 
-  await checkDeletable(found, `${what} must be created again for ${setting}`, context)
+  await checkDeletable(found, `${title} must be created again for ${unchangeableSetting}`, context)
   const consumers = state.consumer_count ? ` and ${counted(state.consumer_count, 'consumer')}` : ''
   reporter.inform(
-    `Deleting ${what} from an earlier benchmark (${counted(state.messages, 'message')}${consumers}) to recreate it with ${setting}`,
+    `Deleting ${title} from an earlier benchmark (${counted(state.messages, 'message')}${consumers}) to recreate it with ${unchangeableSetting}`,
   )
   await deleteStream(api, config.name, announcement)
-  return createAndWait(toWanted(withoutServerMetadata(wanted), plan), what, context)
+  return createAndWait(withOpenFields(withoutServerMetadata(wanted), plan), title, context)
 }
 
 /** Creates a stream, and waits until its replicas are current. */
 export async function createAndWait(
   wanted: WantedStream,
-  what: string,
+  title: string,
   context: SetupContext,
 ): Promise<StreamInfo> {
   const {info} = await createStream(context.api, wanted, context.announcement)
-  return (info.config.num_replicas ?? 1) > 1 ? waitForReplicas(info, what, context) : info
+  return (info.config.num_replicas ?? 1) > 1 ? waitForReplicas(info, title, context) : info
 }
 
 const MAX_SCALING_MS = 30_000
@@ -82,13 +93,14 @@ const MAX_SCALING_MS = 30_000
 const RESPONSE_MS = 500
 
 /**
- * Otherwise the benchmark would measure the election and the copying of old messages.
+ * Waits for a leader and current replicas. Otherwise the benchmark would measure the election and
+ * the copying of old messages.
  *
  * @returns the stream with its present leader
  */
 async function waitForReplicas(
   info: StreamInfo,
-  what: string,
+  title: string,
   {api, reporter}: SetupContext,
 ): Promise<StreamInfo> {
   const {name, num_replicas: replicas = 1} = info.config
@@ -102,11 +114,12 @@ async function waitForReplicas(
 
   const cluster = await poll(read, {timeout: MAX_SCALING_MS, interval: 100, until: isReady})
   if (!isReady(cluster)) {
-    reporter.inform(`The replicas of ${what} are not ready yet, which affects the result`)
+    reporter.inform(`The replicas of ${title} are not ready yet, which affects the result`)
   }
   return {...info, cluster}
 }
 
+/** Describes the new limits that can make the server delete messages. */
 function listLoweredLimits({config, state}: StreamInfo, wanted: StreamConfig): string[] {
   const maxBytes = Number(wanted.max_bytes ?? -1)
   const history = Number(wanted.max_msgs_per_subject ?? -1)
@@ -117,13 +130,14 @@ function listLoweredLimits({config, state}: StreamInfo, wanted: StreamConfig): s
   ]
 }
 
+/** @throws CliError unless benchmarks created the stream and all its durable consumers */
 async function checkDeletable(
   {config, state}: StreamInfo,
-  need: string,
+  whyDeleted: string,
   {plan, api}: SetupContext,
 ): Promise<void> {
   const refuse = (reason: string) =>
-    new CliError(`${need}, but ${reason}`, {
+    new CliError(`${whyDeleted}, but ${reason}`, {
       exitCode: ExitCode.Conflict,
       hint: `use another name with ${plan.bucket ? '--bucket' : '--stream'}, or see whether it is still needed: ${shellLine`nats stream info ${config.name}`}`,
     })

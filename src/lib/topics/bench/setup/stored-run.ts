@@ -1,3 +1,7 @@
+// After a run of `js pubsub`, finds out which of its messages the stream still has. Each body
+// begins with a stamp: a hash that identifies the run, the publisher, and the number of the
+// message.
+
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {toStreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
@@ -11,8 +15,8 @@ import {isStamp, readIndex, readPublisher} from '../workload/messages.ts'
 type Search = {
   stream: string
   subjects: string[]
-  /** The number in the stamps of the run. */
-  run: number
+  /** Identifies the run in the stamps. */
+  runHash: number
   /** Milliseconds since the run began. */
   elapsed: number
 }
@@ -23,12 +27,13 @@ const MARGIN_MS = 60_000
 /**
  * Reads the messages of a run from the stream.
  *
- * @returns undefined if the stream does not keep delivered messages, or only some of each subject
+ * @returns undefined after an interrupt, or if the stream removes delivered messages or keeps only
+ *   some of each subject
  * @throws as readSlice
  */
 export async function readStoredRun(
   api: JetStreamApi,
-  {stream, subjects, run, elapsed}: Search,
+  {stream, subjects, runHash, elapsed}: Search,
   interrupt: AbortSignal,
 ): Promise<StoredMessages | undefined> {
   const began = performance.now()
@@ -36,15 +41,18 @@ export async function readStoredRun(
   const {retention = 'limits', max_msgs_per_subject: perSubject = 0} = info.config
   if (retention !== 'limits' || perSubject > 0) return undefined
 
+  // The stream is recorded like a subscriber that gets each message once: the sequences of all
+  // messages, and the numbers of those of this run.
   const recorder = new SubscriberRecorder()
-  let largest = 0
+  let largestSize = 0
   const message: Receiver['message'] = ({chunk, subjectStart, start, end}, {sequence, time}) => {
     recorder.addDelivery({sequence, time, deliveries: 1})
-    largest = Math.max(largest, end - subjectStart)
-    if (!isStamp(chunk, start, end, run)) return
+    largestSize = Math.max(largestSize, end - subjectStart)
+    if (!isStamp(chunk, start, end, runHash)) return
     recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
   }
 
+  // Skip what was stored before the run, by the server's clock.
   const state = toStreamSummary(info)
   const start = {time: serverClock(info) - elapsed - MARGIN_MS}
   const slice = {stream, subjects, start, end: state.lastSequence, state}
@@ -52,13 +60,15 @@ export async function readStoredRun(
   if (interrupt.aborted) return undefined
 
   const age = elapsed + performance.now() - began
-  return {record: recorder.toRecord(), isTrimmed: isAtLimit(info, age, largest)}
+  return {record: recorder.toRecord(), isTrimmed: isAtLimit(info, age, largestSize)}
 }
 
 /** The bytes that a store adds to each message, at most. */
 const OVERHEAD = 64
 
 /**
+ * Whether a limit of the stream may have removed messages of the run.
+ *
  * @param age of the oldest message of the run, in milliseconds
  * @param size of the largest message
  */

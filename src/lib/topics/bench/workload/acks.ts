@@ -1,3 +1,7 @@
+// Acknowledgements collect in a buffer, as operations `PUB <ack subject> 4` with the body `+ACK`.
+// To get a confirmation, `send` inserts a reply subject into the last one, before the `4`.
+// Everything in the buffer then becomes a batch, which is kept until its confirmation arrives.
+
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock} from '../measure/clock.ts'
@@ -7,7 +11,7 @@ const PUB = Buffer.from('PUB ')
 const ACK = ' 4\r\n+ACK\r\n'
 /** Follows the reply subject of an acknowledgement that asks for no confirmation. */
 const TAIL = Buffer.from(ACK)
-/** `sendUnconfirmed` asks for a confirmation after this many messages, or this time. */
+/** `sendMostlyUnconfirmed` asks for a confirmation after this many messages, or this time. */
 const MAX_UNCONFIRMED = {messages: 50, ms: 100}
 /** After this time without confirmation, acknowledgements are sent again. */
 const LATE_MS = 1000
@@ -33,69 +37,86 @@ export class Acks {
   private readonly options: AcksOptions
   private readonly inbox: string
   private buffer = Buffer.allocUnsafeSlow(64 * 1024)
-  private size = 0
-  /** The bytes of the buffer that `sendUnconfirmed` has sent. */
-  private written = 0
+  /** Offsets in the buffer: the end of its operations, and of those that are sent already. */
+  private bufferEnd = 0
+  private sentEnd = 0
   /** When a confirmation was last asked for. */
   private askedAt = 0
-  /** The end of the last reply subject in the buffer. */
-  private replyEnd = 0
+  /** The end of the subject of the last operation, where `send` inserts the reply subject. */
+  private lastSubjectEnd = 0
+  /** The messages that the buffer acknowledges: their stream sequences, and their total size. */
   private sequences: number[] = []
-  private bytes = 0
-  private batches = 0
-  private readonly unconfirmed = new Map<number, Batch>()
+  private messageBytes = 0
+  private lastBatchNumber = 0
+  /** By the number at the end of their reply subjects. */
+  private readonly awaitingConfirmation = new Map<number, Batch>()
   private readonly waiters: (() => void)[] = []
 
   constructor(client: BenchClient, options: AcksOptions) {
     this.client = client
     this.options = options
-    this.inbox = client.receiveReplies({message: (frame) => this.confirm(frame)})
+    this.inbox = client.receiveReplies({message: (frame) => this.takeConfirmation(frame)})
   }
 
-  add(chunk: Buffer, replyStart: number, replyEnd: number, sequence: number, bytes: number): void {
-    if (this.options.coversAll) this.size = this.written = 0
-    if (this.size + MAX_OPERATION > this.buffer.length) {
+  /** Adds the acknowledgement of a message, whose reply subject is at these offsets of `chunk`. */
+  add(
+    chunk: Buffer,
+    replyStart: number,
+    replyEnd: number,
+    sequence: number,
+    messageBytes: number,
+  ): void {
+    // The new acknowledgement makes the earlier ones unnecessary.
+    if (this.options.coversAll) this.bufferEnd = this.sentEnd = 0
+    if (this.bufferEnd + MAX_OPERATION > this.buffer.length) {
       this.buffer = Buffer.concat([this.buffer], 2 * this.buffer.length)
     }
 
     const {buffer} = this
-    let at = this.size
+    let at = this.bufferEnd
     for (let i = 0; i < PUB.length; i++) buffer[at++] = PUB[i]!
     for (let i = replyStart; i < replyEnd; i++) buffer[at++] = chunk[i]!
-    this.replyEnd = at
+    this.lastSubjectEnd = at
     for (let i = 0; i < TAIL.length; i++) buffer[at++] = TAIL[i]!
-    this.size = at
+    this.bufferEnd = at
     this.sequences.push(sequence)
-    this.bytes += bytes
+    this.messageBytes += messageBytes
   }
 
-  /** Like `send`, but rarely asks for a confirmation, which costs the server another write. */
-  sendUnconfirmed(): void {
-    const {buffer, written, size, sequences} = this
-    if (written === size) return
+  /**
+   * Like `send`, but rarely asks for a confirmation, which costs the server another write. What it
+   * sends without one stays in the buffer, and becomes part of the next batch.
+   */
+  sendMostlyUnconfirmed(): void {
+    const {buffer, sentEnd, bufferEnd, sequences} = this
+    if (sentEnd === bufferEnd) return
 
     const {messages, ms} = MAX_UNCONFIRMED
     if (sequences.length >= messages || clock() - this.askedAt > ms) {
       this.send()
     } else {
-      this.client.send(Buffer.from(buffer.subarray(written, size)))
-      this.written = size
+      // A copy, because the buffer can be overwritten before the socket has taken these bytes.
+      this.client.send(Buffer.from(buffer.subarray(sentEnd, bufferEnd)))
+      this.sentEnd = bufferEnd
     }
   }
 
-  /** Sends the new acknowledgements. If there are none, it repeats those of `sendUnconfirmed`. */
+  /**
+   * Sends the new acknowledgements, and asks for a confirmation. If all were sent already, it
+   * repeats them, because the request for a confirmation must be part of one.
+   */
   send(): void {
-    const {sequences, bytes, client, inbox} = this
+    const {sequences, messageBytes: bytes, client, inbox} = this
     if (sequences.length === 0) return
 
-    const number = ++this.batches
-    const last = Buffer.from(` ${inbox}.${number}${ACK}`)
-    const operations = Buffer.concat([this.buffer.subarray(0, this.replyEnd), last])
+    const number = ++this.lastBatchNumber
+    const tailWithInbox = Buffer.from(` ${inbox}.${number}${ACK}`)
+    const operations = Buffer.concat([this.buffer.subarray(0, this.lastSubjectEnd), tailWithInbox])
     this.askedAt = clock()
-    this.unconfirmed.set(number, {operations, sequences, bytes, sent: this.askedAt})
-    client.send(this.written < this.size ? operations.subarray(this.written) : operations)
-    this.size = this.written = 0
-    this.bytes = 0
+    this.awaitingConfirmation.set(number, {operations, sequences, bytes, sent: this.askedAt})
+    client.send(this.sentEnd < this.bufferEnd ? operations.subarray(this.sentEnd) : operations)
+    this.bufferEnd = this.sentEnd = 0
+    this.messageBytes = 0
     this.sequences = []
   }
 
@@ -103,25 +124,29 @@ export class Acks {
    * Whether a message is acknowledged without confirmation, so that the server may deliver it
    * again.
    */
-  has(sequence: number): boolean {
-    const open = [...this.unconfirmed.values()]
+  isUnconfirmed(sequence: number): boolean {
+    const open = [...this.awaitingConfirmation.values()]
     return (
       this.sequences.includes(sequence) || open.some(({sequences}) => sequences.includes(sequence))
     )
   }
 
-  resend(all: boolean): void {
+  /**
+   * Repeats the batches whose confirmation is overdue, or all of them after a reconnect. Under the
+   * same conditions, it also asks for a confirmation of what is in the buffer.
+   */
+  resend(hasReconnected: boolean): void {
     const now = clock()
-    for (const batch of this.unconfirmed.values()) {
-      if (!all && !isOverdue(this.client.connection, now - batch.sent, LATE_MS)) continue
+    for (const batch of this.awaitingConfirmation.values()) {
+      if (!hasReconnected && !isOverdue(this.client.connection, now - batch.sent, LATE_MS)) continue
       batch.sent = now
       this.client.send(batch.operations)
     }
-    if (all || now - this.askedAt > LATE_MS) this.send()
+    if (hasReconnected || now - this.askedAt > LATE_MS) this.send()
   }
 
   get areConfirmed(): boolean {
-    return this.unconfirmed.size === 0
+    return this.awaitingConfirmation.size === 0
   }
 
   /** Sends what is left, and resolves when everything is confirmed. */
@@ -131,8 +156,9 @@ export class Acks {
     return new Promise((resolve) => this.waiters.push(resolve))
   }
 
+  /** Stops waiting for confirmations, at the end of a run. */
   reset(): void {
-    this.unconfirmed.clear()
+    this.awaitingConfirmation.clear()
     this.wake()
   }
 
@@ -140,18 +166,18 @@ export class Acks {
     for (const resolve of this.waiters.splice(0)) resolve()
   }
 
-  private confirm({chunk, subjectStart, subjectEnd, headersStart, start}: Frame): void {
-    // A status means that there were no responders, for example during an election. The batch is
-    // sent again.
+  private takeConfirmation({chunk, subjectStart, subjectEnd, headersStart, start}: Frame): void {
+    // Only a status has headers. It means that there were no responders, for example during an
+    // election, so the batch is kept to be sent again.
     if (headersStart < start) return
 
     const number = Number(
       chunk.toString('latin1', subjectStart + this.inbox.length + 1, subjectEnd),
     )
-    const batch = this.unconfirmed.get(number)
+    const batch = this.awaitingConfirmation.get(number)
     if (!batch) return
 
-    this.unconfirmed.delete(number)
+    this.awaitingConfirmation.delete(number)
     this.options.onConfirmed(batch.sequences.length, batch.bytes)
     if (this.areConfirmed) this.wake()
   }

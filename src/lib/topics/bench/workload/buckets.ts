@@ -13,30 +13,30 @@ import {clock} from '../measure/clock.ts'
 import {randomBelow} from '../plan/subjects.ts'
 import type {ClientRun} from './client.ts'
 import {type Dialogue, Exchange} from './exchange.ts'
-import {type Got, readDirectReply, readGetReply} from './get.ts'
+import {type GetReply, readDirectReply, readGetReply} from './get.ts'
 import {judgeAck} from './js-publish.ts'
 import {isNoResponders, type Layout} from './messages.ts'
 import {varyBody, writeRandom} from './random-bytes.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**
- * Selects the key or object for each message: `0`, `1` and so on.
+ * Returns the function that selects the key or object for a message number: `0`, `1` and so on.
  *
- * @param values their number; a run without a number of messages starts again at `0` after the last
+ * @param keyCount how many exist; a run without a number of messages starts again after the last
  *   one
  */
 function createKeyChooser(
   {plan, client, member}: WorkloadOptions<'bucket'>,
-  values = Infinity,
+  keyCount = Infinity,
 ): (index: number) => number {
   const {randomize} = plan.bucket
   if (randomize) return (index) => randomBelow(randomize, index)
   return (index) => {
     const {first, count} = client.currentRun.share
-    // Without a number of messages the clients take turns.
+    // Without a number of messages the clients take turns: of 3 clients, the first has 0, 3, 6, …
     return count < Infinity
       ? index
-      : ((index - first) * plan.clients + member.client) % Math.max(1, values)
+      : ((index - first) * plan.clients + member.client) % Math.max(1, keyCount)
   }
 }
 
@@ -44,38 +44,40 @@ type KeyMessages = {
   create(key: string): FrameMessage
   /** Whether the key is at the end of a JSON body, not of the subject. */
   isInBody?: boolean
+  /** Returns the bytes to count for an answer, `again` to retry, or an error. */
   judge: Dialogue['judge']
 }
 
 /**
- * Sends messages for keys, one at a time. Messages with keys of the same length are framed once.
+ * Sends messages for keys, one at a time. A message is encoded once for each length of a key, with
+ * zeros in place of the key. Before each send, the digits of `currentKey` are written over those.
  */
-function forKeys(
+function createKeyWorkload(
   {plan, client}: WorkloadOptions,
   keyOf: (index: number) => number,
   messages: KeyMessages,
 ): Workload {
   const {create, isInBody, judge} = messages
   const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
-  /** By the number of digits. */
-  const makers: Dialogue['make'][] = []
-  let key = 0
+  /** By the number of digits of the key. */
+  const makeByDigits: Dialogue['make'][] = []
+  let currentKey = 0
 
-  const newMaker = (digits: number) => {
+  const prepareMessages = (digits: number) => {
     const message = create('0'.repeat(digits))
     const vary = ({body, subjectEnd}: Layout) => {
       const end = isInBody ? body + message.data.length - '"}'.length : subjectEnd
-      return (block: Buffer, at: number) => writeDigits(block, at + end, digits, key)
+      return (block: Buffer, at: number) => writeDigits(block, at + end, digits, currentKey)
     }
     const random = plan.randomPayload ? [varyBody(message.data.length)] : []
-    return exchange.frame({message, vary: [vary, ...random]}).make
+    return exchange.prepareMessages({message, vary: [vary, ...random]}).make
   }
 
   const make: Dialogue['make'] = (index, count) => {
-    key = keyOf(index)
-    const digits = String(key).length
-    makers[digits] ??= newMaker(digits)
-    return makers[digits](index, count)
+    currentKey = keyOf(index)
+    const digits = String(currentKey).length
+    makeByDigits[digits] ??= prepareMessages(digits)
+    return makeByDigits[digits](index, count)
   }
 
   return {work: (run) => exchange.run(run, {make, judge, bytes: plan.size})}
@@ -88,7 +90,7 @@ export function putKeys(options: WorkloadOptions<'bucket'>): Workload {
 
   // Buckets of other domains and accounts are reached through the API prefix (ADR-8, ADR-19).
   const subject = `${isForeign ? `${prefix}.` : ''}$KV.${plan.bucket.name}.`
-  return forKeys(options, createKeyChooser(options), {
+  return createKeyWorkload(options, createKeyChooser(options), {
     create: (key) => ({subject: subject + key, data: body}),
     judge: (frame) => judgeAck(frame, body.length),
   })
@@ -101,7 +103,7 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
   const {direct, values} = facts
   const {name} = plan.bucket
 
-  return forKeys(options, createKeyChooser(options, values), {
+  return createKeyWorkload(options, createKeyChooser(options, values), {
     isInBody: !direct,
     create(key) {
       const subject = `$KV.${name}.${key}`
@@ -115,10 +117,12 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
     judge(frame) {
       if (isNoResponders(frame)) return 'again'
 
-      const got = direct ? readDirectReply(frame) : readGetReply(frame)
-      if ('bytes' in got) return isDeleted(frame, got) ? new Error('key is deleted') : got.bytes
+      const reply = direct ? readDirectReply(frame) : readGetReply(frame)
+      if ('bytes' in reply) {
+        return isDeleted(frame, reply) ? new Error('key is deleted') : reply.bytes
+      }
 
-      const {status, description} = got
+      const {status, description} = reply
       return new Error(
         status === 404
           ? 'key not found'
@@ -128,11 +132,13 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
   })
 }
 
-/** Whether a value is a delete marker (ADR-8, ADR-48). */
-function isDeleted(frame: Frame, {message, bytes}: Exclude<Got, {status: number}>): boolean {
-  const encoded = message?.hdrs
-  if (message ? !encoded : bytes === frame.end - frame.start) return false
-  const headers = decodeHeaders(encoded ? Buffer.from(encoded, 'base64') : frame.headers)
+/** Whether a value is a delete marker (ADR-8, ADR-48), which only its own headers can show. */
+function isDeleted(frame: Frame, {message, bytes}: Exclude<GetReply, {status: number}>): boolean {
+  const encodedHeaders = message?.hdrs
+  if (message ? !encodedHeaders : bytes === frame.end - frame.start) return false
+  const headers = decodeHeaders(
+    encodedHeaders ? Buffer.from(encodedHeaders, 'base64') : frame.headers,
+  )
   return headers.some(([name]) => name === 'KV-Operation' || name === 'Nats-Marker-Reason')
 }
 
@@ -143,27 +149,32 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {name: bucketName, chunkSize} = bucket
   const source = createSource(plan)
 
-  // The command has announced the objects of others that are replaced. Threads and agents only get
-  // the plan.
+  // Replacing an object deletes its chunks, which needs proof that the user was warned. The command
+  // has warned already, but cannot pass its announcement to threads and agents.
   const announcement = Announcement.forOwnData(toStreamName(OBJECT, bucketName))
-  return forObjects(options, createKeyChooser(options), async ({cancelled, tally}, name) => {
-    const before = await findStoredAtLeader(client.api, bucketName, name)
-    await putObject(
-      client.api,
-      source,
-      {bucket: bucketName, name, chunkSize, before},
-      {
-        announcement,
-        signal: cancelled,
-        progress: (stored) => tally.reached(stored / size),
-        reporter: forwardTo((notice) => {
-          tally.retries++
-          reporter.report(notice)
-        }),
-      },
-    )
-    return size
-  })
+  return createObjectWorkload(
+    options,
+    createKeyChooser(options),
+    async ({cancelled, tally}, name) => {
+      const before = await findStoredAtLeader(client.api, bucketName, name)
+      await putObject(
+        client.api,
+        source,
+        {bucket: bucketName, name, chunkSize, before},
+        {
+          announcement,
+          signal: cancelled,
+          progress: (stored) => tally.showPartialProgress(stored / size),
+          // An upload gives a notice when it starts over, which counts as a retry.
+          reporter: forwardTo((notice) => {
+            tally.retries++
+            reporter.report(notice)
+          }),
+        },
+      )
+      return size
+    },
+  )
 }
 
 /** `bench object get`: one object at a time, with verified digests. */
@@ -171,10 +182,10 @@ export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
   const {plan, client, reporter, facts} = options
   const sink = {write() {}, busy: undefined}
   const keyOf = createKeyChooser(options, facts.values)
-  return forObjects(options, keyOf, async ({cancelled, tally}, name) => {
+  return createObjectWorkload(options, keyOf, async ({cancelled, tally}, name) => {
     const stored = await findMeta(client.api, plan.bucket.name, name)
     const size = Number(stored.meta.size)
-    const progress = (read: number) => tally.reached(size > 0 ? read / size : 0)
+    const progress = (read: number) => tally.showPartialProgress(size > 0 ? read / size : 0)
     await readObject(client.api, stored, sink, {}, {signal: cancelled, reporter, progress})
     return size
   })
@@ -185,7 +196,7 @@ export function getObjects(options: WorkloadOptions<'bucket'>): Workload {
  *
  * @param transfer returns the size of the object
  */
-function forObjects(
+function createObjectWorkload(
   {client}: WorkloadOptions,
   keyOf: (index: number) => number,
   transfer: (run: ClientRun, name: string) => Promise<number>,
@@ -213,11 +224,11 @@ function forObjects(
         try {
           const bytes = await transferWithRetries(run, String(keyOf(share.first + i)))
           tally.latencies.record(clock() - since)
-          tally.did(1, bytes)
+          tally.addMessages(1, bytes)
         } catch (error) {
           if (run.cancelled.aborted) break
           const isMissing = error instanceof ObjectNotFound
-          tally.failed(1, isMissing ? new Error('object not found') : error)
+          tally.addErrors(1, isMissing ? new Error('object not found') : error)
         }
       }
     },

@@ -22,13 +22,13 @@ import {orderForClient} from '../plan/servers.ts'
  */
 const CLOSE_MS = 200
 /** How long an interrupted run waits for unfinished work. */
-const SETTLE_MS = 300
+const ABANDON_AFTER_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
 const LAST_MESSAGE_MS = 100
 const MIN_WINDOW_BYTES = 16 * 1024
 const MAX_WINDOW_BYTES = 16 * 1024 * 1024
 /** In bytes per millisecond: 1 Mbit/s. The clients assume that they share at least this. */
-const ASSUMED_RATE = 125
+const ASSUMED_BANDWIDTH = 125
 /**
  * To keep a link busy until the end of a run, the data for this time and for a few round trips may
  * be in flight.
@@ -42,28 +42,36 @@ const START_ROUND_TRIPS = 5
  */
 const SCHEDULED_ROUND_TRIPS = {upload: 1.5, download: 3}
 /** 100 Mbit/s. A rate far above what the link carries must not keep it busy long after the run. */
-const MAX_START_RATE = 12_500
+const MAX_START_BANDWIDTH = 12_500
 
+/**
+ * One run of one client. When its time is up or it is interrupted, it is over (`isOver`, `signal`):
+ * the client sends nothing new, but still waits for answers. After an interrupt (`cancelled`), that
+ * wait is short, and then the run `isAbandoned`. In any case, `finish` is called at the end.
+ */
 export class ClientRun {
   readonly tally: Tally
   readonly share: Share
   /** The number of the run, from 0; the warm-up is -1. */
   readonly number: number
-  /** Aborted when the run is interrupted. */
+  /** Aborted when the run is interrupted: by the user, by an error, or because nothing happens. */
   readonly cancelled: AbortSignal
   /** Resolves to the number of messages that each publisher sent, when all are done. */
   readonly published: Promise<Map<number, number>>
+  /** The schedule of a client that sends at a rate; set by `begin`. */
   pace: Pace | undefined
   /** The same as `signal.aborted`, which is slow to read for each message. */
   isOver = false
+  /** Times of `clock()`, set by `begin`. Without a duration, `endsAt` stays Infinity. */
   startsAt = Infinity
   endsAt = Infinity
   /** The number of clients in the benchmark. */
   clients = 1
   /** With a rate: the bytes per millisecond that this client has to send or receive. */
   scheduledBytes = 0
-  readonly completed = deferred<void>()
-  private readonly end = new AbortController()
+  /** A client that receives resolves this when it expects no more messages. */
+  readonly allReceived = deferred<void>()
+  private readonly endController = new AbortController()
   private cancelledAt = Infinity
   private cancelTimer = () => {}
   private dueAtEnd: number | undefined
@@ -79,7 +87,7 @@ export class ClientRun {
     })
     this.cancelled.addEventListener('abort', () => {
       this.cancelledAt = clock()
-      this.end.abort()
+      this.endController.abort()
     })
   }
 
@@ -88,73 +96,79 @@ export class ClientRun {
     this.clients = clients
     this.startsAt = start
     if (share.rate) this.pace = new Pace(start, share.rate, share.phase ?? 1, signal)
+    // A message that arrived before the run may have started the measured time already.
     tally.started ||= start
-    signal.addEventListener('abort', () => this.closeSchedule(), {once: true})
+    signal.addEventListener('abort', () => this.freezeDue(), {once: true})
     if (duration !== undefined) {
       this.endsAt = start + duration + (share.rate ? LAST_MESSAGE_MS : 0)
-      this.cancelTimer = after(Math.max(0, this.endsAt - clock()), () => this.end.abort())
+      this.cancelTimer = after(Math.max(0, this.endsAt - clock()), () => this.endController.abort())
     }
   }
 
   /**
-   * The messages that the client had to send until the run was over, even if it was blocked. A
-   * duration without a rate requires none.
+   * The number of messages that the client had to send until the run was over, even if it was
+   * blocked. Without a rate, that is its whole share, or none if the run has a duration or no end.
    */
   get due(): number {
     if (this.dueAtEnd !== undefined) return this.dueAtEnd
 
     const {count} = this.share
-    if (this.pace) return Math.min(count, this.pace.count())
+    if (this.pace) return Math.min(count, this.pace.countDue())
     return this.endsAt < Infinity || count === Infinity ? 0 : count
   }
 
-  private closeSchedule(): void {
+  /** No more messages become due while the client waits for its last answers. */
+  private freezeDue(): void {
     this.dueAtEnd = this.due
   }
 
   /** Aborted when the run is interrupted or its time is up. */
   get signal(): AbortSignal {
-    return this.end.signal
+    return this.endController.signal
   }
 
   /** Whether the run was interrupted so long ago that unfinished work is abandoned. */
-  get isExpired(): boolean {
-    return clock() - this.cancelledAt > SETTLE_MS
+  get isAbandoned(): boolean {
+    return clock() - this.cancelledAt > ABANDON_AFTER_MS
   }
 
   /**
    * Waits for `work`, whether it succeeds or not, also when the time is up: the slowest answers
    * belong to the result. The engine interrupts a run in which nothing happens any more.
    */
-  settle(work: Promise<unknown>): Promise<void> {
+  waitUnlessAbandoned(work: Promise<unknown>): Promise<void> {
     const {cancelled: signal} = this
     return new Promise((resolve) => {
       let timer: NodeJS.Timeout | undefined
       const done = () => {
-        signal.removeEventListener('abort', over)
+        signal.removeEventListener('abort', startCountdown)
         clearTimeout(timer)
         resolve()
       }
 
-      const over = () => {
-        timer = setTimeout(done, Math.max(0, SETTLE_MS - (clock() - this.cancelledAt)))
+      const startCountdown = () => {
+        timer = setTimeout(done, Math.max(0, ABANDON_AFTER_MS - (clock() - this.cancelledAt)))
       }
 
       work.then(done, done)
-      if (signal.aborted) over()
-      else signal.addEventListener('abort', over)
+      if (signal.aborted) startCountdown()
+      else signal.addEventListener('abort', startCountdown)
     })
   }
 
-  /** Ends the measured time. Returns the messages of the schedule that remain. */
-  finish(wasWaiting: boolean): Unsent | undefined {
+  /**
+   * Ends the measured time. Returns the messages of the schedule that were not sent.
+   *
+   * @param wasHeldUp whether the time since the last message counts, as after a lost connection
+   */
+  finish(wasHeldUp: boolean): Unsent | undefined {
     this.cancelTimer()
-    this.closeSchedule()
+    this.freezeDue()
     const {tally, pace, due} = this
-    tally.stop(wasWaiting)
+    tally.endMeasuredTime(wasHeldUp)
     if (!pace || due <= tally.sent) return undefined
 
-    const getWait = (index: number) => clock() - pace.due(index)
+    const getWait = (index: number) => clock() - pace.dueTime(index)
     return {count: due - tally.sent, longest: getWait(tally.sent), shortest: getWait(due)}
   }
 }
@@ -207,20 +221,20 @@ export class BenchClient {
 
   /** @param number of the client, from 0, which selects its server */
   static async open(settings: Settings, reporter: Reporter, number = 0): Promise<BenchClient> {
-    const life = deferredRejection()
+    const failure = deferredRejection()
     let client: BenchClient | undefined
     const refused = (error: Error) => {
       if (client) client.refusal ??= error
-      life.fail(error)
+      failure.fail(error)
     }
 
     const servers = orderForClient(settings.server.value, number)
     const connection = await openConnection(
       settings,
-      {reporter, lost: life.fail, refused},
+      {reporter, lost: failure.fail, refused},
       {servers},
     )
-    client = new BenchClient(connection, settings, life)
+    client = new BenchClient(connection, settings, failure)
     return client
   }
 
@@ -238,16 +252,18 @@ export class BenchClient {
   }
 
   /**
-   * Resolves at the end of a run that receives. When the time is up, the next message or a PONG
-   * shows whether the server was hanging or had nothing to deliver.
+   * Resolves when `run.allReceived` is resolved, or the run is over. If the time is up, it also
+   * waits for one more message or a PONG. The measured time ends with the last message, so it
+   * includes the time in which a server was hanging, but not that in which it had nothing to
+   * deliver.
    */
-  async whenReceived(run: ClientRun): Promise<void> {
-    await Promise.race([run.completed, whenAborted(run.signal)])
+  async waitForEndOfReceiving(run: ClientRun): Promise<void> {
+    await Promise.race([run.allReceived, whenAborted(run.signal)])
     if (!run.isOver || run.cancelled.aborted || !this.isConnected) return
-    run.tally.onCount = run.completed.resolve
+    run.tally.onMessages = run.allReceived.resolve
     // A server that continues may answer the first PING before it delivers again.
     const answered = this.connection.flush().then(() => this.connection.flush())
-    await run.settle(Promise.race([run.completed, answered]))
+    await run.waitUnlessAbandoned(Promise.race([run.allReceived, answered]))
   }
 
   /** The bytes that may be in flight: not much more than the link carries until the time is up. */
@@ -256,13 +272,17 @@ export class BenchClient {
     const {tally, clients = 1, endsAt = Infinity} = this.run ?? {}
     const {bytes = 0, messages = 0, started = 0} = tally ?? {}
     const now = clock()
-    const rate = Math.max(ASSUMED_RATE / clients, window.rate, bytes / Math.max(100, now - started))
-    const carried = rate * (Math.max(0, endsAt - now) + RESERVE_MS + 3 * roundTrip)
+    const bandwidth = Math.max(
+      ASSUMED_BANDWIDTH / clients,
+      window.rate,
+      bytes / Math.max(100, now - started),
+    )
+    const carriedUntilEnd = bandwidth * (Math.max(0, endsAt - now) + RESERVE_MS + 3 * roundTrip)
 
     // A pull request must fit a message. Very fast links need more than other transfers get.
-    const least = MIN_WINDOW_BYTES + bytes / Math.max(1, messages)
-    const most = Math.max(window.size(roundTrip), Math.min(1000 * rate, MAX_WINDOW_BYTES))
-    const measured = Math.min(Math.max(least, carried), most)
+    const minBytes = MIN_WINDOW_BYTES + bytes / Math.max(1, messages)
+    const maxBytes = Math.max(window.size(roundTrip), Math.min(1000 * bandwidth, MAX_WINDOW_BYTES))
+    const measured = Math.min(Math.max(minBytes, carriedUntilEnd), maxBytes)
     return Math.floor(Math.max(measured, this.chooseStartWindow(direction)))
   }
 
@@ -275,21 +295,22 @@ export class BenchClient {
     const {roundTrip} = getLink(this.connection)
     if (!run?.scheduledBytes) return 0
     if (clock() - run.startsAt > RESERVE_MS + START_ROUND_TRIPS * roundTrip) return 0
-    const rate = Math.min(run.scheduledBytes, MAX_START_RATE)
-    const needed = rate * SCHEDULED_ROUND_TRIPS[direction] * roundTrip
+    const bandwidth = Math.min(run.scheduledBytes, MAX_START_BANDWIDTH)
+    const needed = bandwidth * SCHEDULED_ROUND_TRIPS[direction] * roundTrip
     return Math.min(needed, MAX_WINDOW_BYTES)
   }
 
   /** How many more messages of a size the link can take, if `open` ones are unanswered. */
-  countSendable(size: number, open: number): number {
+  countSendable(size: number, unanswered: number): number {
     const link = getLink(this.connection)
-    const queued = Math.min(open, Math.floor(link.unconfirmed / size))
+    const queued = Math.min(unanswered, Math.floor(link.unconfirmed / size))
     const sendable = Math.ceil(this.chooseWindow('upload') / size) - queued
     // The PONG shows whether the messages wait for the link, or only for their answers.
     if (sendable < 1 && !link.oldestPing) link.peer.ping()
     return sendable
   }
 
+  /** Sends encoded protocol operations. The buffer must not change until it is written. */
   send(operations: Buffer): void {
     sendOperations(this.connection, operations)
   }

@@ -1,7 +1,7 @@
 // Each planned message is in the `pool` of all clients, expected by an `inbox`, `delayed`, or
 // handled. If it needs an acknowledgement, it is then in `acks` until the server confirms that.
-// Only `request` takes from the pool. A duplicate, and the rest of a request that has ended or is
-// lost, go back to it. So the clients together receive the planned number, even if the server
+// Only `requestMore` takes from the pool. A duplicate, and the rest of a request that has ended or
+// is lost, go back to it. So the clients together receive the planned number, even if the server
 // distributes the messages unevenly.
 
 import {NotFoundError} from '#core/base/errors.ts'
@@ -16,7 +16,7 @@ import type {ClientRun} from './client.ts'
 import {DelayedQueue} from './delayed-queue.ts'
 import {PullInbox} from './pull-requests.ts'
 import {
-  guardWithConnection,
+  onlyWhileConnected,
   type Workload,
   type WorkloadOptions,
   withPeriodicCheck,
@@ -29,7 +29,14 @@ const MIN_EARLY_BATCH = 200
 const CONFIRMATION_WEIGHT = 1 / 8
 
 type PullerOptions = WorkloadOptions<'stream' | 'consumer' | 'batch'>
-type Delayed = {reply: Buffer; sequence: number; bytes: number; stored?: number; deliveries: number}
+/** A message that waits for its turn. `storedAt` is when the stream stored it, by `clock()`. */
+type Delayed = {
+  reply: Buffer
+  sequence: number
+  bytes: number
+  storedAt?: number
+  deliveries: number
+}
 
 /** Everything in which `js consume` and `js fetch` differ. */
 type PullMode = {
@@ -39,7 +46,7 @@ type PullMode = {
   requestsEarly: boolean
   /** Measures the latency of whole fetches. */
   fetchTimer?: FetchTimer
-  /** Measures the latency of each message: by how much (ms) the server's clock is ahead. */
+  /** By how much (ms) the server's clock is ahead. If set, each message has a latency. */
   serverOffset?: number
 }
 
@@ -100,7 +107,7 @@ class Puller implements Workload, Receiver<void> {
   private readonly delayed: DelayedQueue<Delayed> | undefined
   /** With --doubleack: the average wait (ms) for a confirmation, once there was one. */
   private confirmationTime: number | undefined
-  /** When the current chunk arrived; 0 before its first response. */
+  /** When the current read of the socket arrived; 0 if it had no response for this client yet. */
   private chunkTime = 0
 
   constructor(options: PullerOptions, mode: PullMode) {
@@ -114,9 +121,10 @@ class Puller implements Workload, Receiver<void> {
 
     this.acks = new Acks(client, {
       coversAll: acks === 'all',
-      // The measured time includes the confirmation, even if the messages are counted already.
+      // With --doubleack, messages count now. Otherwise they are counted already, and adding 0 only
+      // extends the measured time to the confirmation.
       onConfirmed: (messages, bytes) =>
-        client.run?.tally.did(doubleAck ? messages : 0, doubleAck ? bytes : 0),
+        client.run?.tally.addMessages(doubleAck ? messages : 0, doubleAck ? bytes : 0),
     })
     this.delayed =
       plan.sleep || this.confirmsEach
@@ -125,39 +133,43 @@ class Puller implements Workload, Receiver<void> {
   }
 
   async work(run: ClientRun): Promise<void> {
-    const check = guardWithConnection(this.options.client, (isNew) => this.check(isNew))
-    this.inbox.open()
+    const check = onlyWhileConnected(this.options.client, (hasReconnected) =>
+      this.recover(hasReconnected),
+    )
+    this.inbox.openAnew()
     await withPeriodicCheck(check, this.pull(run))
     this.acks.reset()
   }
 
   private async pull(run: ClientRun): Promise<void> {
-    this.request()
-    await this.options.client.whenReceived(run)
+    this.requestMore()
+    await this.options.client.waitForEndOfReceiving(run)
     for (const {reply, deliveries} of this.delayed?.items.splice(0) ?? []) {
       this.reject(reply.toString(), deliveries)
     }
-    await run.settle(this.inbox.close())
+    await run.waitUnlessAbandoned(this.inbox.close())
     this.mode.fetchTimer?.end(run, run.tally.ended)
-    await run.settle(this.acks.confirmAll())
+    await run.waitUnlessAbandoned(this.acks.confirmAll())
   }
 
-  private request(): void {
+  /** Requests messages from the pool if the client has few left. Ends its run if none remain. */
+  private requestMore(): void {
     const {inbox, options, delayed, mode} = this
     const {client, plan, pool} = options
     const {run} = client
     if (!run || run.isOver || !inbox.canAsk) return
 
-    const batch = this.limitBatch()
+    const limit = this.limitBatch()
     const confirming = this.confirmsEach && !this.acks.areConfirmed ? 1 : 0
-    const held = inbox.expected + (delayed?.items.length ?? 0) + confirming
-    if (held > batch * mode.refillAt) return
-    // The server serves requests in turn, so a slow worker with two would get twice its share.
-    if (batch < plan.batch && inbox.expected > 0) return
+    const unfinished = inbox.expected + (delayed?.items.length ?? 0) + confirming
+    if (unfinished > limit * mode.refillAt) return
+    // A slow worker, whose batch is limited, has only one request at a time. The server serves
+    // requests in turn, so with two it would get twice its share.
+    if (limit < plan.batch && inbox.expected > 0) return
 
-    const wanted = pool.take(batch - held, plan.clients)
+    const wanted = pool.take(limit - unfinished, plan.clients)
     if (wanted === 0) {
-      if (held === 0) run.completed.resolve()
+      if (unfinished === 0) run.allReceived.resolve()
       return
     }
 
@@ -177,6 +189,7 @@ class Puller implements Workload, Receiver<void> {
     return Math.max(1, Math.min(plan.batch, Math.floor(time / perMessage)))
   }
 
+  /** Called for each message or status that answers a pull request. */
   message(frame: Frame): void {
     const {delivery, delayed, inbox, mode} = this
     const {run} = this.options.client
@@ -186,38 +199,41 @@ class Puller implements Workload, Receiver<void> {
       return
     }
 
-    if (!run || !inbox.has(frame) || (delayed && run.isOver)) {
+    if (!run || !inbox.isCurrentResponse(frame) || (delayed && run.isOver)) {
       this.reject(frame.reply, delivery.deliveries)
       return
     }
 
     this.chunkTime ||= clock()
     mode.fetchTimer?.countMessage()
-    inbox.tookMessage(frame)
+    inbox.countMessage(frame)
     const {chunk, replyStart, replyEnd} = frame
     const sequence = Number(delivery.sequence)
     const bytes = frame.end - frame.headersStart
-    if (delivery.deliveries > 1 && this.isDuplicate(run, sequence)) return
+    if (delivery.deliveries > 1 && this.countRedelivery(run, sequence)) return
 
-    const stored = mode.serverOffset === undefined ? undefined : delivery.time - mode.serverOffset
+    const storedAt = mode.serverOffset === undefined ? undefined : delivery.time - mode.serverOffset
     if (delayed) {
       const reply = Buffer.from(chunk.subarray(replyStart, replyEnd))
-      delayed.add({reply, sequence, bytes, stored, deliveries: delivery.deliveries}, run.signal)
+      delayed.add({reply, sequence, bytes, storedAt, deliveries: delivery.deliveries}, run.signal)
       return
     }
 
-    recordLatency(run, stored, this.chunkTime)
-    this.handle(chunk, replyStart, replyEnd, sequence, bytes)
+    recordLatency(run, storedAt, this.chunkTime)
+    this.countAndAcknowledge(chunk, replyStart, replyEnd, sequence, bytes)
     // One chunk can hold the whole batch, and the server would be idle until its end.
     const isRefillDue = inbox.expected === Math.floor(this.options.plan.batch * mode.refillAt)
     if (mode.requestsEarly && isRefillDue) this.acknowledgeAndRequest()
   }
 
-  /** Whether this client already has a redelivered message. Then another message is needed. */
-  private isDuplicate({tally}: ClientRun, sequence: number): boolean {
+  /**
+   * Counts a redelivered message. Returns true for a duplicate, which this client still holds or
+   * has just acknowledged. Its place then goes back to the pool, because another message is needed.
+   */
+  private countRedelivery({tally}: ClientRun, sequence: number): boolean {
     tally.redelivered++
     const isKnown =
-      this.acks.has(sequence) ||
+      this.acks.isUnconfirmed(sequence) ||
       this.delayed?.items.some((message) => message.sequence === sequence)
     if (!isKnown) return false
 
@@ -226,7 +242,7 @@ class Puller implements Workload, Receiver<void> {
     return true
   }
 
-  private handle(
+  private countAndAcknowledge(
     chunk: Buffer,
     replyStart: number,
     replyEnd: number,
@@ -234,13 +250,15 @@ class Puller implements Workload, Receiver<void> {
     bytes: number,
   ): void {
     // With --doubleack, a message counts after the server's confirmation.
-    if (!this.confirmsEach) this.options.client.run?.tally.did(1, bytes, this.chunkTime || clock())
+    if (!this.confirmsEach) {
+      this.options.client.run?.tally.addMessages(1, bytes, this.chunkTime || clock())
+    }
     if (this.acknowledges) this.acks.add(chunk, replyStart, replyEnd, sequence, bytes)
   }
 
-  private handleDelayed({reply, sequence, bytes, stored}: Delayed): Promise<void> | undefined {
-    recordLatency(this.options.client.currentRun, stored, clock())
-    this.handle(reply, 0, reply.length, sequence, bytes)
+  private handleDelayed({reply, sequence, bytes, storedAt}: Delayed): Promise<void> | undefined {
+    recordLatency(this.options.client.currentRun, storedAt, clock())
+    this.countAndAcknowledge(reply, 0, reply.length, sequence, bytes)
     if (this.confirmsEach) return this.confirmAndRequest()
     this.acknowledgeAndRequest()
     return undefined
@@ -252,7 +270,7 @@ class Puller implements Workload, Receiver<void> {
     const time = clock() - start
     const average = this.confirmationTime ?? time
     this.confirmationTime = average + (time - average) * CONFIRMATION_WEIGHT
-    this.request()
+    this.requestMore()
   }
 
   /**
@@ -267,32 +285,36 @@ class Puller implements Workload, Receiver<void> {
     }
   }
 
+  /** Called after each read of the socket. */
   chunk(): void {
     if (this.chunkTime === 0) return
     this.chunkTime = 0
     if (!this.options.client.run) return
-    this.inbox.renew()
+    this.inbox.noteActivity()
     this.acknowledgeAndRequest()
   }
 
   private acknowledgeAndRequest(): void {
     if (this.mode.requestsEarly) {
       // The server reads in order, so a request behind the acknowledgements would wait for them.
-      this.request()
+      this.requestMore()
       this.acks.send()
       return
     }
 
-    if (this.willAcknowledgeSoon) this.acks.sendUnconfirmed()
+    if (this.hasMoreMessagesSoon) this.acks.sendMostlyUnconfirmed()
     else this.acks.send()
     if (this.inbox.expected === 0) {
       this.mode.fetchTimer?.end(this.options.client.currentRun, clock())
     }
-    this.request()
+    this.requestMore()
   }
 
-  /** Whether the next messages are waiting, so that their confirmation can cover the present ones. */
-  private get willAcknowledgeSoon(): boolean {
+  /**
+   * Whether this client is sure to get more messages at once. The confirmation of their
+   * acknowledgements can then cover the present ones.
+   */
+  private get hasMoreMessagesSoon(): boolean {
     const {plan, pool} = this.options
     return !this.delayed && !pool.isEmpty && this.delivery.pending > plan.clients * plan.batch
   }
@@ -308,35 +330,39 @@ class Puller implements Workload, Receiver<void> {
     } else if (status.meaning === 'retry') {
       this.abandonRequests(RETRY_MS)
     } else {
-      pool.giveBack(this.inbox.end(status))
+      pool.giveBack(this.inbox.endRequest(status))
     }
   }
 
+  /** Gives up the open requests. The next one follows after `pause` milliseconds. */
   private abandonRequests(pause = 0): void {
     const {pool, client} = this.options
     // The confirmation of a new leader would not cover what was sent to the old one.
     this.acks.send()
     pool.giveBack(this.inbox.expected)
     this.mode.fetchTimer?.cancel()
-    this.inbox.open(pause)
+    this.inbox.openAnew(pause)
     client.currentRun.tally.retries++
   }
 
-  private check(isNew: boolean): void {
+  /** Called periodically. Repeats the acknowledgements and requests that were lost. */
+  private recover(hasReconnected: boolean): void {
     const {acks, inbox} = this
-    acks.resend(isNew)
+    acks.resend(hasReconnected)
     if (this.options.client.currentRun.isOver || !inbox.isOpen) return
 
-    if (isNew || inbox.isLost()) this.abandonRequests()
-    this.request()
+    if (hasReconnected || inbox.checkIfLost()) this.abandonRequests()
+    this.requestMore()
   }
 }
 
 /** Leaves out messages from before the run. The offset of the clock can make a latency negative. */
 function recordLatency(
   {startsAt, tally}: ClientRun,
-  stored: number | undefined,
+  storedAt: number | undefined,
   now: number,
 ): void {
-  if (stored !== undefined && stored >= startsAt) tally.latencies.record(Math.max(0, now - stored))
+  if (storedAt !== undefined && storedAt >= startsAt) {
+    tally.latencies.record(Math.max(0, now - storedAt))
+  }
 }

@@ -1,3 +1,11 @@
+// Sends messages and matches their answers, by a number in each reply subject. A message is in
+// `inFlight` until it is answered, or fails after `getMaxWait`. Meanwhile it is sent again:
+//
+// - after a reconnect;
+// - shortly after a temporary failure, until which it is also in `awaitingRetry`;
+// - when its answer is later than --timeout. A late request to a service moves to `setAside`
+//   instead, where it leaves room for the next one, and its answer still counts.
+
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {goDuration} from '#core/output/human.ts'
@@ -8,12 +16,12 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
-import {clock, type Pace, pause} from '../measure/clock.ts'
+import {clock, type Pace, waitExactly} from '../measure/clock.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
-import {createFrames, type FrameTemplate, SendTimes} from './messages.ts'
+import {createFrames, type FrameTemplate, InFlightMessages} from './messages.ts'
 import {MAX_IN_FLIGHT_BYTES} from './windows.ts'
-import {guardWithConnection, withPeriodicCheck} from './workload.ts'
+import {onlyWhileConnected, withPeriodicCheck} from './workload.ts'
 
 const NUMBER_DIGITS = 10
 const RETRY_DELAY_MS = 100
@@ -68,37 +76,40 @@ export class Exchange implements Receiver<void> {
   private readonly client: BenchClient
   private readonly plan: BenchmarkSettings
   private readonly options: BenchExchangeOptions
-  private readonly reply: string
-  private readonly inFlight: SendTimes
+  /** The reply subject, with zeros in place of the reply number. */
+  private readonly replyTemplate: string
+  private readonly inFlight: InFlightMessages
   private dialogue!: Dialogue
+  /** `options.window`, or less for large messages. */
   private window = 1
-  private maxWrite = 1
-  /** The messages that had no responders, and are to be sent again. */
-  private readonly refused = new Set<number>()
-  /** Late requests to a service, by their numbers. They leave the window, but their answers count. */
-  private readonly late = new Map<number, {index: number; begun: number; sent: number}>()
-  /** The longest wait for a late answer. */
-  private slowest = 0
+  private maxPerWrite = 1
+  /** The indexes of the messages that failed temporarily, and are to be sent again. */
+  private readonly awaitingRetry = new Set<number>()
+  /** Late requests to a service, by their reply numbers. `begun` is when the latency started. */
+  private readonly setAside = new Map<number, {index: number; begun: number; sent: number}>()
+  /** The longest time that the answer to a request in `setAside` took, in milliseconds. */
+  private slowestLateAnswer = 0
   private hasAnswer = false
   /** The answers to all clients: their number, when it last rose, and the longest time between. */
   private answersOfAll = {count: 0, time: 0, longestPause: 0}
   /** When the current chunk arrived; 0 before its first answer. */
   private chunkTime = 0
+  /** Ends the current `waitForChange`. */
   private wake: () => void = () => {}
 
   constructor(client: BenchClient, plan: BenchmarkSettings, options: BenchExchangeOptions) {
     this.client = client
     this.plan = plan
     this.options = options
-    this.inFlight = new SendTimes(options.window, options.isAnsweredOnce)
-    this.reply = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
+    this.inFlight = new InFlightMessages(options.window, options.isAnsweredOnce)
+    this.replyTemplate = `${client.receiveReplies(this)}.${'0'.repeat(NUMBER_DIGITS)}`
   }
 
-  /** Frames messages whose reply subjects contain their numbers. */
-  frame({message, vary}: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
-    const {client, options, inFlight, reply} = this
+  /** Encodes a template, and gives each copy the reply subject with its reply number. */
+  prepareMessages({message, vary}: FrameTemplate): Pick<Dialogue, 'make' | 'bytes'> {
+    const {client, options, inFlight, replyTemplate} = this
     const numbered: FrameTemplate = {
-      message: {...message, reply},
+      message: {...message, reply: replyTemplate},
       vary: [
         ...vary,
         ({replyEnd}) =>
@@ -107,7 +118,7 @@ export class Exchange implements Receiver<void> {
               block,
               at + replyEnd,
               NUMBER_DIGITS,
-              inFlight.numberOf(index - client.currentRun.share.first),
+              inFlight.getReplyNumber(index - client.currentRun.share.first),
             ),
       ],
     }
@@ -123,47 +134,50 @@ export class Exchange implements Receiver<void> {
   }
 
   /** When the latency of an unanswered message started. */
-  getStartTime(index: number): number {
-    return this.inFlight.begunAt(index)
+  getLatencyStart(index: number): number {
+    return this.inFlight.getLatencyStart(index)
   }
 
+  /** Sends the share of a run, and resolves when no more answers are expected. */
   async run(run: ClientRun, dialogue: Dialogue): Promise<void> {
     const {client, options, inFlight} = this
     const bytes = Math.max(1, dialogue.bytes)
     this.dialogue = dialogue
     this.window = Math.min(options.window, Math.max(1, Math.floor(MAX_IN_FLIGHT_BYTES / bytes)))
-    this.maxWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
+    this.maxPerWrite = Math.max(1, Math.floor(MAX_WRITE_BYTES / bytes))
     this.answersOfAll = {count: 0, time: clock(), longestPause: 0}
-    const check = guardWithConnection(client, (isNew) => this.check(run, isNew))
-    await withPeriodicCheck(check, this.work(run))
+    const check = onlyWhileConnected(client, (hasReconnected) =>
+      this.handleOverdue(run, hasReconnected),
+    )
+    await withPeriodicCheck(check, this.sendAndWait(run))
     inFlight.reset()
-    this.late.clear()
-    this.refused.clear()
+    this.setAside.clear()
+    this.awaitingRetry.clear()
   }
 
   /** Sends messages as fast as they are answered, or on schedule. */
-  private async work(run: ClientRun): Promise<void> {
+  private async sendAndWait(run: ClientRun): Promise<void> {
     const {inFlight, plan} = this
     const {share, pace, signal} = run
     if (pace) await this.sendOnSchedule(run, pace)
     else if (plan.sleep) await this.sendWithPauses(run, plan.sleep)
-    else this.send()
+    else this.sendDue()
 
     while (!run.isOver && (inFlight.next < share.count || inFlight.waiting > 0)) {
-      await this.change(signal)
+      await this.waitForChange(signal)
     }
 
-    await run.settle(this.allAnswered(run))
+    await run.waitUnlessAbandoned(this.waitForLastAnswers(run))
   }
 
   private async sendOnSchedule(run: ClientRun, pace: Pace): Promise<void> {
     const {inFlight, options} = this
     while (inFlight.next < run.share.count && !run.isOver) {
       const {next} = inFlight
-      await (options.window === 1 ? pace.waitWithoutBursts(next) : pace.roughly(next))
+      await (options.window === 1 ? pace.waitWithoutBursts(next) : pace.waitWithTimer(next))
       if (run.isOver) break
-      this.send()
-      if (this.isBlocked) await this.change(run.signal)
+      this.sendDue()
+      if (this.isBlocked) await this.waitForChange(run.signal)
     }
   }
 
@@ -171,12 +185,12 @@ export class Exchange implements Receiver<void> {
   private async sendWithPauses(run: ClientRun, ms: number): Promise<void> {
     while (this.inFlight.next < run.share.count && !run.isOver) {
       if (this.isBlocked) {
-        await this.change(run.signal)
+        await this.waitForChange(run.signal)
         continue
       }
 
-      await pause(ms, run.signal)
-      this.send()
+      await waitExactly(ms, run.signal)
+      this.sendDue()
       // A very short pause never waits, but the answers must be read.
       await nextTurn()
     }
@@ -186,6 +200,7 @@ export class Exchange implements Receiver<void> {
     return this.sendable < 1 || !this.client.isConnected
   }
 
+  /** Whether a loop sends at the times of --rate or --sleep. Otherwise `refill` sends. */
   private get isPaced(): boolean {
     return this.plan.rate !== undefined || this.plan.sleep !== undefined
   }
@@ -196,25 +211,32 @@ export class Exchange implements Receiver<void> {
   }
 
   /** How long a request to a service keeps its place in the window. */
-  private get patience(): number {
-    return Math.max(this.client.api.timeout, 2 * this.slowest)
+  private get setAsideAfter(): number {
+    return Math.max(this.client.api.timeout, 2 * this.slowestLateAnswer)
   }
 
-  private async allAnswered({tally}: ClientRun): Promise<void> {
-    const {inFlight, late} = this
-    // A service that has answered, and then answers no client, has lost the late requests.
-    const areLost = () => {
+  private async waitForLastAnswers({tally}: ClientRun): Promise<void> {
+    const {inFlight, setAside} = this
+    // A service that has answered, and then answers no client, has lost the late requests. The
+    // silence must be longer than a late answer may take, and than twice the longest pause so far.
+    // That pause counts only up to half of --idle-timeout, after which the engine would end the
+    // run.
+    const areSetAsideLost = () => {
       const {time, longestPause} = this.answersOfAll
       const usualPause = Math.min(2 * longestPause, this.plan.idleTimeout / 2)
       const silence = clock() - Math.max(tally.ended, time)
-      return this.hasService && silence > Math.max(this.patience, usualPause)
+      return this.hasService && silence > Math.max(this.setAsideAfter, usualPause)
     }
-    while (inFlight.waiting > 0 || (late.size > 0 && !areLost())) await this.change()
-    if (late.size > 0) tally.failed(late.size, new Error('the service did not answer'), tally.ended)
+    while (inFlight.waiting > 0 || (setAside.size > 0 && !areSetAsideLost())) {
+      await this.waitForChange()
+    }
+    if (setAside.size > 0) {
+      tally.addErrors(setAside.size, new Error('the service did not answer'), tally.ended)
+    }
   }
 
-  /** Resolves after the next answers, or at the end of the run. */
-  private async change(signal?: AbortSignal): Promise<void> {
+  /** Resolves when answers or the periodic check call `wake`, or when the signal is aborted. */
+  private async waitForChange(signal?: AbortSignal): Promise<void> {
     await new Promise<void>((resolve) => {
       this.wake = resolve
       signal?.addEventListener('abort', this.wake, {once: true})
@@ -222,33 +244,36 @@ export class Exchange implements Receiver<void> {
     signal?.removeEventListener('abort', this.wake)
   }
 
+  /** How many more messages the window, the link, the ring and the share allow. */
   private get sendable(): number {
-    const {inFlight, window, client, dialogue, reply} = this
+    const {inFlight, window, client, dialogue, replyTemplate} = this
     return Math.min(
       window - inFlight.waiting,
-      window === 1 ? 1 : client.countSendable(dialogue.bytes + reply.length, inFlight.waiting),
-      inFlight.free,
+      window === 1
+        ? 1
+        : client.countSendable(dialogue.bytes + replyTemplate.length, inFlight.waiting),
+      inFlight.freeSlots,
       client.currentRun.share.count - inFlight.next,
     )
   }
 
   /** Sends the messages that are due, as far as the window allows. */
-  private send(): void {
-    const {inFlight, client, dialogue, maxWrite, plan} = this
+  private sendDue(): void {
+    const {inFlight, client, dialogue, maxPerWrite, plan} = this
     const {run} = client
     if (!run || run.isOver || !client.isConnected) return
 
     const {pace, share} = run
     const from = inFlight.next
-    const unpaced = plan.sleep ? 1 : Infinity
-    const wanted = pace ? pace.count() - from : unpaced
-    const due = Math.min(this.sendable, wanted)
-    if (due < 1) return
+    const withoutRate = plan.sleep ? 1 : Infinity
+    const wanted = pace ? pace.countDue() - from : withoutRate
+    const count = Math.min(this.sendable, wanted)
+    if (count < 1) return
 
     const now = clock()
-    for (let i = from; i < from + due; i++) inFlight.add(pace ? pace.latencyStart(i) : now, now)
-    for (let i = from; i < from + due; i += maxWrite) {
-      const operations = dialogue.make(share.first + i, Math.min(maxWrite, from + due - i))
+    for (let i = from; i < from + count; i++) inFlight.add(pace ? pace.latencyStart(i) : now, now)
+    for (let i = from; i < from + count; i += maxPerWrite) {
+      const operations = dialogue.make(share.first + i, Math.min(maxPerWrite, from + count - i))
       sendNow(client.connection, operations)
     }
     run.tally.sent = inFlight.next
@@ -257,9 +282,9 @@ export class Exchange implements Receiver<void> {
   message(frame: Frame): void {
     const {inFlight, options, client} = this
     const {chunk, subjectEnd} = frame
-    const number = readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd)
-    const late = this.late.size > 0 ? this.late.get(number) : undefined
-    const index = late?.index ?? inFlight.find(number)
+    const replyNumber = readDigits(chunk, subjectEnd - NUMBER_DIGITS, subjectEnd)
+    const setAside = this.setAside.size > 0 ? this.setAside.get(replyNumber) : undefined
+    const index = setAside?.index ?? inFlight.findByReplyNumber(replyNumber)
     if (!client.run || index === undefined) return
 
     const {tally} = client.run
@@ -268,32 +293,34 @@ export class Exchange implements Receiver<void> {
     const verdict = this.dialogue.judge(frame, index, this.chunkTime)
     if (verdict === 'again') {
       if (options.isService && !this.hasService) client.fail(noRespondersError())
-      if (late) return
-      this.refused.add(index)
-      inFlight.sentAgain(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
+      if (setAside) return
+      this.awaitingRetry.add(index)
+      // Backdate the message, so that `handleOverdue` finds it late after RETRY_DELAY_MS.
+      inFlight.setLastSent(index, this.chunkTime + RETRY_DELAY_MS - client.api.timeout)
       return
     }
 
     this.hasAnswer = true
     if (typeof verdict === 'number') {
-      tally.latencies.record(this.chunkTime - (late?.begun ?? inFlight.begunAt(index)))
-      tally.did(1, verdict, this.chunkTime)
-      if (this.window === 1 && client.run.pace && !late) {
+      tally.latencies.record(this.chunkTime - (setAside?.begun ?? inFlight.getLatencyStart(index)))
+      tally.addMessages(1, verdict, this.chunkTime)
+      if (this.window === 1 && client.run.pace && !setAside) {
         const time = this.chunkTime - inFlight.firstSent(index)
         tally.quickestAnswer = Math.min(tally.quickestAnswer ?? time, time)
       }
     } else {
-      tally.failed(1, verdict)
+      tally.addErrors(1, verdict)
     }
 
-    if (late) {
-      this.late.delete(number)
-      this.slowest = Math.max(this.slowest, this.chunkTime - late.sent)
+    if (setAside) {
+      this.setAside.delete(replyNumber)
+      this.slowestLateAnswer = Math.max(this.slowestLateAnswer, this.chunkTime - setAside.sent)
     } else {
       inFlight.remove(index)
     }
   }
 
+  /** Called after each read of the socket. */
   chunk(): void {
     if (this.chunkTime === 0) return
     this.chunkTime = 0
@@ -301,30 +328,32 @@ export class Exchange implements Receiver<void> {
     if (this.isPaced || this.inFlight.waiting === 0 || this.client.run?.isOver) this.wake()
   }
 
-  /**
-   * Repeats late messages unless a service has them, and after a reconnect all unanswered ones. Gives
-   * up on a message after `maxWait`.
-   */
-  private check(run: ClientRun, isNew: boolean): void {
+  /** Called periodically. Gives up on messages, sets them aside, or sends them again. */
+  private handleOverdue(run: ClientRun, hasReconnected: boolean): void {
     const {client, inFlight, plan} = this
     const {connection, api} = client
     const now = clock()
     const maxWait = getMaxWait(plan)
-    if (this.options.isService) this.noteAnswers(run.tally.messagesOfAll, now)
+    if (this.options.isService) this.noteAnswersOfAll(run.tally.messagesOfAll, now)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
 
       const waited = now - inFlight.firstSent(i)
       const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout, waited)
       if (isOverdue(connection, waited, maxWait)) {
-        run.tally.failed(1, new Error(`no answer within ${goDuration(maxWait)}`))
+        run.tally.addErrors(1, new Error(`no answer within ${goDuration(maxWait)}`))
         inFlight.remove(i, false)
-      } else if (isLate && !isNew && this.options.isService && !this.refused.has(i)) {
-        this.setAside(i, now)
-      } else if (isNew || isLate) {
-        this.refused.delete(i)
+      } else if (
+        isLate &&
+        !hasReconnected &&
+        this.options.isService &&
+        !this.awaitingRetry.has(i)
+      ) {
+        this.trySetAside(i, now)
+      } else if (hasReconnected || isLate) {
+        this.awaitingRetry.delete(i)
         if (isLate) checkLiveness(connection)
-        inFlight.sentAgain(i, now)
+        inFlight.setLastSent(i, now)
         run.tally.retries++
         client.send(this.dialogue.make(run.share.first + i, 1))
       }
@@ -334,7 +363,7 @@ export class Exchange implements Receiver<void> {
     this.wake()
   }
 
-  private noteAnswers(count: number, now: number): void {
+  private noteAnswersOfAll(count: number, now: number): void {
     const last = this.answersOfAll
     if (count === last.count) return
     const longestPause = Math.max(last.longestPause, now - last.time)
@@ -342,20 +371,29 @@ export class Exchange implements Receiver<void> {
   }
 
   /** Lets the run go on without a late request, once the connection is known to be alive. */
-  private setAside(index: number, now: number): void {
+  private trySetAside(index: number, now: number): void {
     const {inFlight, client} = this
     const sent = inFlight.lastSent(index)
-    const start = performance.now() - (now - sent)
-    if (now - sent < this.patience || !getLink(client.connection).hasCaughtUp(start)) return
+    const sentByPerformanceClock = performance.now() - (now - sent)
+    if (
+      now - sent < this.setAsideAfter ||
+      !getLink(client.connection).hasCaughtUp(sentByPerformanceClock)
+    ) {
+      return
+    }
 
-    this.late.set(inFlight.numberOf(index), {index, begun: inFlight.begunAt(index), sent})
+    this.setAside.set(inFlight.getReplyNumber(index), {
+      index,
+      begun: inFlight.getLatencyStart(index),
+      sent,
+    })
     inFlight.remove(index, false)
   }
 
   /** Sends new messages in place of those that are answered. */
   private refill(): void {
-    this.inFlight.advance()
-    if (!this.isPaced) this.send()
+    this.inFlight.skipAnswered()
+    if (!this.isPaced) this.sendDue()
   }
 }
 

@@ -6,7 +6,7 @@ import {writeDigits} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
-import {clock, pause} from '../measure/clock.ts'
+import {clock, waitExactly} from '../measure/clock.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
 import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
@@ -40,15 +40,19 @@ export function publishFast(options: WorkloadOptions): Workload {
   return {work: (run) => withPeriodicCheck(() => publisher.wake(), publisher.work(run))}
 }
 
-/** What changes in the reply subject, for the messages that are written next. */
+/** The values that `addReplySubject` writes into the next messages. Set them before each write. */
 type ReplyFields = {
   batchNumber: number
   /** The index of the first message of the batch. */
-  begin: number
+  firstIndex: number
   operation: number
 }
 
-/** Gives each message the reply subject `PREFIX<batch>.<flow>.fail.<sequence>.<operation>.$FI`. */
+/**
+ * Gives each message the reply subject `PREFIX<batch>.<flow>.fail.<sequence>.<operation>.$FI`. The
+ * flow is the most messages for each acknowledgement. `fail` makes a missing message end the batch,
+ * and `$FI` marks the subject as one of a fast batch.
+ */
 function addReplySubject(
   template: FrameTemplate,
   prefix: string,
@@ -64,7 +68,7 @@ function addReplySubject(
     const batchEnd = sequenceEnd - SEQUENCE_DIGITS - middle.length
     return (block, at, index) => {
       writeDigits(block, at + batchEnd, BATCH_DIGITS, fields.batchNumber)
-      writeDigits(block, at + sequenceEnd, SEQUENCE_DIGITS, index - fields.begin + 1)
+      writeDigits(block, at + sequenceEnd, SEQUENCE_DIGITS, index - fields.firstIndex + 1)
       writeDigits(block, at + operationEnd, 1, fields.operation)
     }
   })
@@ -74,12 +78,13 @@ function addReplySubject(
 class Batch {
   readonly run: ClientRun
   /** Messages of the run that earlier batches have finished. */
-  readonly done: number
+  readonly finishedBefore: number
   /** Messages that remain for this batch. */
   readonly count: number
-  /** Writes whose messages are not all stored yet. */
+  /** Writes that are not completely stored: `sent` after each, and when its latency started. */
   readonly writes: {upTo: number; since: number; block: Buffer}[] = []
 
+  /** Messages of this batch that are written, and those that the stream has acknowledged. */
   sent = 0
   stored = 0
   /** Stored messages that are in the tally. */
@@ -87,6 +92,7 @@ class Batch {
   /** Messages per acknowledgement; 0 before the first one. */
   flow = 0
 
+  /** When the batch last made progress, and when an acknowledgement was last requested. */
   answeredAt = clock()
   askedAt = this.answeredAt
   /** The number of reconnects of the client that have been dealt with. */
@@ -96,10 +102,10 @@ class Batch {
   hasEnded = false
   refusal: Error | undefined
 
-  constructor(run: ClientRun, done: number, reconnects: number) {
+  constructor(run: ClientRun, finishedBefore: number, reconnects: number) {
     this.run = run
-    this.done = done
-    this.count = run.share.count - done
+    this.finishedBefore = finishedBefore
+    this.count = run.share.count - finishedBefore
     this.reconnects = reconnects
   }
 
@@ -121,11 +127,14 @@ class Batch {
     }
   }
 
-  /** Counts the messages that are not known to be stored. Returns the number of finished messages. */
-  finish(): number {
+  /**
+   * Adds the messages that are not known to be stored to the tally: as errors after a refusal, and
+   * otherwise as retries. Returns the number of messages that are not sent again.
+   */
+  countUnstored(): number {
     const {sent, stored, refusal, run} = this
     if (refusal) {
-      run.tally.failed(sent - stored, refusal)
+      run.tally.addErrors(sent - stored, refusal)
       return sent
     }
 
@@ -143,7 +152,7 @@ class FastPublisher {
   private readonly plan: WorkloadOptions['plan']
   private readonly client: BenchClient
   private readonly replyPrefix: string
-  private readonly reply: ReplyFields = {batchNumber: 0, begin: 0, operation: APPEND}
+  private readonly reply: ReplyFields = {batchNumber: 0, firstIndex: 0, operation: APPEND}
   private readonly frames: ReturnType<typeof createFrames>['frames']
   /** The bytes that are counted for each message. */
   private readonly bytes: number
@@ -170,26 +179,26 @@ class FastPublisher {
 
   async work(run: ClientRun): Promise<void> {
     let done = 0
-    let since = clock()
+    let progressedAt = clock()
     while (done < run.share.count && !run.isOver) {
       await this.client.whenConnected(run)
       if (run.isOver) return
 
-      const finished = await this.send(this.startBatch(run, done))
+      const finished = await this.sendBatch(this.startBatch(run, done))
       done += finished
       if (finished > 0) {
-        since = clock()
-      } else if (clock() - since > getMaxWait(this.plan)) {
-        run.tally.failed(run.tally.sent - done, new Error('the stream does not respond'))
+        progressedAt = clock()
+      } else if (clock() - progressedAt > getMaxWait(this.plan)) {
+        run.tally.addErrors(run.tally.sent - done, new Error('the stream does not respond'))
         return
       }
     }
   }
 
-  private startBatch(run: ClientRun, done: number): Batch {
+  private startBatch(run: ClientRun, finishedBefore: number): Batch {
     this.reply.batchNumber++
-    this.reply.begin = run.share.first + done
-    this.batch = new Batch(run, done, this.client.reconnects)
+    this.reply.firstIndex = run.share.first + finishedBefore
+    this.batch = new Batch(run, finishedBefore, this.client.reconnects)
     return this.batch
   }
 
@@ -207,42 +216,44 @@ class FastPublisher {
   }
 
   /** Sends messages until the batch ends. Returns the number of finished messages. */
-  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: a call would be measured too
-  private async send(batch: Batch): Promise<number> {
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: calls would slow the hot loop
+  private async sendBatch(batch: Batch): Promise<number> {
     const {plan, client} = this
     const {run} = batch
-    let arrived = 0
+    // The messages that a PONG has shown to be at the server, although they may not be stored yet.
+    let atServer = 0
 
-    while (!batch.hasEnded && !run.isExpired) {
+    while (!batch.hasEnded && !run.isAbandoned) {
       if (!this.checkProgress(batch)) break
       if (run.isOver && batch.sent === 0) return 0
 
       const pace = run.isOver ? undefined : run.pace
-      const next = batch.done + batch.sent
+      const next = batch.finishedBefore + batch.sent
       const allowed = this.countAllowed(batch)
-      const due = pace ? Math.min(allowed, pace.count() - next) : allowed
+      const due = pace ? Math.min(allowed, pace.countDue() - next) : allowed
       if (due < 1 || !client.isConnected) {
         const isEarly = pace && allowed > 0 && client.isConnected
-        await (isEarly ? pace.roughly(next) : this.waitForAnswer())
+        await (isEarly ? pace.waitWithTimer(next) : this.waitForAnswer())
         continue
       }
 
-      const open = batch.sent - Math.max(batch.stored, arrived)
-      const fitting = client.countSendable(this.frames.size, open)
+      const mayBeOnLink = batch.sent - Math.max(batch.stored, atServer)
+      const fitting = client.countSendable(this.frames.size, mayBeOnLink)
       if (fitting < 1) {
-        await run.settle(client.connection.flush())
-        arrived = batch.sent
+        // The link is full. The wait for it is progress, not a late acknowledgement or an idle run.
+        await run.waitUnlessAbandoned(client.connection.flush())
+        atServer = batch.sent
         batch.answeredAt = clock()
-        run.tally.reached((arrived - batch.stored) / MAX_FLOW)
+        run.tally.showPartialProgress((atServer - batch.stored) / MAX_FLOW)
         continue
       }
 
       this.writeDue(batch, Math.min(due, fitting))
-      if (plan.sleep && !run.isOver) await pause(plan.sleep, run.signal)
+      if (plan.sleep && !run.isOver) await waitExactly(plan.sleep, run.signal)
     }
 
     this.batch = undefined
-    return batch.finish()
+    return batch.countUnstored()
   }
 
   private waitForAnswer(): Promise<void> {
@@ -257,7 +268,7 @@ class FastPublisher {
     if (stored === counted) return
 
     const {tally} = batch.run
-    tally.did(stored - counted, (stored - counted) * this.bytes)
+    tally.addMessages(stored - counted, (stored - counted) * this.bytes)
     batch.counted = stored
     batch.answeredAt = clock()
 
@@ -294,9 +305,10 @@ class FastPublisher {
    */
   private requestAck(batch: Batch): void {
     const {client, reply} = this
+    // Restore the operation afterwards, because `countAllowed` reads it.
     const {operation} = reply
     reply.operation = PING
-    client.send(this.frames.make(reply.begin + batch.sent - 1, 1))
+    client.send(this.frames.make(reply.firstIndex + batch.sent - 1, 1))
     reply.operation = operation
 
     batch.askedAt = clock()
@@ -323,14 +335,14 @@ class FastPublisher {
 
   private write(batch: Batch, count: number, operation: number): void {
     const {frames, reply} = this
-    const {run, done, sent} = batch
+    const {run, finishedBefore, sent} = batch
     const block = this.spare.pop() ?? frames.copy()
-    const since = run.pace ? run.pace.latencyStart(done + sent) : clock()
+    const since = run.pace ? run.pace.latencyStart(finishedBefore + sent) : clock()
     batch.writes.push({upTo: sent + count, since, block})
 
     reply.operation = operation
-    this.client.send(frames.fill(block, reply.begin + sent, count))
+    this.client.send(frames.fill(block, reply.firstIndex + sent, count))
     batch.sent += count
-    run.tally.sentUpTo(done + batch.sent)
+    run.tally.sentUpTo(finishedBefore + batch.sent)
   }
 }

@@ -7,12 +7,12 @@ import {readDigits, writePadded} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
-import {clock, pause, sleep} from '../measure/clock.ts'
+import {clock, sleep, waitExactly} from '../measure/clock.ts'
 import type {ClientRun} from './client.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {isNoResponders} from './messages.ts'
 import {
-  guardWithConnection,
+  onlyWhileConnected,
   type Workload,
   type WorkloadOptions,
   withPeriodicCheck,
@@ -37,17 +37,19 @@ const DIGITS = 16
  * next message. Without a number of messages it restarts at the end of the stream.
  */
 export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): Workload {
-  const {first, last, messages, direct, gaps} = facts as GetFacts
+  const {first, last, messages: storedMessages, direct, gaps} = facts as GetFacts
   const exchange = new Exchange(client, plan, {window: 1, isAnsweredOnce: true})
   const subject = `${client.api.prefix}.${direct ? 'DIRECT.GET' : 'STREAM.MSG.GET'}.${plan.stream.name}`
   let hasGaps = gaps
 
-  /** The sequence after the last received message. */
-  let next = first
-  const request = (rest: string) => {
+  /** With gaps: the sequence after the last received message. */
+  let nextSequence = first
+
+  /** Returns the function that makes requests `{"seq":N…`, with N filled in for each message. */
+  const prepareRequests = (restOfBody: string) => {
     const head = `{"seq":${'0'.repeat(DIGITS)}`
     const template = {
-      message: {subject, data: Buffer.from(head + rest)},
+      message: {subject, data: Buffer.from(head + restOfBody)},
       vary: [
         ({body}: {body: number}) =>
           (block: Buffer, at: number, index: number) =>
@@ -55,36 +57,39 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
               block,
               at + body + head.length,
               DIGITS,
-              hasGaps ? next : first + (index % messages),
+              hasGaps ? nextSequence : first + (index % storedMessages),
             ),
       ],
     }
-    return exchange.frame(template).make
+    return exchange.prepareMessages(template).make
   }
 
-  const getExactly = request('}')
-  const getNext = request(',"next_by_subj":">"}')
+  const getExactly = prepareRequests('}')
+  const getNext = prepareRequests(',"next_by_subj":">"}')
 
   function judge(frame: Frame): ReplyVerdict {
     if (isNoResponders(frame)) return 'again'
 
-    const got = direct ? readDirectReply(frame) : readGetReply(frame)
+    const reply = direct ? readDirectReply(frame) : readGetReply(frame)
     const isEndless = client.currentRun.share.count === Infinity
-    if ('bytes' in got) {
-      const sequence = hasGaps ? Number(got.message?.seq ?? readSequence(frame)) : 0
-      next = sequence >= last && isEndless ? first : sequence + 1
-      return got.bytes
+    if ('bytes' in reply) {
+      // Without gaps, the sequence is not read from each reply. So if a gap appears during the run,
+      // the client continues at the start of the stream.
+      const sequence = hasGaps ? Number(reply.message?.seq ?? readSequence(frame)) : 0
+      nextSequence = sequence >= last && isEndless ? first : sequence + 1
+      return reply.bytes
     }
 
-    return judgeStatus(got, isEndless)
+    return judgeStatus(reply, isEndless)
   }
 
   function judgeStatus({status, description}: Status, isEndless: boolean): ReplyVerdict {
     if (status !== 404) return new Error(`the stream returned an error: ${description} (${status})`)
     if (hasGaps && !isEndless) return new Error('the stream has no more messages')
 
-    // The message was deleted after the setup.
-    if (hasGaps) next = first
+    // With gaps, an endless run has reached the end of the stream, and starts again. Without, the
+    // message was deleted after the setup, so the stream has gaps from now on.
+    if (hasGaps) nextSequence = first
     hasGaps = true
     return 'again'
   }
@@ -92,8 +97,8 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
   const make = (index: number, count: number) => (hasGaps ? getNext : getExactly)(index, count)
   return {
     async work(run) {
-      next = first + (run.share.first % Math.max(1, messages))
-      if (messages > 0) await exchange.run(run, {bytes: 0, make, judge})
+      nextSequence = first + (run.share.first % Math.max(1, storedMessages))
+      if (storedMessages > 0) await exchange.run(run, {bytes: 0, make, judge})
     },
   }
 }
@@ -104,14 +109,15 @@ const readSequence = ({headers}: Frame): number => {
   return Number(/\d+/.exec(text.slice(text.lastIndexOf('\r\nNats-Sequence: ')))?.[0])
 }
 
-const RETRY_MS = 250
+const RETRY_DELAY_MS = 250
 
 /**
  * The end of a batch: the sequence where the next batch starts, and the number of remaining
  * messages.
  */
 type BatchEnd = {next: number; left: number}
-type End = BatchEnd | 'again'
+/** `again` means that the batch has to be requested again. */
+type BatchOutcome = BatchEnd | 'again'
 
 /**
  * `bench js get batch`: batched direct gets (ADR-31), one at a time. Only complete batches count,
@@ -122,38 +128,37 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   const {api, connection} = client
   const [filter = '>'] = plan.consumer?.filter ?? []
 
-  /**
-   * The number of the current request, its messages and bytes, and the time of the latest answer.
-   */
-  let request = 0
+  /** The current request: its number in the reply subject, and what has arrived for it. */
+  let requestNumber = 0
   let messages = 0
   let bytes = 0
   let answeredAt = 0
-  let end: (how: End) => void = () => {}
+  /** Resolves the promise of the current request. */
+  let endBatch: (outcome: BatchOutcome) => void = () => {}
 
   const inbox = client.receiveReplies({
     message(frame) {
       const {chunk, subjectStart, subjectEnd} = frame
-      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== request) return
+      if (readDigits(chunk, subjectStart + inbox.length + 1, subjectEnd) !== requestNumber) return
 
-      const got = readDirectReply(frame)
-      if ('bytes' in got) {
+      const reply = readDirectReply(frame)
+      if ('bytes' in reply) {
         messages++
-        bytes += got.bytes
+        bytes += reply.bytes
         return
       }
 
-      const {status, description} = got
+      const {status, description} = reply
       const headers = frame.headers.toString('latin1')
       const field = (name: string) =>
         Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
 
       if (status === 204) {
-        end({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
+        endBatch({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
       } else if (status === 404) {
-        end({next: 0, left: 0})
+        endBatch({next: 0, left: 0})
       } else if (status === 503) {
-        end('again')
+        endBatch('again')
       } else {
         client.fail(
           new CliError(`the stream rejected a batched direct get: ${description} (${status})`),
@@ -162,29 +167,30 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     },
     chunk() {
       answeredAt = clock()
-      client.run?.tally.reached(messages / plan.batch)
+      client.run?.tally.showPartialProgress(messages / plan.batch)
     },
   })
 
-  function get(seq: number, batch: number): Promise<End> {
+  function get(seq: number, batch: number): Promise<BatchOutcome> {
     const body = {seq, next_by_subj: filter, batch, max_bytes: client.chooseWindow('download')}
     messages = 0
     bytes = 0
     answeredAt = clock()
 
     const {tally} = client.currentRun
+    // The batch counts as sent now, so that it is unanswered if the run ends before it is complete.
     tally.sent = tally.messages + batch
 
     return new Promise((resolve) => {
-      end = resolve
-      const reply = `${inbox}.${++request}`
+      endBatch = resolve
+      const reply = `${inbox}.${++requestNumber}`
       connection.publish(`${api.prefix}.DIRECT.GET.${plan.stream.name}`, toJson(body), {reply})
     })
   }
 
   /** Returns the sequence at which the next batch starts. */
   function countBatch({share, tally}: ClientRun, {next, left}: BatchEnd, since: number): number {
-    tally.did(messages, bytes)
+    tally.addMessages(messages, bytes)
     // A batch can have fewer messages than were requested.
     tally.sent = tally.messages
     if (messages > 0) tally.latencies.record(clock() - since)
@@ -199,31 +205,31 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
     let next = first + (share.first % available)
     while (tally.messages < share.count && !signal.aborted) {
       const since = clock()
-      const how = client.isConnected
+      const outcome = client.isConnected
         ? await get(next, Math.min(plan.batch, share.count - tally.messages))
         : 'again'
 
-      if (how === 'again') {
+      if (outcome === 'again') {
         if (signal.aborted) return
         tally.retries++
-        await sleep(RETRY_MS, signal)
+        await sleep(RETRY_DELAY_MS, signal)
         continue
       }
 
-      next = countBatch(run, how, since)
-      if (plan.sleep) await pause(plan.sleep, signal)
+      next = countBatch(run, outcome, since)
+      if (plan.sleep) await waitExactly(plan.sleep, signal)
     }
   }
 
   return {
     async work(run) {
-      const check = guardWithConnection(client, (isNew) => {
+      const check = onlyWhileConnected(client, (hasReconnected) => {
         const isLate = isOverdue(connection, clock() - answeredAt, api.timeout)
-        if (isLate && !isNew) checkLiveness(connection)
-        if (isLate || isNew) end('again')
+        if (isLate && !hasReconnected) checkLiveness(connection)
+        if (isLate || hasReconnected) endBatch('again')
       })
 
-      run.cancelled.addEventListener('abort', () => end('again'), {once: true})
+      run.cancelled.addEventListener('abort', () => endBatch('again'), {once: true})
       if (available > 0) await withPeriodicCheck(check, getAll(run))
     },
   }
@@ -231,28 +237,36 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
 
 const SPACE = 32
 const VERSION = 'NATS/1.0'
-const ORIGIN = Buffer.from('\r\nNats-Stream: ')
-const BLOCK_END = 4
+/** The server appends its headers to those of the stored message, and begins with this one. */
+const FIRST_SERVER_HEADER = Buffer.from('\r\nNats-Stream: ')
+/** The two line breaks that end a header block. */
+const HEADERS_END_BYTES = 4
 
 type Status = {status: number; description: string}
-export type Got = {bytes: number; message?: StoredMessage} | Status
+/** A message and its size, or a status instead. Only STREAM.MSG.GET has a parsed `message`. */
+export type GetReply = {bytes: number; message?: StoredMessage} | Status
 
 /**
  * Reads a response to a direct get (ADR-31) as far as necessary. `bytes` excludes headers that the
  * server added.
  */
-export function readDirectReply({chunk, headersStart, start, end}: Frame): Got {
-  const version = headersStart + VERSION.length
-  if (chunk[version] === SPACE) {
-    const [line = ''] = chunk.toString('latin1', version + 1, start).split('\r\n')
+export function readDirectReply({chunk, headersStart, start, end}: Frame): GetReply {
+  // A status begins with a line such as `NATS/1.0 404 Message Not Found`, a message with
+  // `NATS/1.0`.
+  const versionEnd = headersStart + VERSION.length
+  if (chunk[versionEnd] === SPACE) {
+    const [line = ''] = chunk.toString('latin1', versionEnd + 1, start).split('\r\n')
     return {status: Number(line.slice(0, 3)), description: line.slice(4)}
   }
 
-  const hasOwnHeaders = !hasBytes(chunk, version, ORIGIN)
+  const hasOwnHeaders = !hasBytes(chunk, versionEnd, FIRST_SERVER_HEADER)
   if (!hasOwnHeaders) return {bytes: end - start}
 
-  const cut = chunk.subarray(headersStart, start).lastIndexOf(ORIGIN)
-  return {bytes: end - start + (cut < 0 ? start - headersStart : cut + BLOCK_END)}
+  const ownHeadersEnd = chunk.subarray(headersStart, start).lastIndexOf(FIRST_SERVER_HEADER)
+  return {
+    bytes:
+      end - start + (ownHeadersEnd < 0 ? start - headersStart : ownHeadersEnd + HEADERS_END_BYTES),
+  }
 }
 
 /**
@@ -260,7 +274,7 @@ export function readDirectReply({chunk, headersStart, start, end}: Frame): Got {
  *
  * @throws ApiError unless the message does not exist
  */
-export function readGetReply(frame: Frame): Got {
+export function readGetReply(frame: Frame): GetReply {
   const answer = parseJson(frame.body.toString())
   if (isObject(answer) && isObject(answer.error)) {
     const error = new ApiError(answer.error)

@@ -8,7 +8,7 @@ import {type Frames, writeDigits} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
-import {clock, pause, sleep} from '../measure/clock.ts'
+import {clock, sleep, waitExactly} from '../measure/clock.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
 import {createFrames, createTemplate, findDigitsEnd, messageIds} from './messages.ts'
@@ -17,10 +17,11 @@ import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from '.
 const DIGITS = 10
 const RETRY_DELAY_MS = 100
 /** A header block ends with two line breaks. */
-const BLOCK_END = 4
+const HEADERS_END_BYTES = 4
 /** "atomic publish batch is incomplete", after a restart or with a new leader */
 const INCOMPLETE_ERROR = ErrorCode.AtomicPublishIncompleteBatch
 
+/** `again` means that the batch may not be stored, and that another attempt can succeed. */
 type BatchOutcome = 'stored' | 'again' | Error
 
 const hasCode = (outcome: BatchOutcome, code: number): boolean =>
@@ -58,7 +59,7 @@ class AtomicPublisher implements Workload {
       const count = await this.sendUntilStored(run, done)
       if (count === 0) return
       done += count
-      if (plan.sleep) await pause(plan.sleep, run.signal)
+      if (plan.sleep) await waitExactly(plan.sleep, run.signal)
     }
   }
 
@@ -70,7 +71,7 @@ class AtomicPublisher implements Workload {
     const {frames, options} = this
     const {tally, pace} = run
     const maxWait = getMaxWait(options.plan)
-    while (pace && pace.count() <= done && !run.isOver) await pace.waitWithoutBursts(done)
+    while (pace && pace.countDue() <= done && !run.isOver) await pace.waitWithoutBursts(done)
     const begun = clock()
     const latencyStart = pace ? pace.latencyStart(done) : begun
 
@@ -82,7 +83,8 @@ class AtomicPublisher implements Workload {
       // If only the answer to an earlier attempt was lost, the server finds duplicates.
       const hasDuplicates = hasCode(outcome, ErrorCode.AtomicPublishContainsDuplicateMessage)
       if (outcome === 'stored' || (frames.ids && isRetry && hasDuplicates)) {
-        tally.did(count, (count - 1) * frames.middle.bytes + frames.commit.bytes)
+        // The first message has as many bytes as those in the middle.
+        tally.addMessages(count, (count - 1) * frames.middle.bytes + frames.commit.bytes)
         tally.latencies.record(clock() - latencyStart)
         return count
       }
@@ -91,7 +93,7 @@ class AtomicPublisher implements Workload {
       if (outcome instanceof Error || clock() - begun > maxWait) {
         const late = new Error(`the batch was not acknowledged within ${goDuration(maxWait)}`)
         tally.sentUpTo(done + count)
-        tally.failed(count, outcome instanceof Error ? outcome : late)
+        tally.addErrors(count, outcome instanceof Error ? outcome : late)
         return count
       }
 
@@ -107,7 +109,7 @@ class BatchAttempt {
   private readonly frames: BatchFrames
   private readonly run: ClientRun
   /** The number of messages of the run before this batch. */
-  private readonly done: number
+  private readonly finishedBefore: number
   private readonly reconnectsAtStart: number
   private readonly decision = deferred<BatchOutcome>()
   private isDecided = false
@@ -121,29 +123,33 @@ class BatchAttempt {
     {client, plan}: WorkloadOptions<'batch'>,
     frames: BatchFrames,
     run: ClientRun,
-    done: number,
+    finishedBefore: number,
   ) {
     this.client = client
     this.frames = frames
     this.run = run
-    this.done = done
+    this.finishedBefore = finishedBefore
     this.reconnectsAtStart = client.reconnects
-    this.count = Math.min(plan.batch, run.share.count - done)
+    this.count = Math.min(plan.batch, run.share.count - finishedBefore)
   }
 
-  /** At the end of the run, the batch is committed early, or not sent at all. */
+  /**
+   * At the end of the run, the batch is committed early. If nothing of it was sent by then, the
+   * result is `again` with a count of 0.
+   */
   async send(): Promise<{outcome: BatchOutcome; count: number}> {
-    const {run, done} = this
+    const {run, finishedBefore} = this
     const {pace} = run
-    this.frames.beginBatch(run.share.first + done)
+    this.frames.beginBatch(run.share.first + finishedBefore)
 
     while (this.sent < this.count && !this.isDecided) {
-      const due = run.isOver || !pace ? Infinity : pace.count() - done - this.sent
+      const due = run.isOver || !pace ? Infinity : pace.countDue() - finishedBefore - this.sent
       if (run.isOver) {
         if (this.sent === 0) return {outcome: 'again', count: 0}
+        // Make the next message the commit.
         this.count = this.sent + 1
       } else if (pace && due < 1) {
-        await pace.waitWithoutBursts(done + this.sent)
+        await pace.waitWithoutBursts(finishedBefore + this.sent)
         continue
       }
 
@@ -152,13 +158,14 @@ class BatchAttempt {
 
       // The link is full.
       this.sentSinceFlush = 0
-      await run.settle(this.client.connection.flush())
-      run.tally.reached(this.sent / this.count)
+      await run.waitUnlessAbandoned(this.client.connection.flush())
+      run.tally.showPartialProgress(this.sent / this.count)
     }
 
     return {outcome: await this.decision, count: this.count}
   }
 
+  /** Takes the answer to the commit, or to the first message, which is at best `accepted`. */
   takeAnswer(frame: Frame): void {
     const answer = readOutcome(frame)
     if (answer.kind === 'stored') {
@@ -174,7 +181,7 @@ class BatchAttempt {
   check(): void {
     const {connection, api, isConnected, reconnects} = this.client
     const isCommitted = this.sent === this.count
-    if (!isConnected || reconnects !== this.reconnectsAtStart || this.run.isExpired) {
+    if (!isConnected || reconnects !== this.reconnectsAtStart || this.run.isAbandoned) {
       this.decide('again')
     } else if (isCommitted && isOverdue(connection, clock() - this.lastSentAt, api.timeout)) {
       checkLiveness(connection)
@@ -200,9 +207,9 @@ class BatchAttempt {
 
   private write(frames: Frames, count: number): void {
     const {share, tally} = this.run
-    this.client.send(frames.make(share.first + this.done + this.sent, count))
+    this.client.send(frames.make(share.first + this.finishedBefore + this.sent, count))
     this.sent += count
-    tally.sentUpTo(this.done + this.sent)
+    tally.sentUpTo(this.finishedBefore + this.sent)
     this.sentSinceFlush += count
     this.lastSentAt = clock()
   }
@@ -230,7 +237,7 @@ class BatchFrames {
   /** The server stores the headers with each message, so this is short. */
   private readonly idPrefix = randomBytes(6).toString('base64url')
   /** The number of the current batch, and of its first message. */
-  private batch = 0
+  private batchNumber = 0
   private firstIndex = 0
 
   constructor(options: WorkloadOptions<'batch'>, inbox: string) {
@@ -244,17 +251,20 @@ class BatchFrames {
   }
 
   beginBatch(firstIndex: number): void {
-    this.batch++
+    this.batchNumber++
     this.firstIndex = firstIndex
   }
 
   isForCurrentBatch(answer: Frame): boolean {
-    return Number(answer.subject.slice(-DIGITS)) === this.batch
+    return Number(answer.subject.slice(-DIGITS)) === this.batchNumber
   }
 
+  /** Encodes one kind of message. The function in `vary` fills in the numbers of each copy. */
   private frame(extraHeaders: string[], maxPerBlock: number, reply?: string): Framed {
     const {client, plan} = this.options
     const sequenceDigits = String(plan.batch).length
+    // The sequence must be the last header, because its digits are found from the start of the
+    // body.
     const headers = [
       `Nats-Batch-Id:${this.idPrefix}${'0'.repeat(DIGITS)}`,
       ...extraHeaders,
@@ -262,12 +272,17 @@ class BatchFrames {
     ]
 
     const {message, vary} = createTemplate(client, plan, this.body, {headers, ids: this.ids})
-    vary.push((at) => {
-      const idEnd = at.headers + findDigitsEnd(message.headers!, this.idPrefix, DIGITS)
-      return (block, from, index) => {
-        writeDigits(block, from + idEnd, DIGITS, this.batch)
-        writeDigits(block, from + at.body - BLOCK_END, sequenceDigits, index - this.firstIndex + 1)
-        if (reply) writeDigits(block, from + at.replyEnd, DIGITS, this.batch)
+    vary.push((offsets) => {
+      const idEnd = offsets.headers + findDigitsEnd(message.headers!, this.idPrefix, DIGITS)
+      return (block, at, index) => {
+        writeDigits(block, at + idEnd, DIGITS, this.batchNumber)
+        writeDigits(
+          block,
+          at + offsets.body - HEADERS_END_BYTES,
+          sequenceDigits,
+          index - this.firstIndex + 1,
+        )
+        if (reply) writeDigits(block, at + offsets.replyEnd, DIGITS, this.batchNumber)
       }
     })
     return createFrames(client, {message: {...message, reply}, vary}, maxPerBlock)

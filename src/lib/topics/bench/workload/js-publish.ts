@@ -12,9 +12,10 @@ import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 export function publishToStream(options: WorkloadOptions, window: number): Workload {
   const {plan, client} = options
   const exchange = new Exchange(client, plan, {window, isAnsweredOnce: true})
-  const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
+  const framed = exchange.prepareMessages(createTemplate(client, plan, getBody(options)))
   const judge = (frame: Frame) =>
     judgeAck(frame, framed.bytes, () => client.currentRun.tally.duplicates++)
+  // The exchange sends, waits and retries. It only needs the messages, and what each answer means.
   return {work: (run) => exchange.run(run, {...framed, judge})}
 }
 
@@ -23,7 +24,8 @@ const [LETTER_S, LETTER_T, LETTER_E] = [...Buffer.from('ste')]
 /**
  * Recognizes almost all acknowledgements by a few letters, without parsing them.
  *
- * @param bytes of the message
+ * @returns `bytes`, the size of the message, if it is stored; `again` after a temporary failure; or
+ *   the error with which the stream refused it
  */
 export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): ReplyVerdict {
   const {chunk, start, end} = frame
@@ -39,6 +41,7 @@ export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): R
   }
 
   const outcome = readOutcome(frame)
+  // `pending` means that the stream is still storing an earlier message with the same ID.
   if (outcome.kind === 'unavailable' || outcome.kind === 'pending') return 'again'
   return outcome.kind === 'refused' ? outcome.error : bytes
 }

@@ -8,39 +8,44 @@ import {StreamSubscriber, type StreamSubscriberOptions} from './js-subscriber.ts
 import {createTemplate, runNumber, writeStamp} from './messages.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
-/** `bench js pubsub` */
-export const storeOrConsume = (options: StreamSubscriberOptions): Workload =>
-  options.member.role === 'publisher' ? storeNumbered(options) : new StreamSubscriber(options)
+/** `bench js pubsub`: the workload for the role of the client. */
+export const createPublisherOrSubscriber = (options: StreamSubscriberOptions): Workload =>
+  options.member.role === 'publisher' ? publishWithStamps(options) : new StreamSubscriber(options)
 
-/** Publishes like `js pub async`, and records which messages are acknowledged. */
-function storeNumbered(options: WorkloadOptions<'batch'>): Workload {
+/**
+ * Publishes like `js pub async`, and records which messages are acknowledged. Each body begins with
+ * a stamp, from which subscribers learn its run, publisher and index, and when its latency started.
+ */
+function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
   const {plan, client, member, id} = options
   const exchange = new Exchange(client, plan, {window: plan.batch, isAnsweredOnce: true})
-  const stamp = {run: 0, publisher: member.client, index: 0, time: 0}
+  const stamp = {runHash: 0, publisher: member.client, index: 0, time: 0}
   let recorder = new PublisherRecorder()
 
   const template = createTemplate(client, plan, getBody(options))
+  // Called each time that a message is written, also for a retry. One stamp object serves all.
   template.vary.push(({body}) => (block, at, index) => {
     stamp.index = index - client.currentRun.share.first
-    stamp.time = exchange.getStartTime(stamp.index)
+    stamp.time = exchange.getLatencyStart(stamp.index)
     recorder.sent = Math.max(recorder.sent, stamp.index + 1)
     writeStamp(block, at + body, stamp)
   })
-  const framed = exchange.frame(template)
+  const framed = exchange.prepareMessages(template)
 
-  function judge(frame: Frame, number: number, now: number): ReplyVerdict {
+  /** Records an answer. Returns the bytes to count, `again` to retry, or the stream's refusal. */
+  function judge(frame: Frame, index: number, now: number): ReplyVerdict {
     const sequence = readPlainAck(frame)
     if (sequence > 0) {
-      recorder.acknowledge(number, sequence)
+      recorder.acknowledge(index, sequence)
     } else {
       const outcome = readOutcome(frame)
       if (outcome.kind === 'refused') {
-        recorder.refuse(number)
+        recorder.refuse(index)
         return outcome.error
       }
 
       if (outcome.kind !== 'stored') return 'again'
-      recorder.acknowledge(number, Number(outcome.ack.seq), outcome.ack.duplicate)
+      recorder.acknowledge(index, Number(outcome.ack.seq), outcome.ack.duplicate)
     }
 
     recorder.pauses.record(now - client.currentRun.tally.started)
@@ -49,16 +54,20 @@ function storeNumbered(options: WorkloadOptions<'batch'>): Workload {
 
   return {
     prepare({number, share, tally}) {
-      stamp.run = runNumber(id, number)
+      stamp.runHash = runNumber(id, number)
       recorder = new PublisherRecorder(share.rate)
       tally.recorder = recorder
     },
     async work(run) {
       await exchange.run(run, {...framed, judge})
-      const isUnanswered = recorder
+      // A pause is recorded by the acknowledgement that ends it. If the run ends without one, the
+      // time since the last acknowledgement is a pause too.
+      const isLastUnanswered = recorder
         .toRecord()
         .unknown.some(([, last]) => last + 1 === recorder.sent)
-      if (isUnanswered || !client.isConnected) recorder.pauses.record(clock() - run.tally.started)
+      if (isLastUnanswered || !client.isConnected) {
+        recorder.pauses.record(clock() - run.tally.started)
+      }
     },
   }
 }

@@ -16,7 +16,7 @@ import type {ClientRun} from './client.ts'
 import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
 import {PullInbox} from './pull-requests.ts'
 import {
-  guardWithConnection,
+  onlyWhileConnected,
   type Workload,
   type WorkloadOptions,
   withPeriodicCheck,
@@ -40,7 +40,8 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private readonly inbox: PullInbox
   private readonly acks: Acks
   private recorder = new SubscriberRecorder()
-  private runNumber = 0
+  /** Identifies this run in the stamps, with which the bodies of its messages begin. */
+  private runHash = 0
   /** When the current chunk arrived; 0 before its first frame. */
   private chunkTime = 0
 
@@ -49,13 +50,14 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const consumer = getSubscriberConsumer(plan, facts.consumer!, member.client)
     this.options = options
     this.consumer = consumer.name
+    // The facts only have the template of all consumers, and the inbox needs this client's own.
     this.inbox = new PullInbox({...options, facts: {consumer}}, this)
     this.acks = new Acks(client, {coversAll: false, onConfirmed() {}})
   }
 
   prepare({number, tally}: ClientRun): void {
     const {id, plan} = this.options
-    this.runNumber = runNumber(id, number)
+    this.runHash = runNumber(id, number)
     this.recorder = new SubscriberRecorder(plan.rate)
     tally.recorder = this.recorder
   }
@@ -64,23 +66,30 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const {inbox, recorder} = this
     const {tally, cancelled} = run
     const finished = new AbortController()
-    const check = guardWithConnection(this.options.client, (isNew) => this.check(isNew))
-    inbox.open()
-    this.request()
+    const check = onlyWhileConnected(this.options.client, (hasReconnected) =>
+      this.recover(hasReconnected),
+    )
+    inbox.openAnew()
+    this.requestMore()
 
     try {
-      const stopped = whenAborted(cancelled).then(() => sleep(STOP_MS, finished.signal))
-      const over = Promise.race([this.waitUntilDrained(run, finished.signal), stopped])
-      await withPeriodicCheck(check, over)
+      const stopTimeIsUp = whenAborted(cancelled).then(() => sleep(STOP_MS, finished.signal))
+      const drainedOrStopped = Promise.race([
+        this.waitUntilDrained(run, finished.signal),
+        stopTimeIsUp,
+      ])
+      await withPeriodicCheck(check, drainedOrStopped)
     } finally {
       finished.abort()
     }
 
+    // The subscriber was stopped while it was waiting, so no delivery has ended its last pause.
     if (!recorder.isDrained) recorder.pauses.record(clock() - tally.started)
     inbox.close().catch(() => {})
     this.acks.reset()
   }
 
+  /** Waits until the publishers are done, and the consumer has delivered all that they stored. */
   private async waitUntilDrained({published}: ClientRun, signal: AbortSignal): Promise<void> {
     const {recorder} = this
     await published
@@ -90,10 +99,11 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     const isDrained = async () => {
       try {
         end = Math.min(end, await this.findLastSequence())
-        return await this.hasReached(end)
+        return await this.isDeliveredUpTo(end)
       } catch (error) {
         if (isDenied(error)) throw error
-        // After other errors, such as a missing leader, messages may still arrive.
+        // A stream that is gone delivers nothing more. After other errors, such as a missing
+        // leader, messages may still arrive.
         return error instanceof ApiError && error.errCode === ErrorCode.StreamNotFound
       }
     }
@@ -118,14 +128,17 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   }
 
   /** Whether the consumer will deliver nothing more up to a sequence. */
-  private async hasReached(end: number): Promise<boolean> {
+  private async isDeliveredUpTo(end: number): Promise<boolean> {
     const {client, plan} = this.options
     const info = await consumerInfo(client.api, plan.stream.name, this.consumer)
     const isIdle = Number(info.num_pending) === 0 && Number(info.num_ack_pending) === 0
     if (end === 0) return isIdle
+    // If the last message has not arrived, being idle is not enough: the replica of the consumer
+    // may not have that message yet.
     if (this.recorder.highestSequence < end) {
       return isIdle && (info.delivered?.stream_seq ?? 0) >= end
     }
+    // A consumer is never idle while others keep publishing, but its ack floor passes the end.
     return isIdle || (info.ack_floor?.stream_seq ?? 0) >= end
   }
 
@@ -141,7 +154,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     }
 
     // Messages of abandoned requests are deliveries, too.
-    if (inbox.has(frame)) inbox.tookMessage(frame)
+    if (inbox.isCurrentResponse(frame)) inbox.countMessage(frame)
     this.acks.add(frame.chunk, frame.replyStart, frame.replyEnd, Number(delivery.sequence), 0)
     this.count(frame, run)
   }
@@ -149,13 +162,15 @@ export class StreamSubscriber implements Workload, Receiver<void> {
   private count({chunk, headersStart, start, end}: Frame, {tally}: ClientRun): void {
     const {delivery, recorder} = this
     const isNewSequence = recorder.addDelivery(delivery)
-    if (!isStamp(chunk, start, end, this.runNumber)) return
+    if (!isStamp(chunk, start, end, this.runHash)) return
 
-    const isNew = recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
-    if (delivery.deliveries > 1 || !(isNew || isNewSequence)) tally.redelivered++
-    if (isNew) {
+    // A known message with a new sequence was stored twice. With a known sequence, it is
+    // redelivered.
+    const isNewMessage = recorder.addMessage(readPublisher(chunk, start), readIndex(chunk, start))
+    if (delivery.deliveries > 1 || !(isNewMessage || isNewSequence)) tally.redelivered++
+    if (isNewMessage) {
       tally.latencies.record(this.chunkTime - readTime(chunk, start))
-      tally.did(1, end - headersStart, this.chunkTime)
+      tally.addMessages(1, end - headersStart, this.chunkTime)
     } else if (isNewSequence) {
       tally.duplicates++
     }
@@ -168,29 +183,32 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     if (!run || chunkTime === 0) return
 
     const {started, ended} = run.tally
+    // `count` has set `ended` to the time of this chunk if that had a new message, which ends a
+    // pause.
     if (ended === chunkTime) this.recorder.pauses.record(ended - started)
     this.acks.send()
-    this.inbox.renew()
-    this.request()
+    this.inbox.noteActivity()
+    this.requestMore()
   }
 
   private handleStatus(status: PullStatus | undefined): void {
     if (!status) return
 
     // The coordinator creates a missing consumer again.
-    if (status.meaning === 'retry' || status.meaning === 'gone') this.inbox.open(RETRY_MS)
-    else this.inbox.end(status)
+    if (status.meaning === 'retry' || status.meaning === 'gone') this.inbox.openAnew(RETRY_MS)
+    else this.inbox.endRequest(status)
   }
 
-  private request(): void {
+  private requestMore(): void {
     const {inbox} = this
     const {plan} = this.options
     if (inbox.canAsk && inbox.expected <= plan.batch / 2) inbox.ask(plan.batch - inbox.expected)
   }
 
-  private check(isNew: boolean): void {
-    this.acks.resend(isNew)
-    if (isNew || this.inbox.isLost()) this.inbox.open()
-    this.request()
+  /** Called periodically. Repeats the acknowledgements and requests that were lost. */
+  private recover(hasReconnected: boolean): void {
+    this.acks.resend(hasReconnected)
+    if (hasReconnected || this.inbox.checkIfLost()) this.inbox.openAnew()
+    this.requestMore()
   }
 }

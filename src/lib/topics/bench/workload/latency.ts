@@ -3,7 +3,7 @@ import {delay} from '#core/base/timer.ts'
 import {goDuration} from '#core/output/human.ts'
 import {sendNow} from '#core/wire/connection.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {clock, pause} from '../measure/clock.ts'
+import {clock, waitExactly} from '../measure/clock.ts'
 import {LatencyStarts} from '../measure/latency-starts.ts'
 import {BenchClient, type ClientRun} from './client.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
@@ -12,8 +12,8 @@ import {
   createFrames,
   createTemplate,
   isNoResponders,
-  markedIndex,
   ReceivedNumbers,
+  readMarkedIndex,
   runNumber,
   writeMark,
 } from './messages.ts'
@@ -60,8 +60,8 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
     if (messages === 0) return
 
     if (tally.messages === 0) tally.started = first
-    tally.did(messages, messages * body.length, last)
-    if (plan.messages !== undefined && pool.isEmpty) run.completed.resolve()
+    tally.addMessages(messages, messages * body.length, last)
+    if (plan.messages !== undefined && pool.isEmpty) run.allReceived.resolve()
   }
 
   const send = (operations: Buffer, messages: number) => {
@@ -100,7 +100,7 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
       }
 
       delayed = delayed.then(async () => {
-        await pause(sleep, client.run?.signal ?? NEVER)
+        await waitExactly(sleep, client.run?.signal ?? NEVER)
         send(reply, 1)
       })
     },
@@ -112,8 +112,8 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
     prepare: count,
     async work(run) {
       // The server decides how many requests each client receives, so all clients end together.
-      const over = client.whenReceived(run)
-      await withPeriodicCheck(() => pool.isEmpty && run.completed.resolve(), over)
+      const over = client.waitForEndOfReceiving(run)
+      await withPeriodicCheck(() => pool.isEmpty && run.allReceived.resolve(), over)
       await client.connection.flush().catch(() => {})
       answered = 0
       first = 0
@@ -130,7 +130,7 @@ export function respond(options: WorkloadOptions<'subject'>): Workload {
 export function request(options: WorkloadOptions, window = 1): Workload {
   const {plan, client} = options
   const exchange = new Exchange(client, plan, {window, isService: true})
-  const framed = exchange.frame(createTemplate(client, plan, getBody(options)))
+  const framed = exchange.prepareMessages(createTemplate(client, plan, getBody(options)))
   const dialogue = {...framed, judge: (frame: Frame) => judgeReply(frame, framed.bytes)}
   return {work: (run) => exchange.run(run, dialogue)}
 }
@@ -156,8 +156,8 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   /** Receives the messages from another server. */
   const receiver = receiving && (await BenchClient.open(receiving, reporter))
   const {connection, api} = client
-  let run = 0
-  let now = 0
+  let runHash = 0
+  let chunkTime = 0
   let received = new ReceivedNumbers()
   const starts = new LatencyStarts()
   let isReached = false
@@ -169,7 +169,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   template.vary.push(
     ({body: bodyAt}) =>
       (block, at, index) =>
-        writeMark(block, at + bodyAt, run, index - client.currentRun.share.first),
+        writeMark(block, at + bodyAt, runHash, index - client.currentRun.share.first),
   )
 
   const {frames, bytes} = createFrames(client, template, MAX_BLOCK)
@@ -177,7 +177,7 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   inbound.receive(plan.subjects === undefined ? subject : `${subject}.*`, {
     message({chunk, start, end}) {
       isReached = true
-      const index = client.run && markedIndex(chunk, start, end, run)
+      const index = client.run && readMarkedIndex(chunk, start, end, runHash)
       if (!client.run || index === undefined) return
       const {tally, pace} = client.run
       if (!received.add(index)) {
@@ -185,12 +185,12 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
         return
       }
 
-      now ||= clock()
-      tally.latencies.record(now - starts.get(pace!, index))
-      tally.did(1, bytes, now)
+      chunkTime ||= clock()
+      tally.latencies.record(chunkTime - starts.get(pace!, index))
+      tally.addMessages(1, bytes, chunkTime)
     },
     chunk() {
-      now = 0
+      chunkTime = 0
     },
   })
 
@@ -216,20 +216,20 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
     )
   }
 
-  const isCurrent = (current: ClientRun) => client.run === current && !connection.isClosed()
+  const isCurrent = (run: ClientRun) => client.run === run && !connection.isClosed()
 
   /** Messages that are due without a connection are lost, as they would be for an application. */
-  async function send(current: ClientRun): Promise<void> {
-    const {share, pace, tally} = current
-    while (tally.sent < share.count && !current.isOver && isCurrent(current)) {
+  async function send(run: ClientRun): Promise<void> {
+    const {share, pace, tally} = run
+    while (tally.sent < share.count && !run.isOver && isCurrent(run)) {
       const {sent} = tally
-      await pace!.roughly(sent)
-      if (current.isOver) break
+      await pace!.waitWithTimer(sent)
+      if (run.isOver) break
       const most = client.isConnected
         ? client.countSendable(frames.size, tally.unanswered)
         : Infinity
       if (most < 1) await delay(1)
-      const count = Math.min(pace!.count() - sent, share.count - sent, frames.perBlock, most)
+      const count = Math.min(pace!.countDue() - sent, share.count - sent, frames.perBlock, most)
       if (count < 1) continue
       starts.noteSent(pace!, sent, count)
       if (client.isConnected) client.send(frames.make(share.first + sent, count))
@@ -239,9 +239,9 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
   }
 
   /** Waits for the messages in flight, and counts those that do not arrive. */
-  async function countLost(current: ClientRun): Promise<void> {
-    const {tally} = current
-    const isMissing = () => tally.messages < tally.sent && isCurrent(current)
+  async function countLost(run: ClientRun): Promise<void> {
+    const {tally} = run
+    const isMissing = () => tally.messages < tally.sent && isCurrent(run)
     // Messages arrive before the PONG, or were lost with the connection.
     while (isMissing()) {
       const isConfirmed = await connection.flush().then(
@@ -252,19 +252,19 @@ export async function measureLatency(options: WorkloadOptions): Promise<Workload
       await client.whenConnected()
     }
 
-    if (receiver) await waitForLate(receiver, current, isMissing)
+    if (receiver) await waitForLate(receiver, run, isMissing)
 
     // What an interrupted run has stopped waiting for may still arrive.
-    if (isCurrent(current) && !current.isExpired) tally.lost = tally.sent - tally.messages
+    if (isCurrent(run) && !run.isAbandoned) tally.lost = tally.sent - tally.messages
   }
 
   if (receiver) await untilReached(receiver)
   return {
     prepare({number}) {
-      run = runNumber(id, number)
+      runHash = runNumber(id, number)
       received = new ReceivedNumbers()
     },
-    work: (current) => current.settle(send(current).then(() => countLost(current))),
+    work: (run) => run.waitUnlessAbandoned(send(run).then(() => countLost(run))),
     close: async () => receiver?.close(),
   }
 }

@@ -8,7 +8,7 @@ import {subjectDigits, subjectOrder} from '../plan/subjects.ts'
 import type {BenchClient} from './client.ts'
 import {varyBody} from './random-bytes.ts'
 
-/** The offsets of the parts of a message in its operation. */
+/** The offsets of the parts of a message, from the start of its PUB operation. */
 export type Layout = {
   subjectEnd: number
   replyEnd: number
@@ -16,7 +16,11 @@ export type Layout = {
   body: number
 }
 
-/** A message, and functions that set the bytes in which its copies differ. */
+/**
+ * A message, and functions that set the bytes in which its copies differ. Each of `vary` is called
+ * once with the layout. It returns the function `(block, at, index)` that is called for each copy:
+ * that changes message number `index` of the benchmark, which begins at offset `at` of `block`.
+ */
 export type FrameTemplate = {message: FrameMessage; vary: ((at: Layout) => Vary)[]}
 
 /**
@@ -31,13 +35,13 @@ export function createTemplate(
   {headers = [], ids = messageIds(client, plan)}: {headers?: string[]; ids?: MessageIds} = {},
 ): FrameTemplate {
   const {subject = '', subjects, randomSubjects = false} = plan
-  const block = encodeHeaders(
+  const headerBlock = encodeHeaders(
     parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]),
   )
-  const message = {subject, headers: block, data}
+  const message = {subject, headers: headerBlock, data}
   // The body comes first, because stamps overwrite a part of it.
   const vary: FrameTemplate['vary'] = plan.randomPayload ? [varyBody(data.length)] : []
-  if (ids && block) vary.push((at) => ids.vary(at.headers, block))
+  if (ids && headerBlock) vary.push((at) => ids.vary(at.headers, headerBlock))
   if (subjects === undefined) return {message, vary}
 
   const order = subjectOrder(subjects, randomSubjects)
@@ -51,21 +55,26 @@ export function createTemplate(
 }
 
 /**
- * Frames a message; `bytes` is the size of its headers and body.
+ * Encodes a template. `bytes` is the size of the headers and body, which results count.
+ * `frames.size` also includes the subject and the rest of the operation.
  *
- * @param most how many operations are prepared at a time
+ * @param maxPerBlock how many operations are prepared at a time
  * @throws CliError if the message is too large for the server
  */
-export function createFrames(client: BenchClient, {message, vary}: FrameTemplate, most?: number) {
+export function createFrames(
+  client: BenchClient,
+  {message, vary}: FrameTemplate,
+  maxPerBlock?: number,
+) {
   const bytes = message.data.length + (message.headers?.length ?? 0)
   checkSize(client, bytes)
-  const at = layout(message)
-  const [first, ...others] = vary.map((create) => create(at))
-  const all = first && others.reduce(inTurn, first)
-  return {frames: new Frames(message, all, most), bytes}
+  const offsets = layout(message)
+  const [first, ...others] = vary.map((create) => create(offsets))
+  const varyAll = first && others.reduce(combine, first)
+  return {frames: new Frames(message, varyAll, maxPerBlock), bytes}
 }
 
-const inTurn =
+const combine =
   (first: Vary, second: Vary): Vary =>
   (block, at, index) => {
     first(block, at, index)
@@ -108,6 +117,7 @@ export function messageIds(client: BenchClient, plan: BenchmarkSettings) {
       const end = start + findDigitsEnd(headers, prefix, RUN_DIGITS + NUMBER_DIGITS)
       return (block, at, index) => {
         const {number, share} = client.currentRun
+        // The warm-up has the number -1.
         writeDigits(block, at + end - NUMBER_DIGITS, RUN_DIGITS, number + 1)
         writeDigits(block, at + end, NUMBER_DIGITS, index - share.first)
       }
@@ -128,52 +138,67 @@ export const isNoResponders = ({chunk, headersStart, start, end}: Frame): boolea
 
 const NO_RESPONDERS = Buffer.from('NATS/1.0 503')
 
-export function writeMark(block: Buffer, at: number, run: number, index: number): void {
-  block.writeUInt32LE(run, at)
+/** A mark is the hash of the run and the index of the message, with 4 bytes each. */
+export function writeMark(block: Buffer, at: number, runHash: number, index: number): void {
+  block.writeUInt32LE(runHash, at)
   block.writeUInt32LE(index, at + 4)
 }
 
-/** The number of a message of this run, from 0; undefined for other messages. */
-export const markedIndex = (
+/** The index in the mark of a body; undefined if the message is not of this run. */
+export const readMarkedIndex = (
   chunk: Buffer,
   start: number,
   end: number,
-  run: number,
+  runHash: number,
 ): number | undefined =>
-  end - start >= MARK_BYTES && chunk.readUInt32LE(start) === run
+  end - start >= MARK_BYTES && chunk.readUInt32LE(start) === runHash
     ? chunk.readUInt32LE(start + 4)
     : undefined
 
-type Stamp = {run: number; publisher: number; index: number; time: number}
+/** `index` counts the messages of the publisher from 0, and `time` is when the latency starts. */
+type Stamp = {runHash: number; publisher: number; index: number; time: number}
 
-export function writeStamp(block: Buffer, at: number, {run, publisher, index, time}: Stamp): void {
-  block.writeUInt32LE(run, at)
+/**
+ * A stamp has 4 bytes each for the run and the publisher, 8 each for index and time, and
+ * STAMP_MAGIC.
+ */
+export function writeStamp(
+  block: Buffer,
+  at: number,
+  {runHash, publisher, index, time}: Stamp,
+): void {
+  block.writeUInt32LE(runHash, at)
   block.writeUInt32LE(publisher, at + 4)
   block.writeDoubleLE(index, at + 8)
   block.writeDoubleLE(time, at + 16)
-  block.writeUInt32LE(MAGIC, at + 24)
+  block.writeUInt32LE(STAMP_MAGIC, at + 24)
 }
 
 /** Whether a body has a stamp of this run. */
-export const isStamp = (chunk: Buffer, start: number, end: number, run: number): boolean =>
+export const isStamp = (chunk: Buffer, start: number, end: number, runHash: number): boolean =>
   end - start >= STAMP_BYTES &&
-  chunk.readUInt32LE(start + 24) === MAGIC &&
-  chunk.readUInt32LE(start) === run
+  chunk.readUInt32LE(start + 24) === STAMP_MAGIC &&
+  chunk.readUInt32LE(start) === runHash
 
 export const readPublisher = (chunk: Buffer, start: number) => chunk.readUInt32LE(start + 4)
 export const readIndex = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 8)
 export const readTime = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 16)
 
-const MAGIC = 0x4e415453
+/** `NATS` in ASCII. It makes it less likely that the body of a stranger is taken for a stamp. */
+const STAMP_MAGIC = 0x4e415453
 
-/** Identifies a run of a benchmark in its messages (FNV-1a). */
+/**
+ * The hash (FNV-1a) that identifies a run of a benchmark in its messages.
+ *
+ * @param run from 0; -1 is the warm-up
+ */
 export function runNumber(id: string, run: number): number {
   let hash = 2166136261
   for (const letter of `${id}/${run}`) hash = Math.imul(hash ^ letter.charCodeAt(0), 16777619)
   return hash >>> 0
 }
 
-/** The received messages of one publisher, in any order. */
+/** The indexes of the messages that have arrived from one publisher, with one bit for each. */
 export class ReceivedNumbers {
   count = 0
   private bits = new Uint8Array(1024)
@@ -197,36 +222,42 @@ export class ReceivedNumbers {
 }
 
 /**
- * The unanswered messages of a run, by their index from 0. Each has a number, which its answer
- * contains. Typed arrays store them, because an object for each message would be slow.
+ * The unanswered messages of a run, in a ring of typed arrays: an object for each would be slow.
+ *
+ * The index of a message counts from 0 in each run, and selects its slot in the ring. Each slot has
+ * a reply number, which is the end of the reply subject. A slot gets a new number whenever an
+ * answer to its previous message could still arrive, so that such an answer matches no message.
  */
-export class SendTimes {
+export class InFlightMessages {
   /** All messages before this index are answered. */
   oldest = 0
   /** The next message to send. */
   next = 0
+  /** The number of unanswered messages. */
   waiting = 0
-  private readonly reuses: boolean
-  /** The last bits of an index or number are its position in the arrays. */
+  private readonly reusesNumbers: boolean
+  /** The capacity minus 1. These bits of an index or reply number are its slot. */
   private readonly mask: number
-  private readonly numbers: Float64Array
-  /** When the latency of a message started; 0 when it is answered. */
-  private readonly begun: Float64Array
-  private readonly first: Float64Array
-  private readonly last: Float64Array
+  private readonly replyNumbers: Float64Array
+  /** When the latency of a message started; 0 for a free slot. */
+  private readonly latencyStarts: Float64Array
+  private readonly firstSendTimes: Float64Array
+  private readonly lastSendTimes: Float64Array
 
   /**
    * @param window the maximum number of unanswered messages
-   * @param reuses whether numbers are used again, because no message has a second answer
+   * @param reusesNumbers whether reply numbers are used again, because no message has two answers
    */
-  constructor(window: number, reuses = false) {
-    const capacity = 2 ** Math.ceil(Math.log2(reuses ? window : 2 * window))
-    this.reuses = reuses
+  constructor(window: number, reusesNumbers = false) {
+    // Spare slots let newer messages go on while an old one is unanswered. But each slot needs a
+    // reply subject, and the purpose of reusing numbers is to have few of those.
+    const capacity = 2 ** Math.ceil(Math.log2(reusesNumbers ? window : 2 * window))
+    this.reusesNumbers = reusesNumbers
     this.mask = capacity - 1
-    this.numbers = Float64Array.from({length: capacity}, (_, i) => i)
-    this.begun = new Float64Array(capacity)
-    this.first = new Float64Array(capacity)
-    this.last = new Float64Array(capacity)
+    this.replyNumbers = Float64Array.from({length: capacity}, (_, i) => i)
+    this.latencyStarts = new Float64Array(capacity)
+    this.firstSendTimes = new Float64Array(capacity)
+    this.lastSendTimes = new Float64Array(capacity)
   }
 
   /** Starts a new run, which ignores answers to the previous one. */
@@ -237,63 +268,63 @@ export class SendTimes {
     this.oldest = this.next = 0
   }
 
-  /** The number of messages that still fit into memory. */
-  get free(): number {
+  /** How many messages can be added. The ring is full when it reaches the oldest one again. */
+  get freeSlots(): number {
     return this.oldest + this.mask + 1 - this.next
   }
 
   has(index: number): boolean {
-    return index >= this.oldest && index < this.next && this.begun[index & this.mask] !== 0
+    return index >= this.oldest && index < this.next && this.latencyStarts[index & this.mask] !== 0
   }
 
-  /**
-   * Adds the next message.
-   *
-   * @param begun when its latency started
-   */
-  add(begun: number, now: number): void {
-    const at = this.next++ & this.mask
-    this.begun[at] = begun
-    this.first[at] = this.last[at] = now
+  /** Adds the message with the index `next`, which is sent `now`. */
+  add(latencyStart: number, now: number): void {
+    const slot = this.next++ & this.mask
+    this.latencyStarts[slot] = latencyStart
+    this.firstSendTimes[slot] = this.lastSendTimes[slot] = now
     this.waiting++
   }
 
-  numberOf(index: number): number {
-    return this.numbers[index & this.mask]!
+  getReplyNumber(index: number): number {
+    return this.replyNumbers[index & this.mask]!
   }
 
-  /** The unanswered message with this number. */
-  find(number: number): number | undefined {
+  /** The index of the unanswered message with this reply number, if there is one. */
+  findByReplyNumber(number: number): number | undefined {
     const index = this.oldest + ((number - this.oldest) & this.mask)
-    return this.has(index) && this.numberOf(index) === number ? index : undefined
+    return this.has(index) && this.getReplyNumber(index) === number ? index : undefined
   }
 
-  begunAt(index: number): number {
-    return this.begun[index & this.mask]!
+  getLatencyStart(index: number): number {
+    return this.latencyStarts[index & this.mask]!
   }
 
   firstSent(index: number): number {
-    return this.first[index & this.mask]!
+    return this.firstSendTimes[index & this.mask]!
   }
 
   lastSent(index: number): number {
-    return this.last[index & this.mask]!
+    return this.lastSendTimes[index & this.mask]!
   }
 
-  sentAgain(index: number, now: number): void {
-    this.last[index & this.mask] = now
+  setLastSent(index: number, now: number): void {
+    this.lastSendTimes[index & this.mask] = now
   }
 
   remove(index: number, isAnswered = true): void {
-    const at = index & this.mask
-    const isReusable = this.reuses && isAnswered && this.first[at] === this.last[at]
-    if (!isReusable) this.numbers[at]! += this.mask + 1
-    this.begun[at] = 0
+    const slot = index & this.mask
+    // A message that was sent more than once can get more than one answer.
+    const isReusable =
+      this.reusesNumbers && isAnswered && this.firstSendTimes[slot] === this.lastSendTimes[slot]
+    if (!isReusable) this.replyNumbers[slot]! += this.mask + 1
+    this.latencyStarts[slot] = 0
     this.waiting--
   }
 
-  /** Skips answered messages. */
-  advance(): void {
-    while (this.oldest < this.next && this.begun[this.oldest & this.mask] === 0) this.oldest++
+  /** Moves `oldest` past the answered messages, which frees their slots. */
+  skipAnswered(): void {
+    while (this.oldest < this.next && this.latencyStarts[this.oldest & this.mask] === 0) {
+      this.oldest++
+    }
   }
 }

@@ -18,28 +18,30 @@ export function readOrdered({plan, client, facts, reporter}: WorkloadOptions<'st
   return {
     async work(run) {
       const {tally, share, signal} = run
-      const over = new AbortController()
-      void client.whenReceived(run).then(() => over.abort())
+      const stopReading = new AbortController()
+      void client.waitForEndOfReceiving(run).then(() => stopReading.abort())
       let received = 0
-      let now = 0
+      // The clock is read once for each read of the socket. This is 0 until its first message.
+      let chunkTime = 0
 
-      const count = (size: number) => tally.did(1, size)
+      const count = (size: number) => tally.addMessages(1, size)
       const delayed = plan.sleep ? new DelayedQueue(plan.sleep, count) : undefined
       const receiver = {
         message({headersStart, end}: {headersStart: number; end: number}) {
-          now ||= clock()
+          chunkTime ||= clock()
           if (delayed) delayed.add(end - headersStart, signal)
-          else tally.did(1, end - headersStart, now)
+          else tally.addMessages(1, end - headersStart, chunkTime)
           return ++received >= share.count
         },
         chunk() {
-          now = 0
+          chunkTime = 0
         },
+        // The reader pauses while messages wait for --sleep.
         get busy() {
           return delayed?.busy
         },
       }
-      const interrupt = over.signal
+      const interrupt = stopReading.signal
       if (share.count > 0) await readSlice(client.api, slice, receiver, {reporter, interrupt})
       await delayed?.busy
     },

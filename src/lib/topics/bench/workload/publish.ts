@@ -1,7 +1,11 @@
+// Core NATS has no acknowledgements, so a publisher counts its messages when a PONG confirms them.
+// A block is one write: a buffer with many encoded messages, which is reused. A group is the blocks
+// before one PING. Several groups are unconfirmed at a time, so that the server always has work.
+
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import type {Frames} from '#core/wire/frames.ts'
 import {getLink} from '#core/wire/link.ts'
-import {clock, pause} from '../measure/clock.ts'
+import {clock, waitExactly} from '../measure/clock.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
@@ -14,11 +18,14 @@ const GROUP_MS = 10
  * Maximum number of groups without a PONG: enough to keep the server busy without using much
  * memory.
  */
-const WINDOW = 4
+const MAX_GROUPS = 4
 /** With a rate or --sleep there are many small groups, which a slow network must not delay. */
-const RATE_WINDOW = 1000
+const MAX_PACED_GROUPS = 1000
 
-/** Messages followed by a PING. */
+/**
+ * Messages followed by a PING. `size` is their bytes on the wire, and `since` when the first was
+ * written or, with a rate, was due.
+ */
 type Group = {count: number; blocks: Buffer[]; size: number; since: number}
 
 /** `bench pub`: publishes as fast as the server accepts it, or at a rate. */
@@ -36,10 +43,13 @@ function chooseMaxBlock({sleep, rate, messages}: BenchmarkSettings): number | un
   return rate ? Math.ceil((rate * GROUP_MS) / 1000) : messages
 }
 
-/** More unconfirmed bytes would raise the latency, but not the rate. */
-const chooseMaxUnconfirmed = (client: BenchClient): number =>
+/**
+ * The most bytes without a PONG: a few full groups, or what a distant link needs to stay busy or to
+ * keep a rate. More would raise the latency, but not the rate.
+ */
+const chooseMaxUnconfirmedBytes = (client: BenchClient): number =>
   Math.max(
-    WINDOW * GROUP_BYTES,
+    MAX_GROUPS * GROUP_BYTES,
     getLink(client.connection).sendWindow,
     client.chooseStartWindow('upload'),
   )
@@ -84,22 +94,22 @@ export class GroupPublisher implements Workload {
         continue
       }
 
-      const due = pace ? pace.count() - sent : Infinity
+      const due = pace ? pace.countDue() - sent : Infinity
       if (due < 1) {
-        await pace!.roughly(sent)
+        await pace!.waitWithTimer(sent)
         continue
       }
 
       sent += this.writeBlock(run, sent, due)
-      while (this.isWindowFull(run)) await run.settle(this.unconfirmed.shift()!)
+      while (this.isWindowFull(run)) await run.waitUnlessAbandoned(this.unconfirmed.shift()!)
 
       // A very short pause or a late publisher never waits, but the answers must be read.
       if (pace || pauseMs) await nextTurn()
-      if (pauseMs) await pause(pauseMs, signal)
+      if (pauseMs) await waitExactly(pauseMs, signal)
     }
 
     this.endGroup(run)
-    await run.settle(Promise.all(this.unconfirmed))
+    await run.waitUnlessAbandoned(Promise.all(this.unconfirmed))
   }
 
   /** Sends up to `due` messages, and ends their group if it is complete. Returns their number. */
@@ -107,7 +117,7 @@ export class GroupPublisher implements Workload {
     const {client, frames} = this
     const {share, pace, tally} = run
     // On a slow link, full groups would take much longer than the run, and show no progress.
-    const groupBytes = Math.min(GROUP_BYTES, client.chooseWindow('upload') / WINDOW)
+    const groupBytes = Math.min(GROUP_BYTES, client.chooseWindow('upload') / MAX_GROUPS)
     const perGroup = Math.ceil(groupBytes / frames.size)
     const count = Math.min(frames.perBlock, perGroup, share.count - sent, due)
     const now = clock()
@@ -121,17 +131,23 @@ export class GroupPublisher implements Workload {
     group.size += count * frames.size
     tally.sent = sent + count
 
+    // Do not leave a group open during a wait that would delay its PING: until the next message is
+    // due, or for a --sleep that takes it beyond GROUP_MS.
     const nextWrite = now + (this.pauseMs ?? 0)
     if (pace || isFull(group, groupBytes, nextWrite)) this.endGroup(run)
     return count
   }
 
+  /**
+   * Whether to wait for a PONG, because too many bytes or groups are unconfirmed, or because the
+   * link could not carry more before the run ends.
+   */
   private isWindowFull(run: ClientRun): boolean {
     const {client, frames, unconfirmed} = this
     const {tally, pace} = run
-    if (unconfirmed.length === 0 || run.isExpired) return false
-    if (tally.unanswered * frames.size > chooseMaxUnconfirmed(client)) return true
-    if (unconfirmed.length >= (pace || this.pauseMs ? RATE_WINDOW : WINDOW)) return true
+    if (unconfirmed.length === 0 || run.isAbandoned) return false
+    if (tally.unanswered * frames.size > chooseMaxUnconfirmedBytes(client)) return true
+    if (unconfirmed.length >= (pace || this.pauseMs ? MAX_PACED_GROUPS : MAX_GROUPS)) return true
     return client.countSendable(frames.size, tally.unanswered) < 1
   }
 
@@ -143,16 +159,16 @@ export class GroupPublisher implements Workload {
   /** Sends the PING, and counts the messages when the PONG arrives. */
   private async confirm({tally, pace}: ClientRun, {count, blocks, since}: Group): Promise<void> {
     const {client} = this
-    const sent = clock()
+    const pingTime = clock()
     try {
       await client.connection.flush()
       if (client.refusal) throw client.refusal
-      tally.did(count, count * this.messageBytes)
-      tally.latencies.record(clock() - (pace ? since : sent))
+      tally.addMessages(count, count * this.messageBytes)
+      tally.latencies.record(clock() - (pace ? since : pingTime))
       this.spare.push(...blocks)
     } catch {
       const lost = new Error('the connection was lost before the server confirmed the message')
-      tally.failed(count, client.refusal ?? lost)
+      tally.addErrors(count, client.refusal ?? lost)
     }
   }
 }

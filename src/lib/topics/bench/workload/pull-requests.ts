@@ -23,17 +23,24 @@ export class PullInbox {
   private readonly consumer: ConsumerConfig
   private readonly receiver: Receiver<void>
   private subscription: Subscription | undefined
+  /** The ID of the subscription, which each of its frames has. */
   private sid = -1
   private requests: PullRequests | undefined
-  /** The number of requests, and of responses to them. */
-  private asked = 0
-  private answered = 0
-  /** Whether a request can have only one response, see PullRequests. */
-  private isSingle = false
+  /** The number of requests on this subscription, and of responses to them. */
+  private requestCount = 0
+  private responseCount = 0
+  /** Whether each request asks for one message, because further responses would not arrive. */
+  private getsOneResponseOnly = false
   /** Without a response for this time, the requests count as lost. */
   private maxSilence = 0
-  /** The batch of the last request, if it asked for all bytes that the consumer allows. */
-  private fullBatch: number | undefined
+  /**
+   * The batch of the last request, if it asked for all bytes that the consumer allows. If not even
+   * one message fits into such a request, no other request can help, and its status is a refusal.
+   */
+  private batchAtByteLimit: number | undefined
+  /**
+   * The time of the last request or response; Infinity before the first request, and when closed.
+   */
   private heardAt = Infinity
 
   constructor(options: WorkloadOptions<'stream'>, receiver: Receiver<void>) {
@@ -42,6 +49,7 @@ export class PullInbox {
     this.receiver = receiver
   }
 
+  /** The number of requested messages that may still arrive. */
   get expected(): number {
     return this.requests?.expected ?? 0
   }
@@ -51,8 +59,13 @@ export class PullInbox {
     return this.requests
   }
 
-  /** @param pause milliseconds before the next request */
-  open(pause = 0): void {
+  /**
+   * Subscribes to a new inbox, and forgets the requests on the previous one. The client keeps its
+   * pin, with which a priority group sends all messages to one client (ADR-42).
+   *
+   * @param pause milliseconds before the next request
+   */
+  openAnew(pause = 0): void {
     const {plan, client} = this.options
     this.subscription?.drain().catch(() => {})
     const inbox = createInbox(inboxPrefix(client.connection))
@@ -67,12 +80,12 @@ export class PullInbox {
     this.sid = this.subscription.getID()
     this.isOpen = true
     this.waitUntil = clock() + pause
-    this.asked = this.answered = 0
+    this.requestCount = this.responseCount = 0
     this.heardAt = Infinity
   }
 
   /** Whether a frame is a response to the current requests. */
-  has({sid}: Frame): boolean {
+  isCurrentResponse({sid}: Frame): boolean {
     return sid === this.sid
   }
 
@@ -96,32 +109,38 @@ export class PullInbox {
       timeLeft: Infinity,
       maxPayload: client.connection.info!.max_payload,
       window: Math.max(client.chooseWindow('download'), this.openRequests.minWindow),
-      single: this.isSingle,
+      single: this.getsOneResponseOnly,
     }
 
+    // `times` is 1, except for requests for a single message: many of those are sent at once.
     const {body, times, maxSilence} = planRequest(this.consumer, limits, plan.batch)
-    this.fullBatch = body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
+    this.batchAtByteLimit =
+      body.max_bytes === Number(this.consumer.max_bytes) ? body.batch : undefined
     this.maxSilence = maxSilence
     this.heardAt = clock()
-    this.asked += times
+    this.requestCount += times
     this.openRequests.send(body, times)
     return body.batch * times
   }
 
-  tookMessage(frame: Frame): void {
-    this.answered++
+  countMessage(frame: Frame): void {
+    this.responseCount++
     const requests = this.openRequests
     requests.took(frame)
     if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
   }
 
-  /** Reads a frame that is no message. Returns its status if that ends a current request. */
+  /**
+   * Reads a frame that is no message. Returns its status if that ends a current request. A
+   * heartbeat is only noted, and a refusal fails the client.
+   */
   takeStatus(frame: Frame): PullStatus | undefined {
-    const status = this.isOpen && this.has(frame) && readStatus(frame, this.fullBatch)
+    const status =
+      this.isOpen && this.isCurrentResponse(frame) && readStatus(frame, this.batchAtByteLimit)
     if (!status) return undefined
 
-    this.answered++
-    this.renew()
+    this.responseCount++
+    this.noteActivity()
     const {meaning, description, code} = status
     if (meaning !== 'refused') return meaning === 'alive' ? undefined : status
 
@@ -132,24 +151,31 @@ export class PullInbox {
   }
 
   /** Ends a request. Returns the number of messages that it did not deliver. */
-  end(status: PullStatus): number {
+  endRequest(status: PullStatus): number {
     const before = this.expected
     this.openRequests.ended(status)
     return before - this.expected
   }
 
-  /** Called for each chunk with a response. */
-  renew(): void {
+  /**
+   * Restarts the wait after which the requests count as lost. Call it for each chunk with a
+   * response.
+   */
+  noteActivity(): void {
     if (this.heardAt < Infinity) this.heardAt = clock()
   }
 
-  /** Whether the requests are lost, because not even heartbeats arrive. */
-  isLost(): boolean {
+  /**
+   * Returns whether the requests are lost, because not even heartbeats arrive. If so, it also has
+   * the connection checked.
+   */
+  checkIfLost(): boolean {
     const {client} = this.options
     const silence = clock() - this.heardAt
     if (this.expected === 0 || !isOverdue(client.connection, silence, this.maxSilence)) return false
     checkLiveness(client.connection)
-    this.isSingle ||= client.api.isForeign && this.answered > 0 && this.answered <= this.asked
+    this.getsOneResponseOnly ||=
+      client.api.isForeign && this.responseCount > 0 && this.responseCount <= this.requestCount
     return true
   }
 }

@@ -5,7 +5,8 @@ import type {Workload, WorkloadOptions} from './workload.ts'
 
 /** `bench sub`: a run starts with the first message. */
 export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload {
-  // Updating the tally for each message would take a tenth more processor time.
+  // What has arrived in the current read of the socket, after which `chunk` is called. Updating the
+  // tally for each message would take a tenth more processor time.
   let messages = 0
   let bytes = 0
   client.receive(getSubjectFilter(plan), {
@@ -13,18 +14,19 @@ export function subscribe({plan, client}: WorkloadOptions<'subject'>): Workload 
       const {run} = client
       if (!run || run.tally.messages + messages >= run.share.count) return
       messages++
+      // Headers and body.
       bytes += end - headersStart
     },
     chunk() {
       if (!client.run || messages === 0) return
-      const {tally, share, completed} = client.run
+      const {tally, share, allReceived} = client.run
       const now = clock()
       if (tally.messages === 0) tally.started = now
-      tally.did(messages, bytes, now)
+      tally.addMessages(messages, bytes, now)
       messages = bytes = 0
-      if (tally.messages >= share.count) completed.resolve()
+      if (tally.messages >= share.count) allReceived.resolve()
     },
   })
 
-  return {work: (run) => client.whenReceived(run)}
+  return {work: (run) => client.waitForEndOfReceiving(run)}
 }

@@ -1,3 +1,9 @@
+// This folder has what one client does in a benchmark: its `Workload`. The client must cost far
+// less than what it measures, so it frames messages once, and needs no promise for each. It
+// receives through a `Receiver`, whose `message` is called for each message with offsets into a
+// buffer. Its `chunk` is called after each read of the socket, so that the clock is read and
+// answers are written once for many messages.
+
 import {setCheckInterval} from '#core/base/timer.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -9,11 +15,14 @@ import type {StoredMessages} from '../measure/delivery/records.ts'
 import type {GroupMember, SettingName, SettingsWith} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 
-/** Facts about a stream or bucket, which the setup of a kind collects for its workloads. */
+/**
+ * Facts about a stream or bucket, which the setup of a kind collects for its workloads. They are
+ * sent to agents that can have another version, so the names of the fields must not change.
+ */
 export type WorkloadFacts = {
-  /** The number of messages that can be read. */
+  /** A copy of `available` of the setup. No run asks for more messages than this. */
   available?: number
-  /** Sequences of the first and last message, and the number of messages on the subjects. */
+  /** For gets: the first and last sequence, and the number of messages on the subjects. */
   first?: number
   last?: number
   messages?: number
@@ -21,7 +30,7 @@ export type WorkloadFacts = {
   gaps?: boolean
   /** Whether the stream allows direct gets (ADR-31). */
   direct?: boolean
-  /** The number of keys or objects. */
+  /** The number of keys or objects; 0 if they were not counted. */
   values?: number
   consumer?: ConsumerConfig
   /** The time of the stream's leader minus `clock()`, in milliseconds. Server 2.9 has no time. */
@@ -32,13 +41,17 @@ export type WorkloadFacts = {
   isSpread?: boolean
 }
 
+/** `Has` names the optional settings that the plan is known to have. */
 export type WorkloadOptions<Has extends SettingName = never> = {
   plan: SettingsWith<Has>
   /** The file of --payload. */
   payload?: Uint8Array
   client: BenchClient
+  /** For `nats latency`: how to connect to the server that delivers the messages. */
   receiving?: Settings
+  /** The number and role of this client. */
   member: GroupMember
+  /** Identifies the benchmark. It is the same for all its clients. */
   id: string
   facts: WorkloadFacts
   pool: MessagePool
@@ -70,10 +83,13 @@ export async function withPeriodicCheck(check: () => void, work: Promise<unknown
   }
 }
 
-/** Returns a check that only runs while connected, and learns whether the connection is new. */
-export function guardWithConnection(
+/**
+ * Wraps a periodic check, so that it is skipped between runs and without a connection. The check
+ * learns whether the client has reconnected since it last ran.
+ */
+export function onlyWhileConnected(
   client: BenchClient,
-  check: (isNew: boolean) => void,
+  check: (hasReconnected: boolean) => void,
 ): () => void {
   let {reconnects} = client
   return () => {
@@ -105,10 +121,11 @@ export class MessagePool {
    */
   take(wanted: number, clients = 1): number {
     const left = Number(Atomics.load(this.left, 0))
-    const most = Math.min(wanted, Math.max(1, Math.ceil(left / clients)))
-    const before = Number(Atomics.sub(this.left, 0, BigInt(most)))
-    const taken = Math.max(0, Math.min(most, before))
-    if (taken < most) this.giveBack(most - taken)
+    const claimed = Math.min(wanted, Math.max(1, Math.ceil(left / clients)))
+    const before = Number(Atomics.sub(this.left, 0, BigInt(claimed)))
+    const taken = Math.max(0, Math.min(claimed, before))
+    // Another thread may have taken some between the load and the subtraction.
+    if (taken < claimed) this.giveBack(claimed - taken)
     return taken
   }
 
@@ -124,10 +141,11 @@ export class MessagePool {
 /** The stream or bucket of a benchmark, which is prepared before the clients start. */
 export type WorkloadSetup = {
   facts: WorkloadFacts
+  /** For the result: the configuration of the stream, or of the bucket's stream. */
   stream?: StreamConfig
   /** The name of the server that leads the stream. */
   leader?: string
-  /** The stream or bucket that the benchmark writes to, before --purge. */
+  /** The stream or bucket before --purge, if the benchmark writes to it and may overfill it. */
   target?: StreamInfo
   /**
    * The number of messages that can be read, and where they are, for errors: `in stream ORDERS`.
@@ -142,16 +160,17 @@ export type WorkloadSetup = {
    */
   repair?(): Promise<void>
   /**
-   * Called after each run that was not ended early.
+   * Finds out which messages of a run the stream still has. Called after each run that was not
+   * ended early.
    *
-   * @param elapsed milliseconds since the run began
-   * @returns `unknown` if the stream cannot be read
+   * @param run `stamp` is its `runNumber`, and `elapsed` the milliseconds since it began
+   * @returns `unknown` if the stream cannot be read; undefined if it is not checked
    */
   readStored?(
     run: {stamp: number; elapsed: number},
     signal: AbortSignal,
   ): Promise<StoredMessages | 'unknown' | undefined>
-  /** Called after each run; undefined if the consumer cannot be read. */
+  /** Counts the messages that the consumer has left after a run; undefined if that is unknown. */
   readBacklog?(): Promise<number | undefined>
   close?(): Promise<void>
 }
@@ -160,7 +179,7 @@ export type SetupContext<Has extends SettingName = never> = {
   plan: SettingsWith<Has>
   /** Uses the connection of the coordinator. */
   api: JetStreamApi
-  /** Covers the stream or bucket of the plan. */
+  /** Proves that the user has seen what the benchmark deletes. Requests that delete need it. */
   announcement: Announcement
   reporter: Reporter
 }

@@ -116,27 +116,27 @@ const NEVER = new AbortController().signal
 
 test('each message is due one interval after the previous one, the first after its phase', () => {
   const whole = new Pace(1000, 100, 1, NEVER)
-  expect([whole.due(0), whole.due(1), whole.due(99)]).toEqual([1010, 1020, 2000])
+  expect([whole.dueTime(0), whole.dueTime(1), whole.dueTime(99)]).toEqual([1010, 1020, 2000])
   const half = new Pace(1000, 100, 0.5, NEVER)
-  expect([half.due(0), half.due(1)]).toEqual([1005, 1015])
+  expect([half.dueTime(0), half.dueTime(1)]).toEqual([1005, 1015])
 })
 
 test('due messages are counted from the start', () => {
-  expect(new Pace(clock() + 60_000, 100, 1, NEVER).count()).toBe(0)
+  expect(new Pace(clock() + 60_000, 100, 1, NEVER).countDue()).toBe(0)
   const pace = new Pace(clock() - 1000.5, 100, 1, NEVER)
-  const before = pace.count()
+  const before = pace.countDue()
   expect(before).toBeGreaterThanOrEqual(100)
-  expect(pace.due(before - 1)).toBeLessThanOrEqual(clock())
+  expect(pace.dueTime(before - 1)).toBeLessThanOrEqual(clock())
 })
 
 test('waiting ends when a message is due, or when it is aborted', async () => {
   const pace = new Pace(clock() + 20, 1000, 1, NEVER)
   await pace.waitWithoutBursts(0)
-  expect(clock()).toBeGreaterThanOrEqual(pace.due(0))
+  expect(clock()).toBeGreaterThanOrEqual(pace.dueTime(0))
   const aborted = AbortSignal.abort()
   const far = new Pace(clock() + 1e9, 1, 1, aborted)
   await far.waitWithoutBursts(0)
-  await far.roughly(0)
+  await far.waitWithTimer(0)
 })
 
 describe('the latency of a message at a rate', () => {
@@ -146,7 +146,7 @@ describe('the latency of a message at a rate', () => {
   async function waitFor(lateness: number): Promise<Pace> {
     vi.useFakeTimers({toFake: ['setTimeout', 'performance']})
     const pace = new Pace(clock(), 100, 1, NEVER)
-    const waiting = pace.roughly(0)
+    const waiting = pace.waitWithTimer(0)
     vi.advanceTimersByTime(10 + lateness)
     await waiting
     return pace
@@ -155,7 +155,7 @@ describe('the latency of a message at a rate', () => {
   test('does not include the delay of the timer of an idle client', async () => {
     const pace = await waitFor(1)
     expect(pace.latencyStart(0)).toBe(clock())
-    expect(pace.latencyStart(1)).toBe(pace.due(1))
+    expect(pace.latencyStart(1)).toBe(pace.dueTime(1))
   })
 
   test('includes the time in which the client hangs', async () => {
@@ -167,8 +167,8 @@ describe('the latency of a message at a rate', () => {
   test('includes all the time in which the client was blocked', async () => {
     const pace = await waitFor(1)
     vi.advanceTimersByTime(1000)
-    await pace.roughly(1)
-    expect(pace.latencyStart(1)).toBe(pace.due(1))
+    await pace.waitWithTimer(1)
+    expect(pace.latencyStart(1)).toBe(pace.dueTime(1))
   })
 })
 

@@ -3,7 +3,7 @@ import type {Pace} from '#topics/bench/measure/clock.ts'
 import {LatencyStarts} from '#topics/bench/measure/latency-starts.ts'
 
 test('a message never gets the start of a later one', () => {
-  const pace = {due: (index) => index, latencyStart: (index) => index + 0.5} as Pace
+  const pace = {dueTime: (index) => index, latencyStart: (index) => index + 0.5} as Pace
   const starts = new LatencyStarts()
   const sent = 100_000
   for (let first = 0; first < sent; first += 50) starts.noteSent(pace, first, 50)

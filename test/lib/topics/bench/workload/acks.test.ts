@@ -37,7 +37,7 @@ function acknowledgeThree() {
 
   add(2)
   add(3)
-  acks.sendUnconfirmed()
+  acks.sendMostlyUnconfirmed()
   expect(sent.splice(0).at(-1)).toBe('PUB ack.2 4\r\n+ACK\r\nPUB ack.3 4\r\n+ACK\r\n')
   return {acks, sent}
 }

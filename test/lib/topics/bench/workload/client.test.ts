@@ -31,7 +31,7 @@ function runOneSecond({duration, count = Infinity, rate}: Limits) {
   for (let sent = 1; sent <= 10; sent++) {
     tally.sentUpTo(sent)
     vi.advanceTimersByTime(100)
-    tally.did(1, 50)
+    tally.addMessages(1, 50)
   }
   return {run, tally, interrupt}
 }
@@ -60,7 +60,7 @@ describe.each([
   test('includes a late message, which is counted', () => {
     const {run, tally} = runOneSecond(limits)
     vi.advanceTimersByTime(1000)
-    tally.did(1, 50)
+    tally.addMessages(1, 50)
     vi.advanceTimersByTime(500)
     expect(finish(run)).toMatchObject({seconds: exactly(2), rate: exactly(5.5)})
   })
@@ -68,7 +68,7 @@ describe.each([
   test('includes a late error, which is not in the rate', () => {
     const {run, tally} = runOneSecond(limits)
     vi.advanceTimersByTime(1000)
-    tally.failed(1, new Error('refused'))
+    tally.addErrors(1, new Error('refused'))
     vi.advanceTimersByTime(500)
     expect(finish(run)).toMatchObject({seconds: exactly(2), rate: exactly(5)})
   })
@@ -87,7 +87,7 @@ describe.each([
   test('is not extended by a retry that succeeded', () => {
     const {run, tally} = runOneSecond(limits)
     tally.retries++
-    tally.did(1, 50)
+    tally.addMessages(1, 50)
     vi.advanceTimersByTime(500)
     expect(finish(run).seconds).toEqual(exactly(1))
   })

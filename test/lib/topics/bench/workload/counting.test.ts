@@ -12,13 +12,13 @@ import {
   TimelineRecorder,
 } from '#topics/bench/result/totals.ts'
 import {
+  InFlightMessages,
   isStamp,
   ReceivedNumbers,
   readIndex,
   readPublisher,
   readTime,
   runNumber,
-  SendTimes,
   writeStamp,
 } from '#topics/bench/workload/messages.ts'
 import {MessagePool} from '#topics/bench/workload/workload.ts'
@@ -30,9 +30,9 @@ describe('Tally', () => {
   test('counts, also for other threads', () => {
     const cells = counters(2)
     const tally = new Tally(cells, 1)
-    tally.did(3, 300)
-    tally.did(1, 100)
-    tally.failed(2, new Error('no'))
+    tally.addMessages(3, 300)
+    tally.addMessages(1, 100)
+    tally.addErrors(2, new Error('no'))
     expect([...cells]).toEqual([0, 4, 0, 2])
 
     expect(tally.report({...PUBLISHER, client: 1}, 'x', 5)).toMatchObject({
@@ -52,8 +52,8 @@ describe('Tally', () => {
 
   test('distinguishes a limited number of errors', () => {
     const tally = new Tally(counters(1), 0)
-    for (let i = 0; i < 100; i++) tally.failed(1, new Error(`error ${i}`))
-    tally.failed(3, new Error('error 0'))
+    for (let i = 0; i < 100; i++) tally.addErrors(1, new Error(`error ${i}`))
+    tally.addErrors(3, new Error('error 0'))
     const {errors, errorMessages} = tally.report(PUBLISHER, 'x', 0)
     expect(errors).toBe(103)
     expect(errorMessages).toHaveLength(21)
@@ -65,7 +65,7 @@ describe('Tally', () => {
 describe('totals', () => {
   const report = (client: number, started: number, ended: number, messages: number) => {
     const tally = new Tally(counters(4), client)
-    tally.did(messages, 10 * messages)
+    tally.addMessages(messages, 10 * messages)
     tally.started = started
     tally.ended = ended
     return tally.report({client, role: 'subscriber'}, 'x', 1)
@@ -106,10 +106,10 @@ describe('totals', () => {
 
   test('sort errors by frequency', () => {
     const tally = new Tally(counters(1), 0)
-    tally.failed(1, new Error('a'))
-    tally.failed(2, new Error('b'))
+    tally.addErrors(1, new Error('a'))
+    tally.addErrors(2, new Error('b'))
     const other = new Tally(counters(1), 0)
-    other.failed(3, new Error('a'))
+    other.addErrors(3, new Error('a'))
 
     const {error_messages: messages} = sumReports([
       tally.report(PUBLISHER, 'x', 0),
@@ -212,48 +212,57 @@ describe('a pool', () => {
 
 describe('messages in flight', () => {
   test('are found by their numbers until they are answered', () => {
-    const all = new SendTimes(4)
+    const all = new InFlightMessages(4)
     for (let i = 0; i < 4; i++) all.add(10 + i, 20 + i)
-    expect([all.waiting, all.free, all.has(3), all.has(4), all.has(-1)]).toEqual([
+    expect([all.waiting, all.freeSlots, all.has(3), all.has(4), all.has(-1)]).toEqual([
       4,
       4,
       true,
       false,
       false,
     ])
-    expect([all.begunAt(2), all.firstSent(2), all.lastSent(2)]).toEqual([12, 22, 22])
-    all.sentAgain(2, 99)
+    expect([all.getLatencyStart(2), all.firstSent(2), all.lastSent(2)]).toEqual([12, 22, 22])
+    all.setLastSent(2, 99)
     expect([all.firstSent(2), all.lastSent(2)]).toEqual([22, 99])
-    expect([all.find(1), all.find(4), all.find(9)]).toEqual([1, undefined, undefined])
+    expect([all.findByReplyNumber(1), all.findByReplyNumber(4), all.findByReplyNumber(9)]).toEqual([
+      1,
+      undefined,
+      undefined,
+    ])
     all.remove(1)
-    all.advance()
-    expect([all.oldest, all.waiting, all.has(1), all.find(1)]).toEqual([0, 3, false, undefined])
+    all.skipAnswered()
+    expect([all.oldest, all.waiting, all.has(1), all.findByReplyNumber(1)]).toEqual([
+      0,
+      3,
+      false,
+      undefined,
+    ])
     all.remove(0)
-    all.advance()
-    expect([all.oldest, all.free]).toEqual([2, 6])
+    all.skipAnswered()
+    expect([all.oldest, all.freeSlots]).toEqual([2, 6])
   })
 
   /** Sends and answers a message. Returns its number. */
-  const exchange = (all: SendTimes, isRepeated = false) => {
+  const exchange = (all: InFlightMessages, isRepeated = false) => {
     const index = all.next
     all.add(1, 1)
-    const number = all.numberOf(index)
-    expect(all.find(number)).toBe(index)
-    if (isRepeated) all.sentAgain(index, 2)
+    const number = all.getReplyNumber(index)
+    expect(all.findByReplyNumber(number)).toBe(index)
+    if (isRepeated) all.setLastSent(index, 2)
     all.remove(index)
-    all.advance()
-    expect(all.find(number)).toBeUndefined()
+    all.skipAnswered()
+    expect(all.findByReplyNumber(number)).toBeUndefined()
     return number
   }
 
   test('never have the number of an earlier message, which could be answered again', () => {
-    const all = new SendTimes(2)
+    const all = new InFlightMessages(2)
     const numbers = Array.from({length: 20}, () => exchange(all))
     expect(new Set(numbers).size).toBe(20)
   })
 
   test('use numbers again if there is only one answer, except after a repetition or another run', () => {
-    const all = new SendTimes(2, true)
+    const all = new InFlightMessages(2, true)
     expect([
       exchange(all),
       exchange(all),
@@ -272,7 +281,7 @@ describe('stamps', () => {
   test('can be written and read at any position', () => {
     const bytes = Buffer.alloc(64)
     const run = runNumber('id', 3)
-    writeStamp(bytes, 5, {run, publisher: 7, index: 2 ** 40 + 1, time: 123456.789})
+    writeStamp(bytes, 5, {runHash: run, publisher: 7, index: 2 ** 40 + 1, time: 123456.789})
     expect(isStamp(bytes, 5, 33, run)).toBe(true)
 
     expect([readPublisher(bytes, 5), readIndex(bytes, 5), readTime(bytes, 5)]).toEqual([

@@ -1,3 +1,8 @@
+// Finds out which messages of `js pubsub` were lost. Each publisher numbers its messages, and loss
+// is decided by these numbers. Only for the report, lost numbers are translated into the sequences
+// that the stream gave them. A publisher's segments map its numbers to sequences. A stream that
+// loses its data begins a new generation, in which it uses the same sequences again.
+
 import {maxOfList} from '#core/base/integers.ts'
 import {mergePauses, type Pause} from './pauses.ts'
 import {countNumbers, type NumberRange, RangeSet} from './ranges.ts'
@@ -35,6 +40,7 @@ export type DeliveryCheck = {
 }
 
 type Publisher = PublisherRecord & {client: number}
+/** `received` has the numbers by publisher, and `sequences` has the sequences by generation. */
 type Subscriber = Omit<SubscriberRecord, 'received' | 'sequences'> & {
   client: number
   received: Map<number, RangeSet>
@@ -49,39 +55,45 @@ const sumBy = <T>(items: T[], count: (item: T) => number): number =>
 
 /**
  * Compares what the publishers got acknowledged with what the subscribers received. A message is
- * lost if any subscriber did not get it, or the stream no longer has it.
+ * lost if a drained subscriber did not get it, or the stream no longer has it. A subscriber is
+ * drained if the server had nothing more to deliver. What the others lack is only `undelivered`.
  *
- * @param planned the number of clients, including those of lost agents
- * @param stored `unknown` if the stream should have been checked, but could not
+ * @param plannedClients including those of lost agents
+ * @param stored what the stream has at the end; `unknown` if it could not be read
  * @returns undefined for kinds whose clients keep no records
  */
 export function checkDelivery(
   reports: {client: number; duplicates: number; record?: ClientRecord}[],
-  planned: number,
+  plannedClients: number,
   stored?: StoredMessages | 'unknown',
 ) {
   const publishers = reports.flatMap(({client, record}) =>
     record?.role === 'publisher' ? [{...record, client}] : [],
   )
   const subscribers = reports.flatMap(({client, record}) =>
-    record?.role === 'subscriber' ? [readSubscriber(client, record)] : [],
+    record?.role === 'subscriber' ? [toSubscriber(client, record)] : [],
   )
   if (publishers.length + subscribers.length === 0) return undefined
 
   const drained = subscribers.filter(({isDrained}) => isDrained)
   const stopped = subscribers.filter(({isDrained}) => !isDrained)
-  const stream = typeof stored === 'object' ? [readStream(stored)] : []
-  const lost = countMissing(publishers, [...drained, ...stream])
-  const notStored = countMissing(publishers, stream)
-  const sequences = findLostSequences(publishers, notStored > 0 ? [...drained, ...stream] : drained)
+  const streamIfRead = typeof stored === 'object' ? [streamAsSubscriber(stored)] : []
+  const lost = countMissing(publishers, [...drained, ...streamIfRead])
+  const notStored = countMissing(publishers, streamIfRead)
+  // The stream also lacks the sequences that its limits have removed, and those would look lost in
+  // inexact segments. So it is only included if it has lost something.
+  const lostSequences = findLostSequences(
+    publishers,
+    notStored > 0 ? [...drained, ...streamIfRead] : drained,
+  )
   const undelivered = countMissing(publishers, stopped)
 
   const delivery: DeliveryCheck = {
     acknowledged: sumBy(publishers, ({acknowledged}) => countNumbers(acknowledged)),
-    lost_sequences: sequences,
-    lost_sequences_exact: countNumbers(sequences) === lost,
-    conclusive: undelivered === 0 && reports.length === planned && stored !== 'unknown',
-    not_stored: stream.length > 0 ? notStored : undefined,
+    lost_sequences: lostSequences,
+    lost_sequences_exact: countNumbers(lostSequences) === lost,
+    conclusive: undelivered === 0 && reports.length === plannedClients && stored !== 'unknown',
+    not_stored: streamIfRead.length > 0 ? notStored : undefined,
     undelivered,
     unknown: sumBy(publishers, ({unknown}) => countNumbers(unknown)),
     unknown_delivered: sumBy(publishers, (one) => countUnknownDelivered(one, subscribers)),
@@ -97,22 +109,24 @@ export function checkDelivery(
   }
 }
 
-const readSubscriber = (client: number, record: SubscriberRecord): Subscriber => ({
+const toSubscriber = (client: number, record: SubscriberRecord): Subscriber => ({
   ...record,
   client,
   received: new Map(record.received.map(([from, numbers]) => [from, new RangeSet(numbers)])),
   sequences: record.sequences.map((ranges) => new RangeSet(ranges)),
 })
 
-/** The stream as one more subscriber, which also has the messages that its limits have removed. */
-function readStream({record, isTrimmed}: StoredMessages): Subscriber {
-  return {...readSubscriber(-1, record), isTrimmed}
+/** The stream as one more subscriber, which has received what it still stores. It is no client. */
+function streamAsSubscriber({record, isTrimmed}: StoredMessages): Subscriber {
+  return {...toSubscriber(-1, record), isTrimmed}
 }
 
 /** The numbers of a publisher's messages that a subscriber has, or need not have. */
 function listReceived({received, isTrimmed}: Subscriber, publisher: number): RangeSet {
   const numbers = received.get(publisher) ?? NOTHING
   if (!isTrimmed) return numbers
+  // The limits of the stream explain all that is missing before its oldest message of the
+  // publisher. If it has none, they explain everything.
   const [oldest = Number.MAX_SAFE_INTEGER] = numbers.ranges[0] ?? []
   return new RangeSet([[0, oldest], ...numbers.ranges])
 }
@@ -135,24 +149,27 @@ function countUnknownDelivered({client, unknown}: Publisher, subscribers: Subscr
   return countNumbers(new RangeSet(delivered).ranges)
 }
 
+/** The stream sequences of the messages that one of the subscribers lacks. */
 function findLostSequences(publishers: Publisher[], subscribers: Subscriber[]): NumberRange[] {
-  const generations: NumberRange[][][] = []
+  // For each generation that lost something: a list of ranges for each segment.
+  const lostByGeneration: NumberRange[][][] = []
   for (const publisher of publishers) {
     const missing = findMissing(publisher, subscribers)
     for (const {numbers, sequences, generation, isExact} of publisher.segments) {
       const lost = missing.intersect(numbers)
       if (lost.length === 0) continue
 
+      // An inexact segment has only bounds, so take the gaps that subscribers saw within those.
       const offset = sequences[0] - numbers[0]
       const found = isExact
         ? lost.map(([first, last]): NumberRange => [first + offset, last + offset])
         : subscribers.flatMap((one) =>
             (one.sequences[generation] ?? NOTHING).findMissing(sequences),
           )
-      generations[generation] ??= []
-      generations[generation].push(found)
+      lostByGeneration[generation] ??= []
+      lostByGeneration[generation].push(found)
     }
   }
 
-  return generations.flatMap((found) => new RangeSet(found.flat()).ranges)
+  return lostByGeneration.flatMap((found) => new RangeSet(found.flat()).ranges)
 }

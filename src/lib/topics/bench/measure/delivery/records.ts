@@ -42,20 +42,26 @@ export type SubscriberRecord = {
 
 export type ClientRecord = PublisherRecord | SubscriberRecord
 
-/** The messages of several publishers alternate in the stream, and each turn is a segment. */
+/**
+ * The messages of several publishers alternate in the stream, and each turn is a segment. At this
+ * number, neighbours are joined to limit the memory.
+ */
 const MAX_SEGMENTS = 1024
-/** Each message on another subject of the stream leaves a gap in the delivered sequences. */
+/**
+ * Each message on another subject of the stream leaves a gap in the delivered sequences. Above this
+ * number of ranges, the older gaps are forgotten to limit the memory.
+ */
 const MAX_SEQUENCE_RANGES = 50_000
 
 export class PublisherRecorder {
   readonly pauses: PauseRecorder
-  /** The number of messages that were sent at least once. */
+  /** The number of messages that were sent at least once. The publisher must keep it up to date. */
   sent = 0
   private readonly acknowledged = new RangeSet()
   private readonly refused = new RangeSet()
   private segments: Segment[] = []
   private generation = 0
-  private sequence = 0
+  private latestSequence = 0
 
   constructor(rate?: number) {
     this.pauses = new PauseRecorder(rate)
@@ -66,8 +72,8 @@ export class PublisherRecorder {
     const {segments} = this
     this.acknowledged.add(number)
     if (!isDuplicate) {
-      if (sequence <= this.sequence) this.generation++
-      this.sequence = sequence
+      if (sequence <= this.latestSequence) this.generation++
+      this.latestSequence = sequence
     }
 
     const last = segments[segments.length - 1]
@@ -102,12 +108,15 @@ export class PublisherRecorder {
   }
 }
 
-const cover = (a: NumberRange, b: NumberRange): NumberRange => [
+const toCoveringRange = (a: NumberRange, b: NumberRange): NumberRange => [
   Math.min(a[0], b[0]),
   Math.max(a[1], b[1]),
 ]
 
-/** Halves the number of segments. The gaps that subscribers see make up for the lost precision. */
+/**
+ * Halves the number of segments, by joining neighbours of a generation into inexact ones. The
+ * sequences of lost messages in those can still be found, as gaps in what subscribers received.
+ */
 function joinPairs(segments: Segment[]): Segment[] {
   const joined: Segment[] = []
   for (const [i, segment] of segments.entries()) {
@@ -117,8 +126,8 @@ function joinPairs(segments: Segment[]): Segment[] {
       continue
     }
 
-    previous.numbers = cover(previous.numbers, segment.numbers)
-    previous.sequences = cover(previous.sequences, segment.sequences)
+    previous.numbers = toCoveringRange(previous.numbers, segment.numbers)
+    previous.sequences = toCoveringRange(previous.sequences, segment.sequences)
     previous.isExact = false
   }
   return joined
@@ -131,8 +140,10 @@ export class SubscriberRecorder {
   readonly pauses: PauseRecorder
   isDrained = false
   private readonly received = new Map<number, RangeSet>()
-  private sequences = new RangeSet()
-  private readonly generations = [this.sequences]
+  /** The delivered sequences since the last restart; always the last of `generations`. */
+  private currentGeneration = new RangeSet()
+  private readonly generations = [this.currentGeneration]
+  /** When the newest of the delivered messages was stored. */
   private latestTime = 0
   private outOfOrder = 0
 
@@ -141,26 +152,28 @@ export class SubscriberRecorder {
   }
 
   get highestSequence(): number {
-    return this.sequences.highest
+    return this.currentGeneration.highest
   }
 
   /** Returns false if the same stored message was delivered before. */
   addDelivery({sequence, deliveries, time}: Delivered): boolean {
     if (time > this.latestTime) {
       this.latestTime = time
-      if (deliveries === 1 && sequence <= this.sequences.highest) {
-        this.sequences = new RangeSet()
-        this.generations.push(this.sequences)
+      // The newest message so far has an old sequence, so the stream has restarted its sequences.
+      if (deliveries === 1 && sequence <= this.currentGeneration.highest) {
+        this.currentGeneration = new RangeSet()
+        this.generations.push(this.currentGeneration)
       }
     }
 
-    const {sequences} = this
-    if (sequences.ranges.length > MAX_SEQUENCE_RANGES) {
-      const older = sequences.ranges.slice(0, MAX_SEQUENCE_RANGES / 2)
-      sequences.addRange(...older.reduce(cover))
+    const {currentGeneration} = this
+    if (currentGeneration.ranges.length > MAX_SEQUENCE_RANGES) {
+      // The sequences in these gaps count as delivered from now on.
+      const older = currentGeneration.ranges.slice(0, MAX_SEQUENCE_RANGES / 2)
+      currentGeneration.addRange(...older.reduce(toCoveringRange))
     }
 
-    return sequences.add(Number(sequence))
+    return currentGeneration.add(Number(sequence))
   }
 
   /** Returns false if the message was received before. */
