@@ -13,5 +13,5 @@ export const serviceRequest: BenchmarkKind = {
   timingDescription: `${FROM_START} the last reply. The latency is that of a request, from when it was sent (with a rate: from when it was due) to its reply.`,
   args: subjectArg('Subject of the requests'),
   flags: createBenchFlags({...payloadFlags, ...throughputFlags, ...sleepFlags}),
-  workload: async (options) => (await import('../workload/latency.ts')).request(options),
+  workload: async (options) => (await import('../workload/request.ts')).request(options),
 }
