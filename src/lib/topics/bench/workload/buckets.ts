@@ -12,11 +12,11 @@ import type {BlockPool, UploadBlock, UploadSource} from '#topics/object/source.t
 import {clock} from '../measure/clock.ts'
 import {randomBelow} from '../plan/subjects.ts'
 import type {ClientRun} from './client.ts'
-import {type Dialogue, Exchange} from './exchange.ts'
+import {type Dialogue, Exchange, isNoResponders} from './exchange.ts'
 import {type GetReply, readDirectReply, readGetReply} from './get.ts'
 import {judgeAck} from './js-publish.ts'
-import {isNoResponders, type Layout} from './messages.ts'
 import {varyBody, writeRandom} from './random-bytes.ts'
+import type {Layout} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**

@@ -8,7 +8,6 @@ import {createApi, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {sendOperations} from '#core/wire/connection.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
-import {getLink} from '#core/wire/link.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import {clock, Pace, whenAborted} from '../measure/clock.ts'
@@ -25,24 +24,6 @@ const CLOSE_MS = 200
 const ABANDON_AFTER_MS = 300
 /** With a rate, the last message is due when the time is up. It may be sent this much later. */
 const LAST_MESSAGE_MS = 100
-const MIN_WINDOW_BYTES = 16 * 1024
-const MAX_WINDOW_BYTES = 16 * 1024 * 1024
-/** In bytes per millisecond: 1 Mbit/s. The clients assume that they share at least this. */
-const ASSUMED_BANDWIDTH = 125
-/**
- * To keep a link busy until the end of a run, the data for this time and for a few round trips may
- * be in flight.
- */
-const RESERVE_MS = 200
-/** After this many round trips of a run, the speed of the link is known. */
-const START_ROUND_TRIPS = 5
-/**
- * How many round trips of data must be in flight to keep a rate. A consumer needs more than a
- * publisher, because it requests more only after half has arrived.
- */
-const SCHEDULED_ROUND_TRIPS = {upload: 1.5, download: 3}
-/** 100 Mbit/s. A rate far above what the link carries must not keep it busy long after the run. */
-const MAX_START_BANDWIDTH = 12_500
 
 /**
  * One run of one client. When its time is up or it is interrupted, it is over (`isOver`, `signal`):
@@ -264,50 +245,6 @@ export class BenchClient {
     // A server that continues may answer the first PING before it delivers again.
     const answered = this.connection.flush().then(() => this.connection.flush())
     await run.waitUnlessAbandoned(Promise.race([run.allReceived, answered]))
-  }
-
-  /** The bytes that may be in flight: not much more than the link carries until the time is up. */
-  chooseWindow(direction: 'upload' | 'download'): number {
-    const {roundTrip, [direction]: window} = getLink(this.connection)
-    const {tally, clients = 1, endsAt = Infinity} = this.run ?? {}
-    const {bytes = 0, messages = 0, started = 0} = tally ?? {}
-    const now = clock()
-    const bandwidth = Math.max(
-      ASSUMED_BANDWIDTH / clients,
-      window.rate,
-      bytes / Math.max(100, now - started),
-    )
-    const carriedUntilEnd = bandwidth * (Math.max(0, endsAt - now) + RESERVE_MS + 3 * roundTrip)
-
-    // A pull request must fit a message. Very fast links need more than other transfers get.
-    const minBytes = MIN_WINDOW_BYTES + bytes / Math.max(1, messages)
-    const maxBytes = Math.max(window.size(roundTrip), Math.min(1000 * bandwidth, MAX_WINDOW_BYTES))
-    const measured = Math.min(Math.max(minBytes, carriedUntilEnd), maxBytes)
-    return Math.floor(Math.max(measured, this.chooseStartWindow(direction)))
-  }
-
-  /**
-   * The bytes in flight that a rate needs, until the speed of the link is known. Messages that
-   * waited for a growing window would count as late.
-   */
-  chooseStartWindow(direction: 'upload' | 'download'): number {
-    const {run} = this
-    const {roundTrip} = getLink(this.connection)
-    if (!run?.scheduledBytes) return 0
-    if (clock() - run.startsAt > RESERVE_MS + START_ROUND_TRIPS * roundTrip) return 0
-    const bandwidth = Math.min(run.scheduledBytes, MAX_START_BANDWIDTH)
-    const needed = bandwidth * SCHEDULED_ROUND_TRIPS[direction] * roundTrip
-    return Math.min(needed, MAX_WINDOW_BYTES)
-  }
-
-  /** How many more messages of a size the link can take, if `open` ones are unanswered. */
-  countSendable(size: number, unanswered: number): number {
-    const link = getLink(this.connection)
-    const queued = Math.min(unanswered, Math.floor(link.unconfirmed / size))
-    const sendable = Math.ceil(this.chooseWindow('upload') / size) - queued
-    // The PONG shows whether the messages wait for the link, or only for their answers.
-    if (sendable < 1 && !link.oldestPing) link.peer.ping()
-    return sendable
   }
 
   /** Sends encoded protocol operations. The buffer must not change until it is written. */

@@ -14,12 +14,14 @@ import {readDigits, writeDigits} from '#core/wire/frames.ts'
 import {getLink} from '#core/wire/link.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import type {Frame} from '#core/wire/scanner.ts'
+import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock, type Pace, waitExactly} from '../measure/clock.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
+import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
-import {createFrames, type FrameTemplate, InFlightMessages} from './messages.ts'
+import {InFlightMessages} from './in-flight.ts'
+import {createFrames, type FrameTemplate} from './templates.ts'
 import {MAX_IN_FLIGHT_BYTES} from './windows.ts'
 import {onlyWhileConnected, withPeriodicCheck} from './workload.ts'
 
@@ -251,7 +253,7 @@ export class Exchange implements Receiver<void> {
       window - inFlight.waiting,
       window === 1
         ? 1
-        : client.countSendable(dialogue.bytes + replyTemplate.length, inFlight.waiting),
+        : countSendable(client, dialogue.bytes + replyTemplate.length, inFlight.waiting),
       inFlight.freeSlots,
       client.currentRun.share.count - inFlight.next,
     )
@@ -396,6 +398,15 @@ export class Exchange implements Receiver<void> {
     if (!this.isPaced) this.sendDue()
   }
 }
+
+/**
+ * Whether an answer means that there were no responders (ADR-4), for example while a stream has no
+ * leader.
+ */
+export const isNoResponders = ({chunk, headersStart, start, end}: Frame): boolean =>
+  start === end && start > headersStart && hasBytes(chunk, headersStart, NO_RESPONDERS)
+
+const NO_RESPONDERS = Buffer.from('NATS/1.0 503')
 
 const noRespondersError = (): CliError =>
   new CliError('no responders', {

@@ -7,9 +7,10 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock, waitExactly} from '../measure/clock.ts'
+import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
-import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
+import {createFrames, createTemplate, type FrameTemplate} from './templates.ts'
 import {chooseMaxFlow, MAX_FLOW} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
@@ -238,7 +239,7 @@ class FastPublisher {
       }
 
       const mayBeOnLink = batch.sent - Math.max(batch.stored, atServer)
-      const fitting = client.countSendable(this.frames.size, mayBeOnLink)
+      const fitting = countSendable(client, this.frames.size, mayBeOnLink)
       if (fitting < 1) {
         // The link is full. The wait for it is progress, not a late acknowledgement or an idle run.
         await run.waitUnlessAbandoned(client.connection.flush())

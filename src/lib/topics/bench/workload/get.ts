@@ -8,9 +8,9 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock, sleep, waitExactly} from '../measure/clock.ts'
+import {chooseWindow} from './bandwidth.ts'
 import type {ClientRun} from './client.ts'
-import {Exchange, type ReplyVerdict} from './exchange.ts'
-import {isNoResponders} from './messages.ts'
+import {Exchange, isNoResponders, type ReplyVerdict} from './exchange.ts'
 import {
   onlyWhileConnected,
   type Workload,
@@ -172,7 +172,7 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
   })
 
   function get(seq: number, batch: number): Promise<BatchOutcome> {
-    const body = {seq, next_by_subj: filter, batch, max_bytes: client.chooseWindow('download')}
+    const body = {seq, next_by_subj: filter, batch, max_bytes: chooseWindow(client, 'download')}
     messages = 0
     bytes = 0
     answeredAt = clock()

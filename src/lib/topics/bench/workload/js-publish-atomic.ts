@@ -9,9 +9,10 @@ import {checkLiveness} from '#core/wire/liveness.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock, sleep, waitExactly} from '../measure/clock.ts'
+import {countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {getMaxWait} from './exchange.ts'
-import {createFrames, createTemplate, findDigitsEnd, messageIds} from './messages.ts'
+import {createFrames, createTemplate, findDigitsEnd, messageIds} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const DIGITS = 10
@@ -215,7 +216,7 @@ class BatchAttempt {
   }
 
   private countSendable(): number {
-    return this.client.countSendable(this.frames.middle.frames.size, this.sentSinceFlush)
+    return countSendable(this.client, this.frames.middle.frames.size, this.sentSinceFlush)
   }
 }
 

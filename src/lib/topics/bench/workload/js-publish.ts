@@ -1,7 +1,7 @@
 import {readOutcome} from '#core/jetstream/publish/outcome.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
-import {createTemplate} from './messages.ts'
+import {createTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**

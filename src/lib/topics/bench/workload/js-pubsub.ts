@@ -5,7 +5,8 @@ import {clock} from '../measure/clock.ts'
 import {PublisherRecorder} from '../measure/delivery/records.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {StreamSubscriber, type StreamSubscriberOptions} from './js-subscriber.ts'
-import {createTemplate, runNumber, writeStamp} from './messages.ts'
+import {runNumber, writeStamp} from './messages.ts'
+import {createTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /** `bench js pubsub`: the workload for the role of the client. */

@@ -6,17 +6,12 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {clock} from '../measure/clock.ts'
 import {LatencyStarts} from '../measure/latency-starts.ts'
+import {countSendable} from './bandwidth.ts'
 import {BenchClient, type ClientRun} from './client.ts'
-import {
-  createFrames,
-  createTemplate,
-  ReceivedNumbers,
-  readMarkedIndex,
-  runNumber,
-  writeMark,
-} from './messages.ts'
+import {ReceivedNumbers, readMarkedIndex, runNumber, writeMark} from './messages.ts'
 import {startProbes, waitForLate, waitForProbes} from './pubsub.ts'
 import {request} from './request.ts'
+import {createFrames, createTemplate} from './templates.ts'
 import {MAX_REQUESTS} from './windows.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
@@ -141,7 +136,7 @@ class LatencyMeter implements Workload, Receiver<void> {
       if (run.isOver) break
 
       const sendable = client.isConnected
-        ? client.countSendable(frames.size, tally.unanswered)
+        ? countSendable(client, frames.size, tally.unanswered)
         : Infinity
       if (sendable < 1) await delay(1)
       const count = Math.min(pace.countDue() - sent, share.count - sent, frames.perBlock, sendable)

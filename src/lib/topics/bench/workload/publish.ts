@@ -7,8 +7,9 @@ import type {Frames} from '#core/wire/frames.ts'
 import {getLink} from '#core/wire/link.ts'
 import {clock, waitExactly} from '../measure/clock.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
+import {chooseStartWindow, chooseWindow, countSendable} from './bandwidth.ts'
 import type {BenchClient, ClientRun} from './client.ts'
-import {createFrames, createTemplate, type FrameTemplate} from './messages.ts'
+import {createFrames, createTemplate, type FrameTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /** After this many bytes, or after this time, a PING follows. */
@@ -51,7 +52,7 @@ const chooseMaxUnconfirmedBytes = (client: BenchClient): number =>
   Math.max(
     MAX_GROUPS * GROUP_BYTES,
     getLink(client.connection).sendWindow,
-    client.chooseStartWindow('upload'),
+    chooseStartWindow(client, 'upload'),
   )
 
 const isFull = (group: Group, bytes: number, now: number): boolean =>
@@ -117,7 +118,7 @@ export class GroupPublisher implements Workload {
     const {client, frames} = this
     const {share, pace, tally} = run
     // On a slow link, full groups would take much longer than the run, and show no progress.
-    const groupBytes = Math.min(GROUP_BYTES, client.chooseWindow('upload') / MAX_GROUPS)
+    const groupBytes = Math.min(GROUP_BYTES, chooseWindow(client, 'upload') / MAX_GROUPS)
     const perGroup = Math.ceil(groupBytes / frames.size)
     const count = Math.min(frames.perBlock, perGroup, share.count - sent, due)
     const now = clock()
@@ -148,7 +149,7 @@ export class GroupPublisher implements Workload {
     if (unconfirmed.length === 0 || run.isAbandoned) return false
     if (tally.unanswered * frames.size > chooseMaxUnconfirmedBytes(client)) return true
     if (unconfirmed.length >= (pace || this.pauseMs ? MAX_PACED_GROUPS : MAX_GROUPS)) return true
-    return client.countSendable(frames.size, tally.unanswered) < 1
+    return countSendable(client, frames.size, tally.unanswered) < 1
   }
 
   private endGroup(run: ClientRun): void {

@@ -9,7 +9,6 @@ import {clock} from '../measure/clock.ts'
 import {getSubjectFilter, STAMP_BYTES} from '../plan/plan.ts'
 import type {BenchClient, ClientRun} from './client.ts'
 import {
-  createTemplate,
   isStamp,
   ReceivedNumbers,
   readIndex,
@@ -19,6 +18,7 @@ import {
   writeStamp,
 } from './messages.ts'
 import {GroupPublisher} from './publish.ts'
+import {createTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /** Messages that do not arrive within this time after the last one are lost. */

@@ -9,6 +9,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {isOverdue} from '#core/wire/wait.ts'
 import {clock} from '../measure/clock.ts'
+import {chooseWindow} from './bandwidth.ts'
 import type {WorkloadOptions} from './workload.ts'
 
 /**
@@ -108,7 +109,7 @@ export class PullInbox {
       wanted,
       timeLeft: Infinity,
       maxPayload: client.connection.info!.max_payload,
-      window: Math.max(client.chooseWindow('download'), this.openRequests.minWindow),
+      window: Math.max(chooseWindow(client, 'download'), this.openRequests.minWindow),
       single: this.getsOneResponseOnly,
     }
 

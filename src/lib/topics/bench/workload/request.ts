@@ -1,7 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {Exchange, type ReplyVerdict} from './exchange.ts'
-import {createTemplate, isNoResponders} from './messages.ts'
+import {Exchange, isNoResponders, type ReplyVerdict} from './exchange.ts'
+import {createTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
 /**

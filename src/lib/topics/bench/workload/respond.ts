@@ -3,8 +3,8 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {clock, waitExactly} from '../measure/clock.ts'
 import type {ClientRun} from './client.ts'
-import {checkSize} from './messages.ts'
 import {writeRandom} from './random-bytes.ts'
+import {checkSize} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions, withPeriodicCheck} from './workload.ts'
 
 const NEVER_ABORTED = new AbortController().signal

@@ -11,8 +11,8 @@ import {
   sumReports,
   TimelineRecorder,
 } from '#topics/bench/result/totals.ts'
+import {InFlightMessages} from '#topics/bench/workload/in-flight.ts'
 import {
-  InFlightMessages,
   isStamp,
   ReceivedNumbers,
   readIndex,
