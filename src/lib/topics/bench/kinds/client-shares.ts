@@ -31,13 +31,11 @@ export function splitsMessages({kind}: BenchmarkPlan, role: ClientRole): boolean
 }
 
 /** The number of messages that the measured clients handle in a run, if it is known. */
-export function countExpectedMessages({
-  kind,
-  messages,
-  clients,
-  subscribers = clients,
-}: BenchmarkPlan): number | undefined {
-  return messages && messages * (getMeasuredClients(kind).distribution === 'each' ? subscribers : 1)
+export function countExpectedMessages(plan: BenchmarkPlan): number | undefined {
+  const {kind, messages, clients, subscribers} = plan
+  if (messages === undefined) return undefined
+  const eachGetsAll = getMeasuredClients(kind).distribution === 'each'
+  return eachGetsAll ? messages * (subscribers ?? clients) : messages
 }
 
 /** The instruction to prepare one run, which is sent to all threads and agents. */
@@ -110,7 +108,11 @@ export function assignShares(plan: BenchmarkPlan, roles: ClientRole[]): Share[] 
       first: isEndless ? chooseFirstNumber(plan, sender / senders, sender) : first,
       count,
     }
-    if (rate) Object.assign(share, {rate: rate / senders, phase: (sender + 1) / senders})
+    if (rate) {
+      share.rate = rate / senders
+      // The clients take turns within an interval, instead of all sending at the same moment.
+      share.phase = (sender + 1) / senders
+    }
     first += count
     sender++
     return share

@@ -18,7 +18,7 @@ export const createConsumerFlags = (batchSummary: string) =>
       ...sleepFlags,
       ...expectedSizeFlags,
     },
-    {size: undefined},
+    {defaultsInHelp: {size: undefined}},
   )
 
 export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {

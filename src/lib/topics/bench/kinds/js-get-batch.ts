@@ -22,7 +22,7 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
       ...batchSleepFlags,
       ...expectedSizeFlags,
     },
-    {size: undefined, filter: '>'},
+    {defaultsInHelp: {size: undefined, filter: '>'}},
   ),
   onlyReceives: true,
   settings: (options) => ({

@@ -9,7 +9,7 @@ export const jsGetSync: BenchmarkKind<'stream'> = {
   args: {},
   flags: createBenchFlags(
     {...streamNameFlags, ...sleepFlags, ...expectedSizeFlags},
-    {size: undefined},
+    {defaultsInHelp: {size: undefined}},
   ),
   onlyReceives: true,
   settings: (options) => ({stream: planStream(options)}),

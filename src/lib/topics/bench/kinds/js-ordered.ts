@@ -22,7 +22,7 @@ export const jsOrdered: BenchmarkKind<'stream'> = {
       ...sleepFlags,
       ...expectedSizeFlags,
     },
-    {size: undefined, batch: undefined},
+    {defaultsInHelp: {size: undefined, batch: undefined}},
   ),
   onlyReceives: true,
   settings: (options) => ({

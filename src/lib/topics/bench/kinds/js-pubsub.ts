@@ -46,7 +46,7 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
         MAX_CLIENTS,
       ),
     },
-    {msgs: String(DEFAULT_MESSAGES), throughput: String(DEFAULT_RATE)},
+    {defaultsInHelp: {msgs: String(DEFAULT_MESSAGES), throughput: String(DEFAULT_RATE)}},
   ),
   settings: (options) => ({
     messages: getMessageCount(options, DEFAULT_MESSAGES),

@@ -14,7 +14,7 @@ export const kvGet: BenchmarkKind<'bucket'> = {
   args: {},
   flags: createBenchFlags(
     {...kvBucketAndKeyFlags, ...sleepFlags, ...expectedSizeFlags},
-    {size: undefined},
+    {defaultsInHelp: {size: undefined}},
   ),
   onlyReceives: true,
   settings: (options) => ({bucket: planKvBucket(options)}),

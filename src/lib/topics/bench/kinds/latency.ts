@@ -34,7 +34,7 @@ export const latency: BenchmarkKind<'subject'> = {
   args: subjectArg('Subject; without --request, a token is added for each client'),
   flags: createBenchFlags(
     {...payloadFlags, ...multisubjectFlags, throughput: rateFlag, request: requestFlag},
-    {msgs: '10000', throughput: '1000'},
+    {defaultsInHelp: {msgs: '10000', throughput: '1000'}},
   ),
   settings: (options) => ({
     messages: getMessageCount(options, 10_000),

@@ -12,7 +12,7 @@ export const objectGet: BenchmarkKind<'bucket'> = {
       ...objectCountAndBucketFlags,
       size: objectSizeFlag({summary: 'Expected size of an object; other sizes are reported'}),
     },
-    {size: undefined, msgs: '100', bucket: 'benchobjects'},
+    {defaultsInHelp: {size: undefined, msgs: '100', bucket: 'benchobjects'}},
   ),
   onlyReceives: true,
   settings: (options) => ({

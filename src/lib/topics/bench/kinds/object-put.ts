@@ -9,7 +9,7 @@ export const objectPut: BenchmarkKind<'bucket'> = {
   args: {},
   flags: createBenchFlags(
     {...objectCountAndBucketFlags, ...objectPutFlags},
-    {msgs: '100', bucket: 'benchobjects', size: '1MiB'},
+    {defaultsInHelp: {msgs: '100', bucket: 'benchobjects', size: '1MiB'}},
   ),
   settings: (options) => ({
     messages: getMessageCount(options, 100),

@@ -15,7 +15,7 @@ export const sub: BenchmarkKind<'subject'> = {
       },
       ...expectedSizeFlags,
     },
-    {size: undefined},
+    {defaultsInHelp: {size: undefined}},
   ),
   onlyReceives: true,
   waitsForFirst: true,

@@ -110,7 +110,7 @@ export const assertFlag = createAssertFlag(
  * Benchmarks that cannot search also have --find-rate, hidden, so that their error can name the
  * benchmark to use.
  */
-export const findRateFlags = (hidden: boolean) => ({
+export const findRateFlags = ({hidden}: {hidden: boolean}) => ({
   'find-rate': Flags.boolean({
     hidden,
     summary:
@@ -346,20 +346,21 @@ export const jobFlags = (flags: Interfaces.FlagInput): Interfaces.FlagInput =>
   Object.fromEntries(Object.entries(flags).filter(([name]) => !REPORT_FLAGS.includes(name)))
 
 /**
- * All flags of a kind.
+ * All flags of a kind: the common ones, and its own. Without a rate, --find-rate is hidden.
  *
- * @param defaults values that differ from DEFAULTS; undefined for no default
+ * @param defaultsInHelp values that differ from DEFAULTS_IN_HELP; undefined shows no default
  */
 export function createBenchFlags(
   flagsOfKind: Interfaces.FlagInput,
-  defaults: typeof DEFAULTS_IN_HELP = {},
+  {defaultsInHelp}: {defaultsInHelp?: typeof DEFAULTS_IN_HELP} = {},
 ): Interfaces.FlagInput {
+  const hasRate = 'throughput' in flagsOfKind
   const flags = withGroups(HELP_GROUPS, {
     ...commonFlags,
-    ...findRateFlags(!('throughput' in flagsOfKind)),
+    ...findRateFlags({hidden: !hasRate}),
     ...flagsOfKind,
   })
-  const shownDefaults = Object.entries({...DEFAULTS_IN_HELP, ...defaults}).filter(
+  const shownDefaults = Object.entries({...DEFAULTS_IN_HELP, ...defaultsInHelp}).filter(
     ([name, value]) => name in flags && value,
   )
   return withDefaultsInHelp<Interfaces.FlagInput>(flags, Object.fromEntries(shownDefaults))
