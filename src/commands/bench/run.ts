@@ -97,7 +97,9 @@ export default class BenchRun extends BenchCommand {
       for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) {
         this.inform(text)
       }
-      for (const saved of await reports.write(forReport(groups, true), results)) this.notice(saved)
+      const isSingleFile = true
+      const saved = await reports.write(forReport(groups, isSingleFile), results)
+      for (const sentence of saved) this.notice(sentence)
     }
 
     if (failure) throw failure

@@ -49,11 +49,11 @@ export function hasBacklogGrown(
     total < FEW_SAMPLES && differences.length > 0
       ? summarize(differences).varianceOfMean * parts.length
       : 0
-  const isSlower = (part: Part, allowed: number) =>
-    part.latency - early.latency >
-    allowed +
-      CHANCE_ERRORS * Math.sqrt(Math.max(minVariance, early.varianceOfMean + part.varianceOfMean)) +
-      JITTER_MS
+  const isSlower = (part: Part, allowedMs: number) => {
+    const variance = Math.max(minVariance, early.varianceOfMean + part.varianceOfMean)
+    const byChance = CHANCE_ERRORS * Math.sqrt(variance)
+    return part.latency - early.latency > allowedMs + byChance + JITTER_MS
+  }
 
   return (
     isSlower(late, MIN_GROWTH * (late.due - early.due)) ||

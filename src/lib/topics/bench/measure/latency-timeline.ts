@@ -33,15 +33,17 @@ export class LatencyRecorder {
    * @param length of the period, in milliseconds
    */
   sample(middle: number, length = 0): void {
-    while ((middle + length / 2) / this.recorded.interval >= MAX_INTERVALS) {
+    const start = middle - length / 2
+    const end = middle + length / 2
+    while (end / this.recorded.interval >= MAX_INTERVALS) {
       this.recorded = mergeIntervals([this.recorded], 2 * this.recorded.interval)
     }
 
     const {interval, histograms} = this.recorded
     const toIndex = (time: number) => Math.floor(Math.max(0, time) / interval)
     // The intervals whose middles lie in the period, or else the one that has the period's middle.
-    const first = Math.min(toIndex(middle - length / 2 + interval / 2), toIndex(middle))
-    const last = Math.max(toIndex(middle + length / 2 - interval / 2), toIndex(middle))
+    const first = Math.min(toIndex(start + interval / 2), toIndex(middle))
+    const last = Math.max(toIndex(end - interval / 2), toIndex(middle))
     while (histograms.length <= last) histograms.push([])
 
     // Divide each count evenly among the intervals. The next bucket continues with the next

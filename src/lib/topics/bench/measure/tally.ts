@@ -395,6 +395,7 @@ export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[
   if (!latency || unsent.length === 0) return latency
 
   const waits = new Latencies()
+  const quickestMs = latency.min / 1000
   for (const {count, longest, shortest} of unsent) {
     // Some kinds have one latency for a batch of messages.
     const latencyCount = Math.ceil(count * Math.min(1, latency.count / messages))
@@ -402,7 +403,7 @@ export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[
     for (let i = 0; i < latencyCount; i += perValue) {
       const wait = longest - ((longest - shortest) * i) / latencyCount
       // No message would have been quicker than the quickest one that was sent.
-      waits.record(Math.max(wait, latency.min / 1000), Math.min(perValue, latencyCount - i))
+      waits.record(Math.max(wait, quickestMs), Math.min(perValue, latencyCount - i))
     }
   }
   return mergeLatencies([latency, waits.summary(latency.of)])

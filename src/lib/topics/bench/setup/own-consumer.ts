@@ -42,7 +42,9 @@ export async function setUpOwnConsumer(
   const inbox = createInbox(inboxPrefix(connection))
   // Other benchmarks send a request to this inbox to find out whether the consumer is in use.
   const subscription = connection.subscribe(inbox, {
-    callback: (error, request) => void (!error && request.respond()),
+    callback(error, request) {
+      if (!error) request.respond()
+    },
   })
   const config = {...createConsumerConfig(plan), metadata: {[OWNER_INBOX_KEY]: inbox}}
 

@@ -183,10 +183,10 @@ async function updateOwnStream(
     )
   }
 
-  // An update must not mark a stream of the user as one that benchmarks may delete.
-  const kept = findFixedSetting(plan, before)
-    ? {}
-    : {...before, ...wanted, description: before.description}
+  // A stream that is created again keeps only its subjects. An update keeps all other settings too,
+  // and must not mark a stream of the user as one that benchmarks may delete.
+  const isCreatedAgain = findFixedSetting(plan, before) !== undefined
+  const kept = isCreatedAgain ? {} : {...before, ...wanted, description: before.description}
   return reconfigure(found, {...wanted, ...kept, subjects: allSubjects}, `stream ${name}`, context)
 }
 

@@ -62,7 +62,8 @@ export async function checkSubjectsReachStream(
 
   const length = Math.min(plan.subjects ?? 1, MAX_PROBES) - 1
   const destinations = [first, ...(await Promise.all(Array.from({length}, (_, i) => reach(i + 1))))]
-  const allowsOtherStreams = plan.subscribers === undefined && destinations.includes('same')
+  const readsStream = plan.subscribers !== undefined
+  const allowsOtherStreams = !readsStream && destinations.includes('same')
   const wrong = destinations.findIndex(
     (found) => found === 'none' || (found === 'other' && !allowsOtherStreams),
   )

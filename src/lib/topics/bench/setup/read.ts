@@ -57,7 +57,8 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
   const plan = check.plan as SettingsWith<'stream' | 'consumer'>
   const {name} = plan.stream
   if (!info) throw missingStream(api, name, suggestFilling(name))
-  if (check.plan.consumer?.name === undefined) return
+  const usesDurableConsumer = check.plan.consumer?.name !== undefined
+  if (!usesDurableConsumer) return
 
   if (plan.consumer.name === OWN_CONSUMER) {
     // A benchmark lowers max_ack_pending to what the server allows.

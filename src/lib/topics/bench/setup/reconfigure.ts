@@ -109,7 +109,8 @@ async function waitForReplicas(
   const isReady = (cluster: StreamInfo['cluster']) => {
     const peers = listFollowers(cluster)
     const areCurrent = peers.length === replicas - 1 && peers.every(({current}) => current)
-    return areCurrent && describeUnfinished(cluster) === undefined
+    const hasLeaderAndNoMove = describeUnfinished(cluster) === undefined
+    return areCurrent && hasLeaderAndNoMove
   }
 
   const cluster = await poll(read, {timeout: MAX_SCALING_MS, interval: 100, until: isReady})
