@@ -135,7 +135,9 @@ export function getKeys(options: WorkloadOptions<'bucket'>): Workload {
 /** Whether a value is a delete marker (ADR-8, ADR-48), which only its own headers can show. */
 function isDeleted(frame: Frame, {message, bytes}: Exclude<GetReply, {status: number}>): boolean {
   const encodedHeaders = message?.hdrs
-  if (message ? !encodedHeaders : bytes === frame.end - frame.start) return false
+  // For a direct get, `bytes` is the body and the message's own headers.
+  const hasOwnHeaders = message ? Boolean(encodedHeaders) : bytes !== frame.end - frame.start
+  if (!hasOwnHeaders) return false
   const headers = decodeHeaders(
     encodedHeaders ? Buffer.from(encodedHeaders, 'base64') : frame.headers,
   )

@@ -95,7 +95,8 @@ export class ClientRun {
 
     const {count} = this.share
     if (this.pace) return Math.min(count, this.pace.countDue())
-    return this.endsAt < Infinity || count === Infinity ? 0 : count
+    const endsByCount = this.endsAt === Infinity && count !== Infinity
+    return endsByCount ? count : 0
   }
 
   /** No more messages become due while the client waits for its last answers. */

@@ -174,7 +174,8 @@ class Puller implements Workload, Receiver<void> {
     }
 
     mode.fetchTimer?.begin()
-    pool.giveBack(wanted - inbox.ask(wanted))
+    const asked = inbox.ask(wanted)
+    pool.giveBack(wanted - asked)
   }
 
   /** A client holds no more messages than it finishes in half of the ack wait, and in the run. */

@@ -336,21 +336,19 @@ export class Exchange implements Receiver<void> {
     const {connection, api} = client
     const now = clock()
     const maxWait = getMaxWait(plan)
-    if (this.options.isService) this.noteAnswersOfAll(run.tally.messagesOfAll, now)
+    const {isService} = this.options
+    if (isService) this.noteAnswersOfAll(run.tally.messagesOfAll, now)
     for (let i = inFlight.oldest; i < inFlight.next; i++) {
       if (!inFlight.has(i)) continue
 
       const waited = now - inFlight.firstSent(i)
       const isLate = isOverdue(connection, now - inFlight.lastSent(i), api.timeout, waited)
+      // A service may still be working on a late request, unless that was refused or may be lost.
+      const isSlowService = isLate && isService && !hasReconnected && !this.awaitingRetry.has(i)
       if (isOverdue(connection, waited, maxWait)) {
         run.tally.addErrors(1, new Error(`no answer within ${goDuration(maxWait)}`))
         inFlight.remove(i, false)
-      } else if (
-        isLate &&
-        !hasReconnected &&
-        this.options.isService &&
-        !this.awaitingRetry.has(i)
-      ) {
+      } else if (isSlowService) {
         this.trySetAside(i, now)
       } else if (hasReconnected || isLate) {
         this.awaitingRetry.delete(i)
@@ -377,18 +375,12 @@ export class Exchange implements Receiver<void> {
     const {inFlight, client} = this
     const sent = inFlight.lastSent(index)
     const sentByPerformanceClock = performance.now() - (now - sent)
-    if (
-      now - sent < this.setAsideAfter ||
-      !getLink(client.connection).hasCaughtUp(sentByPerformanceClock)
-    ) {
-      return
-    }
+    if (now - sent < this.setAsideAfter) return
+    // A later PING must have been answered. If none was sent yet, this sends one.
+    if (!getLink(client.connection).hasCaughtUp(sentByPerformanceClock)) return
 
-    this.setAside.set(inFlight.getReplyNumber(index), {
-      index,
-      begun: inFlight.getLatencyStart(index),
-      sent,
-    })
+    const begun = inFlight.getLatencyStart(index)
+    this.setAside.set(inFlight.getReplyNumber(index), {index, begun, sent})
     inFlight.remove(index, false)
   }
 

@@ -320,7 +320,8 @@ class FastPublisher {
   private countAllowed({run, count, sent, stored, flow}: Batch): number {
     const {outstandingAcks = 1} = this.plan
     // When the run is over, only the message that ends the batch remains.
-    const left = run.isOver ? Number(this.reply.operation !== FINAL) : count - sent
+    const finalLeft = this.reply.operation === FINAL ? 0 : 1
+    const left = run.isOver ? finalLeft : count - sent
     // The answer to the first message sets the flow.
     const allowed = sent === 0 ? 1 : flow * outstandingAcks - (sent - stored)
     return Math.min(left, allowed, this.frames.perBlock)

@@ -29,6 +29,9 @@ export type GetFacts = {
   gaps: boolean
 }
 
+const STATUS_END_OF_BATCH = 204
+const STATUS_NOT_FOUND = 404
+const STATUS_NO_RESPONDERS = 503
 /** Digits of the largest exact number. */
 const DIGITS = 16
 
@@ -84,7 +87,9 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
   }
 
   function judgeStatus({status, description}: Status, isEndless: boolean): ReplyVerdict {
-    if (status !== 404) return new Error(`the stream returned an error: ${description} (${status})`)
+    if (status !== STATUS_NOT_FOUND) {
+      return new Error(`the stream returned an error: ${description} (${status})`)
+    }
     if (hasGaps && !isEndless) return new Error('the stream has no more messages')
 
     // With gaps, an endless run has reached the end of the stream, and starts again. Without, the
@@ -153,11 +158,12 @@ export function getInBatches({plan, client, facts}: WorkloadOptions<'stream' | '
       const field = (name: string) =>
         Number(new RegExp(`^Nats-${name}: *(\\d+)`, 'm').exec(headers)?.[1] ?? 0)
 
-      if (status === 204) {
+      if (status === STATUS_END_OF_BATCH) {
         endBatch({next: field('Last-Sequence') + 1, left: field('Num-Pending')})
-      } else if (status === 404) {
+      } else if (status === STATUS_NOT_FOUND) {
+        // No message is left, so `next` is not used.
         endBatch({next: 0, left: 0})
-      } else if (status === 503) {
+      } else if (status === STATUS_NO_RESPONDERS) {
         endBatch('again')
       } else {
         client.fail(
@@ -279,7 +285,7 @@ export function readGetReply(frame: Frame): GetReply {
   if (isObject(answer) && isObject(answer.error)) {
     const error = new ApiError(answer.error)
     if (error.errCode !== ErrorCode.NoMessageFound) throw error
-    return {status: 404, description: error.message}
+    return {status: STATUS_NOT_FOUND, description: error.message}
   }
 
   const {message} = answer as {message: StoredMessage}

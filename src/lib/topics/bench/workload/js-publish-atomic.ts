@@ -144,7 +144,8 @@ class BatchAttempt {
     this.frames.beginBatch(run.share.first + finishedBefore)
 
     while (this.sent < this.count && !this.isDecided) {
-      const due = run.isOver || !pace ? Infinity : pace.countDue() - finishedBefore - this.sent
+      const isOnSchedule = pace && !run.isOver
+      const due = isOnSchedule ? pace.countDue() - finishedBefore - this.sent : Infinity
       if (run.isOver) {
         if (this.sent === 0) return {outcome: 'again', count: 0}
         // Make the next message the commit.
@@ -155,12 +156,12 @@ class BatchAttempt {
       }
 
       this.writeNext(due)
-      if (this.sent === this.count || this.countSendable() > 0) continue
-
-      // The link is full.
-      this.sentSinceFlush = 0
-      await run.waitUnlessAbandoned(this.client.connection.flush())
-      run.tally.showPartialProgress(this.sent / this.count)
+      const isLinkFull = this.sent !== this.count && this.countSendable() <= 0
+      if (isLinkFull) {
+        this.sentSinceFlush = 0
+        await run.waitUnlessAbandoned(this.client.connection.flush())
+        run.tally.showPartialProgress(this.sent / this.count)
+      }
     }
 
     return {outcome: await this.decision, count: this.count}

@@ -20,6 +20,7 @@ export function publishToStream(options: WorkloadOptions, window: number): Workl
 }
 
 const [LETTER_S, LETTER_T, LETTER_E] = [...Buffer.from('ste')]
+const DUPLICATE_END = '"duplicate":true}'
 
 /**
  * Recognizes almost all acknowledgements by a few letters, without parsing them.
@@ -29,14 +30,13 @@ const [LETTER_S, LETTER_T, LETTER_E] = [...Buffer.from('ste')]
  */
 export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): ReplyVerdict {
   const {chunk, start, end} = frame
-  // {"stream":"S","seq":1}
+  // An acknowledgement, `{"stream":"S","seq":1}`, has `st` where an error has `er`.
   if (end - start > 12 && chunk[start + 2] === LETTER_S && chunk[start + 3] === LETTER_T) {
-    if (
+    // Test the `e` of `true` first, so that most acknowledgements need no string.
+    const isDuplicate =
       chunk[end - 2] === LETTER_E &&
-      chunk.toString('latin1', end - 17, end) === '"duplicate":true}'
-    ) {
-      onDuplicate()
-    }
+      chunk.toString('latin1', end - DUPLICATE_END.length, end) === DUPLICATE_END
+    if (isDuplicate) onDuplicate()
     return bytes
   }
 

@@ -31,7 +31,9 @@ export function readOrdered({plan, client, facts, reporter}: WorkloadOptions<'st
           chunkTime ||= clock()
           if (delayed) delayed.add(end - headersStart, signal)
           else tally.addMessages(1, end - headersStart, chunkTime)
-          return ++received >= share.count
+          received++
+          const shouldStop = received >= share.count
+          return shouldStop
         },
         chunk() {
           chunkTime = 0

@@ -33,14 +33,17 @@ export async function waitForLate(client: BenchClient, run: ClientRun, isMissing
   while (isMissing() && !isQuiet() && !run.isAbandoned) await delay(20)
 }
 
+const PROBE_SEND_MS = 100
 const PROBE_CHECK_MS = 20
 /** The number of the run in the stamp of a probe; -1 is the warm-up. */
 const PROBE_RUN = -2
 
 /** Sends probes that show when a subscription has reached the server of a client, until stopped. */
 export function startProbes({connection}: BenchClient, subject: string, body?: Uint8Array) {
-  const send = () => connection.isClosed() || connection.publish(subject, body)
-  const timer = setInterval(send, 5 * PROBE_CHECK_MS).unref()
+  const send = () => {
+    if (!connection.isClosed()) connection.publish(subject, body)
+  }
+  const timer = setInterval(send, PROBE_SEND_MS).unref()
   send()
   return () => clearInterval(timer)
 }

@@ -136,14 +136,15 @@ export class PullInbox {
    * heartbeat is only noted, and a refusal fails the client.
    */
   takeStatus(frame: Frame): PullStatus | undefined {
-    const status =
-      this.isOpen && this.isCurrentResponse(frame) && readStatus(frame, this.batchAtByteLimit)
+    if (!this.isOpen || !this.isCurrentResponse(frame)) return undefined
+    const status = readStatus(frame, this.batchAtByteLimit)
     if (!status) return undefined
 
     this.responseCount++
     this.noteActivity()
     const {meaning, description, code} = status
-    if (meaning !== 'refused') return meaning === 'alive' ? undefined : status
+    if (meaning === 'alive') return undefined
+    if (meaning !== 'refused') return status
 
     const {client, plan} = this.options
     const consumer = `consumer ${plan.stream.name} > ${this.consumer.name}`
@@ -175,8 +176,9 @@ export class PullInbox {
     const silence = clock() - this.heardAt
     if (this.expected === 0 || !isOverdue(client.connection, silence, this.maxSilence)) return false
     checkLiveness(client.connection)
-    this.getsOneResponseOnly ||=
-      client.api.isForeign && this.responseCount > 0 && this.responseCount <= this.requestCount
+    // An import from another account can let only the first response to each request through.
+    const gotOnlyFirst = this.responseCount > 0 && this.responseCount <= this.requestCount
+    if (client.api.isForeign && gotOnlyFirst) this.getsOneResponseOnly = true
     return true
   }
 }

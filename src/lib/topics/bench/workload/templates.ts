@@ -72,8 +72,8 @@ export function createFrames(
   const bytes = message.data.length + (message.headers?.length ?? 0)
   checkSize(client, bytes)
   const offsets = layout(message)
-  const [first, ...others] = vary.map((create) => create(offsets))
-  const varyAll = first && others.reduce(combine, first)
+  const variations = vary.map((create) => create(offsets))
+  const varyAll = variations.length > 0 ? variations.reduce(combine) : undefined
   return {frames: new Frames(message, varyAll, maxPerBlock), bytes}
 }
 
