@@ -38,6 +38,18 @@ test('the messages of a refused batch are errors', async () => {
   expect(result).toMatchObject({code: 9, messages: 0, errors: 10, retries: 0, stored: 0})
 })
 
+test('a dry run finds that a stream with asynchronous persistence allows no batches', async () => {
+  const words = 'bench js pub atomic async --stream ASYNC --create'
+  const error = 'stream ASYNC does not allow atomic batches'
+  await nats.fails(`${words} --persistasync --dry-run`, 1, error)
+  await nats.fails(`${words} --persistasync`, 1, error)
+
+  // The stream exists now, and keeps its persistence unless it is created again.
+  await nats.fails(`${words} --dry-run`, 1, error)
+  await nats.fails(words, 1, error)
+  expect(await nats(`${words} --storage memory --dry-run`)).toMatchObject({code: 10})
+})
+
 test('an interrupt commits the open batch early', async () => {
   await client.createStream('EARLY', {subjects: ['early'], allow_atomic: true})
   const inbox = await client.listen('early')

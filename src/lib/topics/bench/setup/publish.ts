@@ -68,15 +68,16 @@ export async function setUpStream(
 export async function checkPublishing(check: SetupCheck): Promise<void> {
   const {api, dryRun, defaults, info} = check
   const plan = check.plan as SettingsWith<'subject' | 'stream'>
-  const {name, create, persistAsync = false} = plan.stream
+  const {name, create} = plan.stream
   // The kinds `js pub atomic` and `js pub fast` are named after their batches.
   const batch = (['atomic', 'fast'] as const).find((one) => check.plan.kind.endsWith(one))
-  const wanted = newConfig(plan, await checkServerVersion(api, plan, batch), persistAsync)
+  const wanted = newConfig(plan, await checkServerVersion(api, plan, batch), info?.config)
   if (!info && !create) throw missingStream(api, name)
   if (!info || (create && isOwnStream(info.config))) {
     // The stream of an earlier benchmark is checked like a new one, after its storage is released.
     dryRun.deleteStream(name)
-    return dryRun.createStream(await defaults.complete(withOpenFields(wanted, plan)))
+    await dryRun.createStream(await defaults.complete(withOpenFields(wanted, plan)))
+    return checkAllowsBatches(wanted, batch)
   }
 
   const {config} = info
@@ -116,12 +117,9 @@ async function findOrCreate(
   version: string,
 ): Promise<StreamInfo> {
   const {plan, api} = context
-  const {name, create, persistAsync} = plan.stream
+  const {name, create} = plan.stream
   const found = await ifFound(streamInfo(api, name))
-  // An update cannot turn asynchronous persistence off. It only ends if another setting makes it
-  // necessary to create the stream again.
-  const staysAsync = found?.config.persist_mode === 'async' && !findFixedSetting(plan, found.config)
-  const wanted = newConfig(plan, version, persistAsync || staysAsync)
+  const wanted = newConfig(plan, version, found?.config)
   if (!found && !create) throw missingStream(api, name)
   if (!found) return createAndWait(withOpenFields(wanted, plan), `stream ${name}`, context)
   if (create && isOwnStream(found.config)) return updateOwnStream(found, wanted, context)
@@ -136,15 +134,17 @@ type NewConfig = StreamConfig & {subjects: string[]}
 /**
  * The configuration as in the Go client. It allows all ways of publishing, to compare them on the
  * same stream.
- *
- * @param isAsync whether the stream acknowledges before it writes to disk
  */
 function newConfig(
   plan: SettingsWith<'subject' | 'stream'>,
   version: string,
-  isAsync: boolean,
+  existing: StreamConfig | undefined,
 ): NewConfig {
-  const {name, storage, replicas, maxBytes, dedupWindow} = plan.stream
+  const {name, storage, replicas, maxBytes, dedupWindow, persistAsync} = plan.stream
+  // An update cannot turn asynchronous persistence off. It only ends if another setting makes it
+  // necessary to create the stream again.
+  const staysAsync = existing?.persist_mode === 'async' && !findFixedSetting(plan, existing)
+  const isAsync = persistAsync || staysAsync
   const supports = (feature: Requirement) => newerThan(version, [feature]).length === 0
   return {
     name,
