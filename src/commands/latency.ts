@@ -1,10 +1,10 @@
-import type {NatsConnection} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
 import {type Settings, servers} from '#core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {findPipeOrDevice} from '#core/os/files.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
 import {assertFlag, randomPayloadFlags, rateFlag, sizeFlag} from '#topics/bench/plan/flags.ts'
+import {keepConnectedServer} from '#topics/bench/plan/servers.ts'
 import type {EngineEnvironment} from '#topics/bench/run/engine.ts'
 
 export default class Latency extends BenchCommand {
@@ -90,13 +90,3 @@ export default class Latency extends BenchCommand {
 /** Adds the suffix .histogram, except to pipes and devices. */
 const toHistogramPath = (path: string): string =>
   findPipeOrDevice(path) === undefined ? `${path}.histogram` : path
-
-/**
- * Reduces the servers in the settings to the one that the connection has chosen, because the
- * benchmark must use the same one.
- */
-function keepConnectedServer(settings: Settings, connection: NatsConnection): Settings {
-  const {server} = settings
-  const found = server.value.find(({host, port}) => `${host}:${port}` === connection.getServer())
-  return found ? {...settings, server: {...server, value: [found]}} : settings
-}

@@ -15,6 +15,16 @@ export function orderForClient(servers: Server[], client: number): Server[] {
   return [servers[own]!, ...others.slice(turn), ...others.slice(0, turn)]
 }
 
+/**
+ * Reduces the servers in the settings to the one that the connection has chosen, so that the
+ * clients of a benchmark use the same one.
+ */
+export function keepConnectedServer(settings: Settings, connection: NatsConnection): Settings {
+  const {server} = settings
+  const found = server.value.find((one) => formatAddress(one) === connection.getServer())
+  return found ? {...settings, server: {...server, value: [found]}} : settings
+}
+
 /** The URL of the server that a connection uses now, without credentials. */
 export function getConnectedUrl(connection: NatsConnection, {server}: Settings): string {
   const address = connection.getServer()
