@@ -163,7 +163,7 @@ export type WorkloadSetup = {
    * Finds out which messages of a run the stream still has. Called after each run that was not
    * ended early.
    *
-   * @param run `stamp` is its `runNumber`, and `elapsed` the milliseconds since it began
+   * @param run `stamp` is the hash in its messages, and `elapsed` the milliseconds since it began
    * @returns `unknown` if the stream cannot be read; undefined if it is not checked
    */
   readStored?(
