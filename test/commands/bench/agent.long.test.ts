@@ -10,7 +10,7 @@ import {connectTo, until} from '#support/servers/client.ts'
 import {startServer} from '#support/servers/server.ts'
 import {decodeHistogram} from '#topics/bench/measure/tally.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
-import {checkStream} from '#topics/bench/run/agent/limits.ts'
+import {checkStreamSubjects} from '#topics/bench/run/agent/limits.ts'
 import {createPlan} from '#topics/bench/run/create-plan.ts'
 
 const {nats, url} = await startServer({jetstream: true})
@@ -302,14 +302,14 @@ describe('the service', () => {
     await createStream('SUBJECTS', {subjects: ['bench.read', 'other.read']})
     const settings = resolveSettings({server: url}, {})
     const plan = createPlan('js ordered', {stream: 'SUBJECTS'})
-    await checkStream(plan, {subjects: ['*.read']}, settings)
-    await checkStream(plan, {}, settings)
+    await checkStreamSubjects(plan, {subjects: ['*.read']}, settings)
+    await checkStreamSubjects(plan, {}, settings)
 
     const why = 'its --subjects bench.> do not include other.read'
-    await expect(checkStream(plan, {subjects: ['bench.>']}, settings)).rejects.toThrow(why)
+    await expect(checkStreamSubjects(plan, {subjects: ['bench.>']}, settings)).rejects.toThrow(why)
     await createStream('COPY', {subjects: undefined, mirror: {name: 'SUBJECTS'}})
     const copy = createPlan('js ordered', {stream: 'COPY'})
-    await expect(checkStream(copy, {subjects: ['*.read']}, settings)).rejects.toThrow(
+    await expect(checkStreamSubjects(copy, {subjects: ['*.read']}, settings)).rejects.toThrow(
       'do not include >',
     )
   })

@@ -1,3 +1,7 @@
+// The Go client up to 0.1 ran benchmarks with `nats bench SUBJECT --pub 4 --sub 4 …`, which
+// documentation and scripts still use. Such a line becomes one or two jobs, each a current kind of
+// benchmark with its flags. One job is run as its command, and two as a plan of `bench run`.
+
 import {UsageError} from '#core/base/errors.ts'
 import {type FlagShape, findSimilarWord, flagTable, shownFlag} from '#core/base/flag-words.ts'
 import {quote, shellLine} from '#core/base/text.ts'
@@ -6,10 +10,8 @@ import {HELP_FLAGS, hasStrayValue, readTokens, toTypedWords} from '#core/flags/t
 import type {BenchKindName} from '../kinds/index.ts'
 import {STAMP_BYTES} from '../plan/plan.ts'
 
-// The Go client up to 0.1 ran benchmarks with `nats bench SUBJECT --pub 4 --sub 4 …`, which
-// documentation and scripts still use.
-
-const VALUES = [
+/** The old flags that take a value. */
+const OPTION_FLAGS = [
   'pub',
   'sub',
   'msgs',
@@ -32,6 +34,7 @@ const VALUES = [
   'jstimeout',
   'retries',
 ]
+/** Switches that are off by default. */
 const SWITCHES = [
   'js',
   'kv',
@@ -46,14 +49,13 @@ const SWITCHES = [
   'nodelete',
   'nopurge',
 ]
-/** Switches that are on by default. */
-const DEFAULTS = ['progress', 'ack']
+const DEFAULT_ON_SWITCHES = ['progress', 'ack']
 
 const shapes = (names: string[], shape: FlagShape) =>
   Object.fromEntries(names.map((name) => [name, shape]))
 const OLD_FLAGS: Record<string, FlagShape> = {
-  ...shapes(VALUES, {type: 'option'}),
-  ...shapes([...SWITCHES, ...DEFAULTS], {type: 'boolean', allowNo: true}),
+  ...shapes(OPTION_FLAGS, {type: 'option'}),
+  ...shapes([...SWITCHES, ...DEFAULT_ON_SWITCHES], {type: 'boolean', allowNo: true}),
   force: {type: 'boolean', char: 'f'},
 }
 
@@ -61,7 +63,7 @@ const OLD_FLAGS: Record<string, FlagShape> = {
  * Flags that select the kind of benchmark, affect the whole command, or describe today's default
  * behaviour.
  */
-const GENERAL = [
+const GENERAL_FLAGS = [
   'pub',
   'sub',
   'js',
@@ -76,13 +78,15 @@ const GENERAL = [
   'nopurge',
 ]
 
-const same = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
-const MESSAGES = same('msgs', 'size')
+/** Maps old flags to new ones of the same name. The groups below are parts of SUPPORTED_FLAGS. */
+const unchanged = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
+const MESSAGES = unchanged('msgs', 'size')
 const PUBLISHING = {...MESSAGES, pubsleep: 'sleep'}
-const SUBJECTS = same('multisubject', 'multisubjectmax')
-const STORING = same('storage', 'replicas', 'maxbytes', 'dedupwindow')
-const STREAM = {...PUBLISHING, ...SUBJECTS, ...STORING, ...same('stream', 'purge', 'dedup')}
-const READING = {...MESSAGES, ...same('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
+const SUBJECTS = unchanged('multisubject', 'multisubjectmax')
+/** These only apply to a job that creates its stream or bucket. */
+const STORING = unchanged('storage', 'replicas', 'maxbytes', 'dedupwindow')
+const STREAM = {...PUBLISHING, ...SUBJECTS, ...STORING, ...unchanged('stream', 'purge', 'dedup')}
+const READING = {...MESSAGES, ...unchanged('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
 const DURABLE = {
   ...READING,
   consumer: 'consumer',
@@ -108,7 +112,7 @@ const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   'js fetch': {...DURABLE, pull: ''},
   'kv put': {
     ...PUBLISHING,
-    ...same('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
+    ...unchanged('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
   },
   'kv get': {...MESSAGES, bucket: 'bucket', subsleep: 'sleep'},
 }
@@ -119,7 +123,9 @@ const WITHOUT_SUBJECT: BenchKindName[] = [...READERS, 'kv put', 'kv get']
 
 const OWN_STREAM = 'benchstream'
 
-type Given = Map<string, string | boolean>
+/** The old flags on the command line, by name. */
+type GivenFlags = Map<string, string | boolean>
+/** The new flags of a job; `true` for one without a value. */
 type Fields = [name: string, value: string | true][]
 type Job = {kind: BenchKindName; subject?: string; fields: Fields}
 
@@ -138,7 +144,7 @@ export function translateOldForm(
   words: string[],
   globals: Record<string, FlagShape>,
 ): OldFormTranslation {
-  const {given, subject, passed} = readOldForm(words, globals)
+  const {given, subject, globalWords} = readOldForm(words, globals)
   if (given.has('retries')) {
     throw new UsageError(
       '--retries is no longer supported',
@@ -147,9 +153,9 @@ export function translateOldForm(
   }
 
   const jobs = createJobs(subject, given)
-  const used = new Set(GENERAL)
+  const used = new Set(GENERAL_FLAGS)
   for (const job of jobs) addFields(job, given, used)
-  const raised = jobs.flatMap(raiseSize)
+  const sizeNotes = jobs.flatMap(raiseSize)
 
   const isPlan = jobs.length > 1
   if (isPlan && given.has('csv')) {
@@ -174,40 +180,48 @@ export function translateOldForm(
   const line = ['bench', ...command, ...asFlags(common)]
   const unused = [...given.keys()].filter((name) => !used.has(name)).map((name) => `--${name}`)
   return {
-    argv: [...leading, ...line, ...passed, ...timeout],
+    argv: [...leading, ...line, ...globalWords, ...timeout],
     notes: [
       `this form is deprecated; running: ${shellLine`nats ${line}`}`,
-      ...raised,
+      ...sizeNotes,
       ...(unused.length > 0 ? [`ignored: ${unused.join(', ')}`] : []),
     ],
   }
 }
 
-function createJobs(subject: string, given: Given): Job[] {
+function createJobs(subject: string, given: GivenFlags): Job[] {
   const pub = readClients(given, 'pub')
   const sub = readClients(given, 'sub')
   const is = (name: string) => given.get(name) === true
   checkCombination(subject, given)
 
-  const job = (kind: BenchKindName, clients: string | undefined, about: Fields = []): Job[] => {
+  const job = (
+    kind: BenchKindName,
+    clients: string | undefined,
+    otherFields: Fields = [],
+  ): Job[] => {
     if (clients === undefined) return []
-    const own = WITHOUT_SUBJECT.includes(kind) ? undefined : subject
-    return [{kind, subject: own, fields: [['clients', clients], ...about]}]
+    const jobSubject = WITHOUT_SUBJECT.includes(kind) ? undefined : subject
+    return [{kind, subject: jobSubject, fields: [['clients', clients], ...otherFields]}]
   }
 
   if (is('request')) return job('service request', pub)
   if (is('reply')) return job('service serve', sub)
   if (is('kv')) return [...job('kv put', pub), ...job('kv get', sub)]
   if (is('js')) {
-    const isOwn = (given.get('stream') ?? OWN_STREAM) === OWN_STREAM
-    const read = chooseReader(given)
+    const isBenchStream = (given.get('stream') ?? OWN_STREAM) === OWN_STREAM
+    const readerKind = chooseReader(given)
 
     // An existing consumer has its own filter.
-    const hasFilter = read !== 'js ordered' && given.has('consumer')
+    const hasFilter = readerKind !== 'js ordered' && given.has('consumer')
     const filter = is('multisubject') ? `${subject}.*` : subject
     return [
-      ...job(is('syncpub') ? 'js pub sync' : 'js pub async', pub, isOwn ? [['create', true]] : []),
-      ...job(read, sub, hasFilter ? [] : [['filter', filter]]),
+      ...job(
+        is('syncpub') ? 'js pub sync' : 'js pub async',
+        pub,
+        isBenchStream ? [['create', true]] : [],
+      ),
+      ...job(readerKind, sub, hasFilter ? [] : [['filter', filter]]),
     ]
   }
 
@@ -222,13 +236,13 @@ function createJobs(subject: string, given: Given): Job[] {
 }
 
 /** Returns the number of publishers or subscribers as it was written, or undefined for none. */
-function readClients(given: Given, name: 'pub' | 'sub'): string | undefined {
+function readClients(given: GivenFlags, name: 'pub' | 'sub'): string | undefined {
   const clients = String(given.get(name) ?? '')
   return /^0*$/.test(clients) ? undefined : clients
 }
 
 /** @throws UsageError if the flags select no kind of benchmark, or kinds that exclude each other */
-function checkCombination(subject: string, given: Given): void {
+function checkCombination(subject: string, given: GivenFlags): void {
   const pub = readClients(given, 'pub')
   const sub = readClients(given, 'sub')
   const is = (name: string) => given.get(name) === true
@@ -251,25 +265,27 @@ function checkCombination(subject: string, given: Given): void {
   }
 }
 
-function chooseReader(given: Given): BenchKindName {
+function chooseReader(given: GivenFlags): BenchKindName {
   if (given.get('pull') === true) return 'js fetch'
   return given.get('push') === true ? 'js consume' : 'js ordered'
 }
 
 /**
- * Adds the old flags that a job supports.
+ * Adds the given flags that a job supports to its fields, with their new names.
  *
- * @param used collects them
+ * @param used collects the old names, over all jobs
  */
-function addFields({kind, fields}: Job, given: Given, used: Set<string>): void {
+function addFields({kind, fields}: Job, given: GivenFlags, used: Set<string>): void {
   const supported = SUPPORTED_FLAGS[kind]!
-  const isCreated = kind === 'kv put' || fields.some(([name]) => name === 'create')
+  const createsStorage = kind === 'kv put' || fields.some(([name]) => name === 'create')
   for (const [name, value] of given) {
     // The publisher purges the stream for both.
-    const isDone =
+    const isPurgedByPublisher =
       READERS.includes(kind) && name === 'purge' && given.has('pub') && used.has('purge')
     const newName = supported[name]
-    if (newName === undefined || isDone || (name in STORING && !isCreated)) continue
+    if (newName === undefined || isPurgedByPublisher || (name in STORING && !createsStorage)) {
+      continue
+    }
     used.add(name)
     if (newName !== '') fields.push([newName, value || true])
   }
@@ -306,8 +322,8 @@ function planText(name: string, jobs: Job[]): string {
   const scalar = (value: string | true) =>
     value === true || /^[\w.]([\w. -]*[\w.])?$/.test(value) ? `${value}` : JSON.stringify(value)
   const formatJob = ({kind, subject, fields}: Job) => {
-    const own: Fields = subject === undefined ? [] : [['subject', subject]]
-    const all: Fields = [['kind', kind], ...own, ...fields]
+    const subjectFields: Fields = subject === undefined ? [] : [['subject', subject]]
+    const all: Fields = [['kind', kind], ...subjectFields, ...fields]
     return `{${all.map(([key, value]) => `${key}: ${scalar(value)}`).join(', ')}}`
   }
   const formatStage = (title: string, members: Job[]) =>
@@ -320,6 +336,7 @@ function planText(name: string, jobs: Job[]): string {
   return `{stages: [${stages.join(', ')}]}`
 }
 
+/** `globalWords` are the flags of all commands, such as --server, as they were typed. */
 function readOldForm(words: string[], globals: Record<string, FlagShape>) {
   const table = flagTable({
     ...OLD_FLAGS,
@@ -328,9 +345,9 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
     json: {type: 'boolean', char: 'j'},
   })
 
-  const given: Given = new Map()
+  const given: GivenFlags = new Map()
   const subjects: string[] = []
-  const passed: string[] = []
+  const globalWords: string[] = []
   for (const token of readTokens(words, table)) {
     if (token.kind === 'argument') {
       subjects.push(token.value)
@@ -339,7 +356,7 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
 
     const word = words[token.at] ?? ''
     if (token.kind === 'unknown') throw unknownFlag(token.written, [...table.keys()])
-    // `-js` is neither --js nor meant as `-j -s`.
+    // With a second dash, `-js` would be a known flag. It is refused, and not read as `-j -s`.
     if (token.kind === '--' || table.has(`-${word}`)) throw unknownFlag(word, [...table.keys()])
 
     const {flag, written, value = ''} = token
@@ -348,17 +365,17 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
       throw new UsageError(`${written} takes only =true or =false`)
     }
 
-    if (!(flag.name in OLD_FLAGS)) passed.push(...toTypedWords([token], words))
+    if (!(flag.name in OLD_FLAGS)) globalWords.push(...toTypedWords([token], words))
     else if (token.kind === 'option') given.set(flag.name, value)
     else setSwitch(given, flag.name, token.isOn)
   }
 
-  return {given, subject: requireOneSubject(subjects), passed}
+  return {given, subject: requireOneSubject(subjects), globalWords}
 }
 
 /** A switch that is off counts as given only if it is on by default. */
-function setSwitch(given: Given, name: string, isOn: boolean): void {
-  if (isOn || DEFAULTS.includes(name)) given.set(name, isOn)
+function setSwitch(given: GivenFlags, name: string, isOn: boolean): void {
+  if (isOn || DEFAULT_ON_SWITCHES.includes(name)) given.set(name, isOn)
   else given.delete(name)
 }
 

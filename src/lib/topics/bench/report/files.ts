@@ -10,7 +10,7 @@ import {renderCsv} from '#core/output/layout/csv.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {decodeHistogram, type LatencyStats, mergeLatencies, type Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
-import {isUnmeasured, NOT_MEASURED} from '../result/figures.ts'
+import {isUnmeasuredLoss, NOT_MEASURED} from '../result/figures.ts'
 import type {BenchmarkResult, ComparisonFindings, Run} from '../result/result.ts'
 import type {LabelledResult} from '../result/selection.ts'
 
@@ -29,6 +29,7 @@ const listResults = (entries: LabelledResult[]): BenchmarkResult[] =>
 const REPORTS = {
   csv: {title: 'metric data in csv file', render: (entries) => toCsv(listResults(entries))},
   hgrm: {title: 'latency distribution in file', render: (entries) => toHgrm(listResults(entries))},
+  // `nats latency --histogram` has milliseconds, and --hgrm has microseconds.
   histogram: {
     title: 'latency distribution in file',
     render: (entries) => toHgrm(listResults(entries), NS_PER_MS),
@@ -43,7 +44,10 @@ type Format = keyof typeof REPORTS
 export type ReportPaths = {[format in Format]?: string | undefined}
 
 export type Reports = {
-  /** Whether a report is written to stdout, which must then have nothing else. */
+  /**
+   * Whether a report goes to stdout, so that the text of the result must go to stderr. False with
+   * --json, which prints no such text.
+   */
   usesStdout: boolean
   /**
    * Writes each file completely or not at all. Returns a sentence about each.
@@ -69,10 +73,13 @@ export function openReports(paths: ReportPaths, reporter: Reporter, isJson = fal
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
   })
 
+  // Several reports may go to the same pipe or device, except to stdout.
   for (const [i, {format, target, path}] of files.entries()) {
     const other = files
       .slice(0, i)
-      .find((earlier) => earlier.target === target && (target === STDOUT || isReplaced(target)))
+      .find(
+        (earlier) => earlier.target === target && (target === STDOUT || isRegularOrMissing(target)),
+      )
     if (other) {
       throw new UsageError(
         `--${other.format} and --${format} write to the same file: ${quote(path)}`,
@@ -80,13 +87,13 @@ export function openReports(paths: ReportPaths, reporter: Reporter, isJson = fal
     }
   }
 
-  const printed = files.find(({target}) => target === STDOUT)
-  if (printed && isJson) {
-    reporter.warn(`--json and --${printed.format} both write to stdout; give a file name`)
+  const onStdout = files.find(({target}) => target === STDOUT)
+  if (onStdout && isJson) {
+    reporter.warn(`--json and --${onStdout.format} both write to stdout; give a file name`)
   }
 
   return {
-    usesStdout: printed !== undefined && !isJson,
+    usesStdout: onStdout !== undefined && !isJson,
     async write(results, json, findings) {
       const saved: string[] = []
       for (const {format, path} of files) {
@@ -97,7 +104,7 @@ export function openReports(paths: ReportPaths, reporter: Reporter, isJson = fal
           continue
         }
 
-        const reportReplaced = watchReplacement(path, reporter)
+        const informIfReplaced = watchReplacement(path, reporter)
         try {
           writeReport(path, text, MODE)
         } catch (error) {
@@ -107,15 +114,17 @@ export function openReports(paths: ReportPaths, reporter: Reporter, isJson = fal
           )
         }
 
-        reportReplaced()
-        if (format !== printed?.format) saved.push(`Saved ${title} ${path}`)
+        informIfReplaced()
+        if (format !== onStdout?.format) saved.push(`Saved ${title} ${path}`)
       }
       return saved
     },
   }
 }
 
-/** Returns the real path, which identifies the file. */
+/**
+ * Checks that a path can be written. Returns STDOUT, or the real path, which identifies the file.
+ */
 function checkTarget(flag: string, path: string): string {
   const cannot = (why: string) => new UsageError(`${flag}: cannot write ${quote(path)}: ${why}`)
   if (path.includes('\0')) throw cannot('the name is invalid')
@@ -127,8 +136,12 @@ function checkTarget(flag: string, path: string): string {
     const target = followLink(absolute)
     const folder = dirname(target)
     if (!statSync(folder).isDirectory()) throw cannot(`${quote(folder)} is not a folder`)
-    // A regular file is replaced by a new one in its folder; pipes and devices are written to.
-    accessSync(isReplaced(target) && !isWrittenInPlace(target) ? folder : target, constants.W_OK)
+    // A regular file is replaced by a new one, which needs a writable folder. Without that, the
+    // file is overwritten. Pipes and devices are written to.
+    accessSync(
+      isRegularOrMissing(target) && !isWrittenInPlace(target) ? folder : target,
+      constants.W_OK,
+    )
     return join(realpathSync(folder), basename(target))
   } catch (error) {
     if (error instanceof UsageError) throw error
@@ -141,7 +154,7 @@ function checkTarget(flag: string, path: string): string {
   }
 }
 
-const isReplaced = (path: string): boolean =>
+const isRegularOrMissing = (path: string): boolean =>
   lstatSync(path, {throwIfNoEntry: false})?.isFile() ?? true
 
 const COLUMNS = [
@@ -207,7 +220,7 @@ export function toCsv(results: BenchmarkResult[]): string {
       ].join('-')
       return listRows(run).map(([client, totals]) => [
         ...row(runId, client, totals),
-        isUnmeasured(result, 'lost') ? unmeasured : totals.lost,
+        isUnmeasuredLoss(result, 'lost') ? unmeasured : totals.lost,
         ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
         ...(hasBacklog ? [(totals === run ? run.backlog : undefined) ?? ''] : []),
       ])

@@ -1,4 +1,6 @@
-// The results of a sweep as a table with one row for each combination, for the terminal and HTML.
+// The results of a sweep as a table with one row for each combination, for the terminal and HTML. A
+// saved result has no field for its sweep, so the stage and the values are parsed from its name.
+// If the jobs use --find-rate (a search), the table also says what has limited each rate.
 
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
@@ -10,7 +12,7 @@ import {
   summarizeFigure,
 } from '../result/figures.ts'
 import type {BenchmarkResult} from '../result/result.ts'
-import {describeLatencies, selectWorkerColumns} from '../result/selection.ts'
+import {describeLatencies, selectConsumerColumns} from '../result/selection.ts'
 import {LIMITS} from './search.ts'
 
 /** A stage of a plan that was repeated with several values. */
@@ -19,22 +21,22 @@ export type Sweep = {stage: string; rows: SweepRow[]}
 export type SweepRow = {values: Map<string, string>; results: (BenchmarkResult | undefined)[]}
 
 /** `sizing replicas=3 size=1KiB: js pub async` */
-const NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
+const SWEPT_NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
 const JOB = 'job'
 
-export const isSwept = ({name = ''}: BenchmarkResult): boolean => NAME.test(name)
+export const isSwept = ({name = ''}: BenchmarkResult): boolean => SWEPT_NAME.test(name)
 
 /** @param files the results of each file */
 export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
   const stages = new Map<string, Map<string, SweepRow>>()
   for (const [i, results] of files.entries()) {
     const swept = results.filter(isSwept)
-    const jobs = new Set(swept.map(({name}) => NAME.exec(name!)![3]!))
+    const jobs = new Set(swept.map(({name}) => SWEPT_NAME.exec(name!)![3]!))
     for (const result of swept) {
       // A field can begin with the name of its job, which can have spaces.
       let name = result.name!
       for (const job of jobs) name = name.replaceAll(` ${job}.`, ` ${job.replaceAll(' ', '-')}.`)
-      const [, stage = '', label = '', job = ''] = NAME.exec(name)!
+      const [, stage = '', label = '', job = ''] = SWEPT_NAME.exec(name)!
       const fields = [...label.matchAll(/ ([\w.-]+)=(.+?)(?= [\w.-]+=|$)/g)]
       const values = new Map(fields.map(([, field, value]) => [field!, value!])).set(JOB, job)
       const rows = stages.get(stage) ?? new Map<string, SweepRow>()
@@ -46,7 +48,10 @@ export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
   return [...stages].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
 }
 
-/** The fields that tell the rows apart. The name of the job counts as one. */
+/**
+ * The fields that tell the rows apart; the name of the job counts as one. A single row shows all
+ * fields of the sweep.
+ */
 export function listFields({rows}: Sweep): string[] {
   const fields = new Set(rows.flatMap(({values}) => [...values.keys()]))
   fields.delete(JOB)
@@ -67,6 +72,7 @@ const formatFigure = (result: BenchmarkResult | undefined, name: FigureName): st
 const formatRate = (result?: BenchmarkResult) =>
   formatFigure(result, result ? getRateFigure(result) : 'rate')
 
+/** What has kept a search from a higher rate, and whether its steps contradicted each other. */
 function formatLimit({limit, unsteady, incomplete}: BenchmarkResult): string {
   if (incomplete) return 'incomplete'
   return `${limit?.by ?? ''}${unsteady ? ', unsteady' : ''}`
@@ -88,12 +94,16 @@ export type Compare = (first: BenchmarkResult, other: BenchmarkResult) => string
 
 type Column = [head: string, cell: (results: SweepRow['results']) => string]
 
-/** The rows of one file are not compared: they differ on purpose. */
+/**
+ * The rows of one file are not compared: they differ on purpose.
+ *
+ * @param compared the names of the files, if there are several
+ */
 export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare: Compare}) {
   const results = listResults(sweep)
   const has = (name: FigureName) => results.some((one) => summarizeFigure(one, name)?.value)
   const figures = (['p50', 'p99', ...FAILURES] as FigureName[]).filter(has)
-  figures.push(...selectWorkerColumns(results))
+  figures.push(...selectConsumerColumns(results))
   const hasLimit = results.some(({limit, incomplete}) => limit || incomplete)
 
   const columns: Column[] = compared
@@ -123,6 +133,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
     const rate: Column = [file, (results) => markDoubt(results[i]) + formatRate(results[i])]
     return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
   })
+  // These columns have a value for each file, so P99 is the only latency that gets one.
   const others = figures
     .filter((name) => name !== 'p50')
     .map(
@@ -156,7 +167,7 @@ export function listSweepNotes(sweep: Sweep): string[] {
 export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTable>[1]): Text {
   const {head, rows} = toSweepTable(sweep, compared)
   const drop = ['P50', 'P99']
-  const narrower = () => {
+  const renderWithNumberedFiles = () => {
     // Long file names move from the head to the title.
     const numbers = new Map(compared?.files.map((file, i) => [file, `File ${i + 1}`]))
     const legend = [...numbers].map(([file, number]) => `${number}: ${file}`)
@@ -166,6 +177,10 @@ export function renderSweep(sweep: Sweep, compared?: Parameters<typeof toSweepTa
       right: [...numbers.values()],
     })
   }
-  const table = renderTable(sweep.stage, head, rows, {narrower, right: compared?.files})
+  // If the table is too wide, numbered files are tried first, and only then are latencies dropped.
+  const table = renderTable(sweep.stage, head, rows, {
+    narrower: renderWithNumberedFiles,
+    right: compared?.files,
+  })
   return join([table, ...listSweepNotes(sweep).map((note) => styled`${note}`)], '\n')
 }

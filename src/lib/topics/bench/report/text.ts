@@ -12,31 +12,40 @@ import {
   FAILURES,
   formatCell,
   getFigure,
-  isUnmeasured,
+  isUnmeasuredLoss,
   NOT_MEASURED,
 } from '../result/figures.ts'
-import {formatLatency as latencyText, micros, rate, rates, tick} from '../result/format.ts'
+import {
+  formatLatencyTick,
+  formatMicroseconds,
+  formatRate,
+  formatRates,
+  formatLatency as latencyText,
+} from '../result/format.ts'
 import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result/result.ts'
 import {medianRun, selectColumns} from '../result/selection.ts'
-import {spread, sum} from '../result/totals.ts'
+import {sum, toSpread} from '../result/totals.ts'
 import {listDeliveryRows} from './delivery.ts'
 
 const MAX_ERRORS = 5
-/** Hides the faults that the delivery check of `js pubsub` shows in its own rows. */
-const IN_DELIVERY = {lost: 0, unanswered: 0, duplicates: 0, redelivered: 0}
+/** Faults that are 0 get no row. This hides those that the delivery check shows in its own rows. */
+const WITHOUT_DELIVERY_FAULTS = {lost: 0, unanswered: 0, duplicates: 0, redelivered: 0}
 
 /**
  * Renders a result: the lines of the Go client, faults, and the distribution of latencies. With
- * several runs, these are of the run with the median rate, followed by a table of all runs.
+ * several runs, these are of the run with the median rate, followed by a table of all runs. Each
+ * part ends with a newline, so that joining them leaves an empty line.
  */
 export function renderResult(result: BenchmarkResult): Text {
   const median = medianRun(result)
   if (!median) return '\nNo runs. Nothing to report.\n'
-  if (result.receiver) return renderBetween(result)
+  // Only `nats latency` receives on another server.
+  if (result.receiver) return renderLatencyBetweenServers(result)
 
   const {run, index} = median
-  const isShownBelow = run.delivery !== undefined
-  const loss = isUnmeasured(result, 'lost') && !isShownBelow ? `Lost: ${NOT_MEASURED}\n` : ''
+  const hasDeliveryCheck = run.delivery !== undefined
+  const loss =
+    isUnmeasuredLoss(result, 'lost') && !hasDeliveryCheck ? `Lost: ${NOT_MEASURED}\n` : ''
   const backlog = run.backlog === undefined ? '' : `Backlog: ${formatNumber(run.backlog)}\n`
   const parts: Text[] = [join([renderLines(result.plan, run), loss, backlog], '')]
   if (result.runs.length > 1) {
@@ -47,25 +56,25 @@ export function renderResult(result: BenchmarkResult): Text {
     // The first group sends the messages, so the target rate applies to it.
     const rows = [
       ...(i === 0 ? targetRows(result.plan, run, totals) : []),
-      ...faultRows(isShownBelow ? {...totals, ...IN_DELIVERY} : totals),
+      ...faultRows(hasDeliveryCheck ? {...totals, ...WITHOUT_DELIVERY_FAULTS} : totals),
     ]
     if (rows.length > 0) parts.push(`${renderRecord(title, [{rows}])}\n`)
   }
 
-  if (isShownBelow) parts.push(`${renderRecord('Delivery', [{rows: listDeliveryRows(run)}])}\n`)
+  if (hasDeliveryCheck) parts.push(`${renderRecord('Delivery', [{rows: listDeliveryRows(run)}])}\n`)
   if (run.latency) parts.push(join([renderDistribution(run.latency), ''], '\n'))
   if (result.runs.length > 1) parts.push(join([renderRuns(result), ''], '\n'))
   return join(parts, '\n')
 }
 
-const known = (rows: Row[]): Row[] => rows.filter(([, value]) => value !== undefined)
+const withoutEmptyRows = (rows: Row[]): Row[] => rows.filter(([, value]) => value !== undefined)
 
 function targetRows(plan: BenchmarkPlan, run: Run, {rate: achieved}: Totals): Row[] {
   const target = run.wanted_rate ?? plan.rate
   const percent = target ? ` (${((100 * achieved) / target).toFixed(1)}%)` : ''
-  return known([
-    ['Target Rate', target ? `${rate(target)} msgs/sec` : undefined],
-    ['Achieved Rate', target ? `${rate(achieved)} msgs/sec${percent}` : undefined],
+  return withoutEmptyRows([
+    ['Target Rate', target ? `${formatRate(target)} msgs/sec` : undefined],
+    ['Achieved Rate', target ? `${formatRate(achieved)} msgs/sec${percent}` : undefined],
     ['Interrupted', run.interrupted ? `after ${counted(run.messages, 'message')}` : undefined],
   ])
 }
@@ -79,7 +88,7 @@ function faultRows({error_messages: errors, ...totals}: Totals): Row[] {
   const more = errors.length - MAX_ERRORS
   if (more > 0) messages.push(`and ${counted(more, 'other message')}`)
 
-  return known([
+  return withoutEmptyRows([
     ['Not Sent', unlessZero(totals.not_sent)],
     ['Unanswered', unlessZero(totals.unanswered)],
     ['Lost', unlessZero(totals.lost)],
@@ -109,7 +118,7 @@ function renderRuns(result: BenchmarkResult): Text {
   ])
 
   const totals = columns.map((name) => {
-    const {min, median, max} = spread(
+    const {min, median, max} = toSpread(
       runs.map(getFigure(name).read).filter((value) => value !== undefined),
     )
     return [min, median, max].map((value) => formatCell(name, value)).join('\n')
@@ -134,6 +143,7 @@ export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
     totals,
     clients: run.clients.filter((client) => client.role === of),
   })
+  // The totals of such a run are those of its subscribers.
   const {publishers, ...subscribers} = run
   return [group('publisher', publishers), group('subscriber', subscribers)]
 }
@@ -153,15 +163,17 @@ export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
 
 function formatGroup({title, totals, clients}: Group, isShort: boolean): string[] {
   const name = isShort ? title : `NATS ${title}`
-  const latencies = (latency: LatencyStats | undefined) =>
-    latency && !isShort ? formatLatencies(latency) : ''
-  if (clients.length <= 1) return [`${name} stats: ${rates(totals)}${latencies(totals.latency)}`]
+  const latencySuffix = (latency: LatencyStats | undefined) =>
+    latency && !isShort ? formatLineLatencies(latency) : ''
+  if (clients.length <= 1) {
+    return [`${name} stats: ${formatRates(totals)}${latencySuffix(totals.latency)}`]
+  }
 
   const lines = clients
     .slice(0, MAX_LINES)
     .map(
       (client, n) =>
-        `  [${n + 1}] ${rates(client)}${latencies(client.latency)} (${formatNumber(client.messages)} msgs)`,
+        `  [${n + 1}] ${formatRates(client)}${latencySuffix(client.latency)} (${formatNumber(client.messages)} msgs)`,
     )
 
   return [
@@ -170,41 +182,61 @@ function formatGroup({title, totals, clients}: Group, isShort: boolean): string[
       ? [`  … and ${counted(clients.length - MAX_LINES, 'client')} more`]
       : []),
     '',
-    ` ${name} aggregated stats: ${rates(totals)}`,
+    ` ${name} aggregated stats: ${formatRates(totals)}`,
     ` message rates ${formatSpread(clients.map((client) => client.rate))} msgs`,
     ...(totals.latency && !isShort
-      ? [` latencies per operation ${allLatencies(totals.latency)}`]
+      ? [` latencies per operation ${formatAggregatedLatencies(totals.latency)}`]
       : []),
   ]
 }
 
-function formatLatencies({min, mean, max, p50, p90, p99, p999}: LatencyStats): string {
+function formatLineLatencies({min, mean, max, p50, p90, p99, p999}: LatencyStats): string {
   const values = {min, avg: mean, max, P50: p50, P90: p90, P99: p99, 'P99.9': p999}
   return Object.entries(values)
-    .map(([name, value]) => ` ~ ${name}: ${micros(value)}`)
+    .map(([name, value]) => ` ~ ${name}: ${formatMicroseconds(value)}`)
     .join('')
 }
 
-const listed = (values: {[name: string]: number}, write: (value: number) => string): string =>
+const joinNamedValues = (
+  values: {[name: string]: number},
+  write: (value: number) => string,
+): string =>
   Object.entries(values)
     .map(([name, value]) => `${name} ${write(value)}`)
     .join(' | ')
 
 /** Only P99.9 has a colon, like in the Go client. */
-const allLatencies = ({min, mean, max, stddev, p50, p90, p99, p999}: LatencyStats): string =>
-  listed({min, avg: mean, max, stddev, P50: p50, P90: p90, P99: p99, 'P99.9:': p999}, micros)
+const formatAggregatedLatencies = ({
+  min,
+  mean,
+  max,
+  stddev,
+  p50,
+  p90,
+  p99,
+  p999,
+}: LatencyStats): string =>
+  joinNamedValues(
+    {min, avg: mean, max, stddev, P50: p50, P90: p90, P99: p99, 'P99.9:': p999},
+    formatMicroseconds,
+  )
 
 function formatSpread(values: number[]): string {
   const avg = sum(values) / values.length
   const variance = sum(values.map((value) => (value - avg) ** 2)) / values.length
-  return listed(
+  return joinNamedValues(
     {min: minOfList(values), avg, max: maxOfList(values), stddev: Math.sqrt(variance)},
-    rate,
+    formatRate,
   )
 }
 
-/** The latency between two servers, like in the Go client. */
-function renderBetween({plan, server, receiver = server, runs: [run]}: BenchmarkResult): Text {
+/** The report of `nats latency`, like in the Go client. That command has only one run. */
+function renderLatencyBetweenServers({
+  plan,
+  server,
+  receiver = server,
+  runs: [run],
+}: BenchmarkResult): Text {
   const {latency, messages, rate, lost, not_sent: notSent, unanswered} = run!
   const labelServer = ({name, url}: BenchServerFacts) => name || url
   const rows: Row[] = [
@@ -249,5 +281,5 @@ export function renderDistribution(latency: LatencyStats): Span {
   ][]
   const bars = values.map(([name, value]): Bar => ({name, value, text: latencyText(value)}))
   const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${latencyText(mean)}, standard deviation ${latencyText(stddev)}`
-  return styled`${title}\n\n${renderLogBars(bars, tick)}`
+  return styled`${title}\n\n${renderLogBars(bars, formatLatencyTick)}`
 }

@@ -1,3 +1,7 @@
+// An assertion is a condition of --assert, such as `p99 <= 5ms`. `checkAssertionsOf` gives the
+// verdict. It does more than compare numbers: a good rate or latency proves nothing if it leaves
+// out messages that failed, unless an assertion on `errors` accepts those.
+
 import {type CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
@@ -34,14 +38,16 @@ export type Assertion = {
 }
 
 const GRAMMAR = /^\s*([a-z][\w.-]*)\s*(>=|<=|==|>|<)\s*(\S+)\s*$/i
-const FORM =
+const GRAMMAR_HINT =
   'write NAME >= VALUE, with >=, <=, ==, > or <, for example "rate >= 1e6", "p99 <= 5ms" or "rate >= 0.95x"'
 
 /** Multiplies a number. Returns undefined if it is missing or negative. */
 const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
   value === undefined || value < 0 ? undefined : Number(value) * factor
 
-/** Reads the value of an assertion, in the unit of the figures. */
+/**
+ * Reads the value of an assertion in the unit of its figure. `parseDuration` returns milliseconds.
+ */
 const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
   rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
   count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},
@@ -66,7 +72,9 @@ const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => numbe
  */
 export function parseAssertion(text: string): Assertion {
   const [, name = '', operator = '', value = ''] = GRAMMAR.exec(text) ?? []
-  if (!operator) throw new UsageError(`--assert: ${quote(text)} is not a valid assertion`, FORM)
+  if (!operator) {
+    throw new UsageError(`--assert: ${quote(text)} is not a valid assertion`, GRAMMAR_HINT)
+  }
   if (!Object.hasOwn(FIGURES, name)) {
     throw new UsageError(
       `--assert: unknown figure ${quote(name)}`,
@@ -78,7 +86,10 @@ export function parseAssertion(text: string): Assertion {
   const {wanted, read} = READERS[getFigure(name as FigureName).unit]
   const number = ratio ? Number(ratio[1]) : read(value)
   if (number === undefined) {
-    throw new UsageError(`--assert: ${quote(value)} is not valid for ${name}; give ${wanted}`, FORM)
+    throw new UsageError(
+      `--assert: ${quote(value)} is not valid for ${name}; give ${wanted}`,
+      GRAMMAR_HINT,
+    )
   }
 
   return {
@@ -90,8 +101,12 @@ export function parseAssertion(text: string): Assertion {
   }
 }
 
-/** Whether a search checks it at each step. The others are about the answer. */
-export const isAboutEachStep = ({name}: Assertion): boolean => getFigure(name).higherIs === 'worse'
+/**
+ * Whether each step of --find-rate must meet the assertion. Latencies and faults limit the rate.
+ * The other figures, such as the rate itself, are only checked in the final result.
+ */
+export const appliesToEachStep = ({name}: Assertion): boolean =>
+  getFigure(name).higherIs === 'worse'
 
 const isRateOrLatency = (name: FigureName): boolean =>
   ['rate', 'byte_rate', 'latency'].includes(getFigure(name).unit)
@@ -101,24 +116,24 @@ const lacksAnswers = (result: BenchmarkResult, name: FigureName): boolean =>
   isRateOrLatency(name) && Boolean(summarizeFigure(result, 'unanswered')?.value)
 
 /** Undefined if it was not measured. Results have 0 duplicates even if no client counted them. */
-function readFigure(result: BenchmarkResult, name: FigureName): number | undefined {
+function readAssertableFigure(result: BenchmarkResult, name: FigureName): number | undefined {
   if (name === 'duplicates' && !countsDuplicates(result.plan)) return undefined
   if (lacksAnswers(result, name)) return undefined
   return summarizeFigure(result, name)?.value
 }
 
 /**
- * Checks an assertion.
+ * Compares the figure of an assertion with its value. A figure that was not measured fails.
  *
  * @param first the result that ratios refer to
  */
-export function check(
+export function compareWithThreshold(
   {text, name, operator, value, relative}: Assertion,
   result: BenchmarkResult,
   first: BenchmarkResult,
 ): AssertionResult {
-  const found = readFigure(result, name)
-  const base = relative ? readFigure(first, name) : undefined
+  const found = readAssertableFigure(result, name)
+  const base = relative ? readAssertableFigure(first, name) : undefined
   if (found === undefined || (relative && base === undefined)) {
     return {assertion: text, held: false, found}
   }
@@ -138,16 +153,22 @@ export function describeAssertion(
   return `${assertion}: ${formatAmount(name, found)}${ratio === undefined ? '' : ` (${ratio.toFixed(3)}x)`}`
 }
 
-/** Whether the user accepts the failed messages of a result, and would accept one. */
+/** Whether an assertion on `errors` accepts the failed messages of a result. */
 function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = result) {
-  const errors = Math.max(1, readFigure(result, 'errors') ?? 0)
+  // `errors == 0` holds for a result without errors, but does not allow any.
+  const errors = Math.max(1, readAssertableFigure(result, 'errors') ?? 0)
   return assertions
     .filter(({name}) => name === 'errors')
-    .some((one) => OPERATORS[one.operator](errors, check(one, result, first).wanted ?? 0))
+    .some((one) =>
+      OPERATORS[one.operator](errors, compareWithThreshold(one, result, first).wanted ?? 0),
+    )
 }
 
-/** Whether a benchmark has failed only because of errors that its assertions allow. */
-export function acceptsFailure(
+/**
+ * Whether a benchmark has failed only because of errors that its assertions allow. Failed messages
+ * give the exit code `Partial`, but so do lost ones and an early end.
+ */
+export function isAcceptedFailure(
   assertions: Assertion[],
   result: BenchmarkResult,
   failure: CliError,
@@ -159,7 +180,7 @@ export function acceptsFailure(
 
 /** Why the rates and latencies of a result leave out some of its messages. */
 function describeOmission(result: BenchmarkResult): string | undefined {
-  const errors = readFigure(result, 'errors')
+  const errors = readAssertableFigure(result, 'errors')
   const lost = result.agents?.find((agent) => agent.lost !== undefined)
   if (lost) return `the agent ${lost.host} was lost`
   return errors ? `${counted(errors, 'message')} failed` : undefined
@@ -170,7 +191,11 @@ function describeOmission(result: BenchmarkResult): string | undefined {
  *
  * @param first the result that ratios refer to
  */
-export function checkResult(assertions: Assertion[], result: BenchmarkResult, first = result) {
+export function checkAssertionsOf(
+  assertions: Assertion[],
+  result: BenchmarkResult,
+  first = result,
+) {
   const findOmission = (one: BenchmarkResult) => {
     if (one.plan.findRate && one.incomplete) return 'the search did not finish'
     const omission = allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
@@ -181,7 +206,7 @@ export function checkResult(assertions: Assertion[], result: BenchmarkResult, fi
     .filter(({relative}) => !relative || result !== first)
     .map((assertion): AssertionResult & {text: string} => {
       const {name, relative} = assertion
-      const finding = check(assertion, result, first)
+      const finding = compareWithThreshold(assertion, result, first)
       const cause = lacksAnswers(result, name) ? ' for the unanswered messages' : ''
       const text = describeAssertion(finding, name) + cause
       if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
@@ -200,5 +225,5 @@ export function describeFailed(texts: string[]): string {
 }
 
 /** Whether a benchmark has the figure of an assertion. */
-export const appliesTo = ({name}: Assertion, plan: BenchmarkPlan): boolean =>
+export const planHasFigure = ({name}: Assertion, plan: BenchmarkPlan): boolean =>
   getFigure(name).appliesTo?.(plan) ?? true

@@ -1,37 +1,47 @@
+// A figure is a number that can be shown, compared and asserted, such as `rate` or `p99`. FIGURES
+// defines how each is read from one run, and `summarizeFigure` combines the runs of a result.
+// A result lacks a figure if its kind never has one (`appliesTo`), or if its runs have no value
+// (`read`). Only `lost` is 0 when it was not measured, which `isUnmeasuredLoss` detects.
+
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {getMeasuredClients} from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, countsDuplicates, kinds, measuresLoss} from '../kinds/index.ts'
 import {findLongestPause} from '../measure/delivery/pauses.ts'
 import {decodeHistogram, type LatencyStats, type Totals} from '../measure/tally.ts'
-import {formatLatency, rate} from './format.ts'
+import {formatLatency, formatRate} from './format.ts'
 import type {BenchmarkResult, Run} from './result.ts'
-import {isLossMeasured, spread, sumMeasured} from './totals.ts'
+import {isLossMeasured, sumMeasured, toSpread} from './totals.ts'
 
+/** `rate` and `byte_rate` are per second, and `latency` is in microseconds. */
 export type FigureUnit = 'rate' | 'byte_rate' | 'count' | 'seconds' | 'latency'
 
-type Definition = {
+type FigureDefinition = {
+  /** The title of its column. */
   head: string
   unit: FigureUnit
   higherIs?: 'better' | 'worse'
   /** The value of one run; undefined if it was not measured. */
   read: (totals: Totals & Pick<Run, 'delivery' | 'publishers' | 'backlog'>) => number | undefined
-  /** Combines the runs of a result; the default is the median. */
+  /** Combines the runs of a result; the default is the median. Only counts of faults use `sum`. */
   combine?: 'sum' | 'min' | 'max'
   /** Whether a benchmark has the figure at all. The default is that all have it. */
   appliesTo?: (plan: BenchmarkPlan) => boolean
 }
 
 const hasLatency = ({kind}: BenchmarkPlan) => getMeasuredClients(kind).latencyOf !== undefined
-const sends = ({kind}: BenchmarkPlan) => kinds[kind].clients.distribution === 'split'
+/** The clients that split the messages among them are those that send them, or request them. */
+const sendsMessages = ({kind}: BenchmarkPlan) => kinds[kind].clients.distribution === 'split'
+/** Only `js pubsub` follows each message through a stream. */
 const checksDelivery = (plan: BenchmarkPlan) => measuresLoss(plan) && plan.stream !== undefined
-const hasWorkers = ({kind}: BenchmarkPlan) =>
+/** True for `js consume` and `js fetch`. */
+const sharesOneConsumer = ({kind}: BenchmarkPlan) =>
   kinds[kind].clients.role === 'consumer' && kinds[kind].clients.distribution === 'pool'
 
 const latencyFigure = (
   head: string,
   name: Exclude<keyof LatencyStats, 'of' | 'histogram' | 'count'>,
   combine?: 'min' | 'max',
-): Definition => ({
+): FigureDefinition => ({
   head,
   unit: 'latency',
   higherIs: 'worse',
@@ -42,9 +52,9 @@ const latencyFigure = (
 
 const faultCount = (
   head: string,
-  read: Definition['read'],
-  appliesTo?: Definition['appliesTo'],
-): Definition => ({
+  read: FigureDefinition['read'],
+  appliesTo?: FigureDefinition['appliesTo'],
+): FigureDefinition => ({
   head,
   unit: 'count',
   higherIs: 'worse',
@@ -54,15 +64,18 @@ const faultCount = (
 })
 
 /** The totals of a run with subscribers leave out what happened to its publishers. */
-const faultCountOfAll = (head: string, name: 'errors' | 'retries' | 'reconnects'): Definition =>
-  faultCount(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
+const faultCountOfAll = (
+  head: string,
+  name: 'errors' | 'retries' | 'reconnects',
+): FigureDefinition => faultCount(head, (run) => run[name] + (run.publishers?.[name] ?? 0))
 
-const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Definition => ({
+const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): FigureDefinition => ({
   head,
   unit: 'latency',
   higherIs: 'worse',
   read({delivery}) {
     const longest = findLongestPause(delivery?.[name] ?? [])
+    // Pauses are in milliseconds.
     return longest && longest.duration * 1000
   },
   combine: 'max',
@@ -71,7 +84,7 @@ const longestPause = (head: string, name: 'ack_pauses' | 'delivery_pauses'): Def
 
 /** The figures of a result that can be compared and asserted. */
 export const FIGURES = {
-  // `summarizeFigure` takes it from the result.
+  // It belongs to no single run, so `summarizeFigure` takes it from the result.
   highest_rate: {
     head: 'Highest Rate',
     unit: 'rate',
@@ -85,17 +98,19 @@ export const FIGURES = {
   sent: {
     head: 'Sent',
     unit: 'count',
+    // The totals of a run with subscribers are those of the subscribers, which send nothing.
     read: (run) => (run.publishers ?? run).sent,
-    appliesTo: sends,
+    appliesTo: sendsMessages,
   },
   seconds: {head: 'Seconds', unit: 'seconds', read: (run) => run.seconds},
   errors: faultCountOfAll('Errors', 'errors'),
   lost: faultCount('Lost', (run) => run.lost, measuresLoss),
-  not_sent: faultCount('Not Sent', (run) => (run.publishers ?? run).not_sent, sends),
+  not_sent: faultCount('Not Sent', (run) => (run.publishers ?? run).not_sent, sendsMessages),
+  // Both sides can have some: subscribers wait for deliveries, and publishers for confirmations.
   unanswered: faultCount(
     'Unanswered',
     (run) => sumMeasured([run.unanswered, run.publishers ? run.publishers.unanswered : 0]),
-    sends,
+    sendsMessages,
   ),
   duplicates: faultCount('Duplicates', (run) => run.duplicates, countsDuplicates),
   redelivered: faultCount('Redelivered', (run) => run.redelivered),
@@ -105,7 +120,7 @@ export const FIGURES = {
     higherIs: 'worse',
     read: (run) => run.backlog,
     combine: 'max',
-    appliesTo: hasWorkers,
+    appliesTo: sharesOneConsumer,
   },
   retries: faultCountOfAll('Retries', 'retries'),
   reconnects: faultCountOfAll('Reconnects', 'reconnects'),
@@ -119,32 +134,37 @@ export const FIGURES = {
   p90: latencyFigure('P90', 'p90'),
   p95: {
     ...latencyFigure('P95', 'p95'),
+    // Results of older versions have P95 only in their histogram.
     read: ({latency}) => latency && (latency.p95 ?? createPercentileReader(latency)(95)),
   },
   p99: latencyFigure('P99', 'p99'),
   p999: latencyFigure('P99.9', 'p999'),
   p9999: latencyFigure('P99.99', 'p9999'),
   max: latencyFigure('Max', 'max', 'max'),
-} satisfies Record<string, Definition>
+} satisfies Record<string, FigureDefinition>
 
 export type FigureName = keyof typeof FIGURES
 
 /** The messages that did not succeed, in the order of all tables. */
 export const FAILURES: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered']
 
-export const getFigure = (name: FigureName): Definition => FIGURES[name]
+export const getFigure = (name: FigureName): FigureDefinition => FIGURES[name]
 
-export type Figure = {value: number; runs: number[]}
+/** The value of a figure over all runs, and its value in each run that has one. */
+export type FigureSummary = {value: number; runs: number[]}
 
 export const NOT_MEASURED = 'not measured'
 
-/** Whether a result has a 0 for the figure only because it was not measured. */
-export const isUnmeasured = (result: BenchmarkResult, name: FigureName): boolean =>
+/** Whether the figure is `lost`, and the result has a 0 for it only because it was not measured. */
+export const isUnmeasuredLoss = (result: BenchmarkResult, name: FigureName): boolean =>
   name === 'lost' && !isLossMeasured(result)
 
 /** The figure over all runs of a result; undefined if it was not measured. */
-export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figure | undefined {
-  if (isUnmeasured(result, name)) return undefined
+export function summarizeFigure(
+  result: BenchmarkResult,
+  name: FigureName,
+): FigureSummary | undefined {
+  if (isUnmeasuredLoss(result, name)) return undefined
   const {highest_rate: highest} = result
   if (name === 'highest_rate' && highest !== undefined) return {value: highest, runs: [highest]}
 
@@ -152,11 +172,11 @@ export function summarizeFigure(result: BenchmarkResult, name: FigureName): Figu
   const runs = result.runs.map(read).filter((value) => value !== undefined)
   if (runs.length === 0) return undefined
   if (combine === 'sum') return {value: runs.reduce((sum, value) => sum + value, 0), runs}
-  return {value: spread(runs)[combine ?? 'median'], runs}
+  return {value: toSpread(runs)[combine ?? 'median'], runs}
 }
 
-const WRITERS: Record<FigureUnit, (value: number) => string> = {
-  rate,
+const FORMATTERS: Record<FigureUnit, (value: number) => string> = {
+  rate: formatRate,
   byte_rate: bytes,
   count: formatNumber,
   latency: formatLatency,
@@ -170,7 +190,7 @@ const SUFFIXES: {[unit in FigureUnit]?: string} = {
 
 /** A figure in a column. */
 export const formatCell = (name: FigureName, value: number | undefined): string =>
-  value === undefined ? '' : WRITERS[getFigure(name).unit](value)
+  value === undefined ? '' : FORMATTERS[getFigure(name).unit](value)
 
 /** A figure with its unit. */
 export const formatAmount = (name: FigureName, value: number | undefined): string =>
@@ -186,6 +206,7 @@ export function createPercentileReader({
   max,
 }: LatencyStats): (percentile: number) => number {
   const values = decodeHistogram(histogram)
+  // The histogram has nanoseconds.
   return (percentile) =>
     Math.min(max, Math.max(min, values.getValueAtPercentile(percentile) / 1000))
 }

@@ -1,15 +1,20 @@
 import {bytes, formatNumber} from '#core/output/human.ts'
 
 /** Messages per second without the unit: `1,204,529`, `0.48`. */
-export const rate = (perSecond: number): string =>
+export const formatRate = (perSecond: number): string =>
   perSecond < 9.995 ? String(Number(perSecond.toFixed(2))) : formatNumber(Math.round(perSecond))
 
 /** `1,204,529 msgs/sec ~ 147 MiB/sec`, like the Go client */
-export const rates = ({rate: messages, byte_rate}: {rate: number; byte_rate: number}): string =>
-  `${rate(messages)} msgs/sec ~ ${bytes(byte_rate)}/sec`
+export const formatRates = ({
+  rate: messages,
+  byte_rate,
+}: {
+  rate: number
+  byte_rate: number
+}): string => `${formatRate(messages)} msgs/sec ~ ${bytes(byte_rate)}/sec`
 
 /** Microseconds like in the Go client, with up to two decimals: `0.07us`, `1,851.11us`. */
-export function micros(microseconds: number): string {
+export function formatMicroseconds(microseconds: number): string {
   const [whole, fraction] = String(Number(microseconds.toFixed(2))).split('.')
   return `${formatNumber(Number(whole))}${fraction ? `.${fraction}` : ''}us`
 }
@@ -35,5 +40,5 @@ export function formatLatency(microseconds: number): string {
 }
 
 /** A latency on a scale, without zeros at the end: `10µs`. */
-export const tick = (microseconds: number): string =>
+export const formatLatencyTick = (microseconds: number): string =>
   formatLatency(microseconds).replace(/\.0+(?=\D)/, '')

@@ -1,3 +1,6 @@
+// Selects what all reports show: the columns of a table, the run that stands for a result, and the
+// labels of several results.
+
 import type {Totals} from '../measure/tally.ts'
 import {type FigureName, getFigure} from './figures.ts'
 import type {BenchmarkResult, Run} from './result.ts'
@@ -9,8 +12,8 @@ export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName
     return totals.map(read).some((value) => value !== undefined && (value > 0 || combine !== 'sum'))
   })
 
-/** The figures of workers that a table of these results shows. */
-export const selectWorkerColumns = (results: BenchmarkResult[]): FigureName[] =>
+/** The figures about consumers that a table of these results shows, if they were measured. */
+export const selectConsumerColumns = (results: BenchmarkResult[]): FigureName[] =>
   selectColumns(
     results.flatMap(({runs}) => runs),
     ['backlog', 'redelivered'],
@@ -43,7 +46,7 @@ export type LabelledResult = {
 }
 
 /** Labels results with their names or numbers. All are compared with the first one. */
-export function labelled(results: BenchmarkResult[]): LabelledResult[] {
+export function labelResults(results: BenchmarkResult[]): LabelledResult[] {
   const [base] = results
   if (!base) return []
   return results.map((result, i) => ({result, label: result.name ?? `result ${i + 1}`, base}))

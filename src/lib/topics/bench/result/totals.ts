@@ -10,7 +10,7 @@ import type {StoredMessages} from '../measure/delivery/records.ts'
 import {type LatencyIntervals, mergeIntervals, toTimeline} from '../measure/latency-timeline.ts'
 import {type ClientReport, includeUnsent, mergeLatencies, type Totals} from '../measure/tally.ts'
 import type {WorkloadSetup} from '../workload/workload.ts'
-import {CPU_BOUND, countOnce, findClientLimit, isBehind} from './client-limit.ts'
+import {CPU_BOUND, countDistinctMessages, findClientLimit, isBehindRate} from './client-limit.ts'
 import type {
   AgentFacts,
   BenchmarkResult,
@@ -44,17 +44,19 @@ export function sumMeasured(values: (number | undefined)[]): number | undefined 
   return isMeasured ? sum(values) : undefined
 }
 
+/** Adds up clients. The time runs from the first start to the last end of those with messages. */
 export function sumReports(reports: ClientReport[]): Totals {
-  const working = reports.filter(({messages}) => messages > 0)
-  const timed = working.length > 0 ? working : reports
+  const withMessages = reports.filter(({messages}) => messages > 0)
+  const timed = withMessages.length > 0 ? withMessages : reports
   const milliseconds =
     maxOfList(timed.map(({ended}) => ended)) - minOfList(timed.map(({started}) => started))
   const seconds = Math.max(0, milliseconds / 1000)
   const messages = sum(reports.map((report) => report.messages))
   const bytes = sum(reports.map((report) => report.bytes))
-  const of = (name: 'errors' | 'retries' | 'reconnects' | 'lost' | 'duplicates' | 'redelivered') =>
-    sum(reports.map((report) => report[name]))
-  const ifMeasured = (name: 'sent' | 'not_sent' | 'unanswered') =>
+  const total = (
+    name: 'errors' | 'retries' | 'reconnects' | 'lost' | 'duplicates' | 'redelivered',
+  ) => sum(reports.map((report) => report[name]))
+  const totalIfMeasured = (name: 'sent' | 'not_sent' | 'unanswered') =>
     sumMeasured(reports.map((report) => report[name]))
 
   const errors = new Map<string, number>()
@@ -69,24 +71,30 @@ export function sumReports(reports: ClientReport[]): Totals {
     seconds,
     rate: seconds > 0 ? messages / seconds : 0,
     byte_rate: seconds > 0 ? bytes / seconds : 0,
-    errors: of('errors'),
+    errors: total('errors'),
     error_messages: [...errors]
       .map(([message, count]) => ({message, count}))
       .sort((a, b) => b.count - a.count),
-    retries: of('retries'),
-    reconnects: of('reconnects'),
-    lost: of('lost'),
-    duplicates: of('duplicates'),
-    redelivered: of('redelivered'),
-    sent: ifMeasured('sent'),
-    not_sent: ifMeasured('not_sent'),
-    unanswered: ifMeasured('unanswered'),
+    retries: total('retries'),
+    reconnects: total('reconnects'),
+    lost: total('lost'),
+    duplicates: total('duplicates'),
+    redelivered: total('redelivered'),
+    sent: totalIfMeasured('sent'),
+    not_sent: totalIfMeasured('not_sent'),
+    unanswered: totalIfMeasured('unanswered'),
     latency: problem ? undefined : mergeLatencies(reports.map(({latency}) => latency)),
     latency_not_measured: problem,
   }
 }
 
-/** Combines the reports of a run, without the clients of lost agents. */
+/**
+ * Combines the reports of a run, without the clients of lost agents. If the benchmark has
+ * subscribers, the totals are theirs, and those of the publishers are in `publishers`.
+ *
+ * @param stored for `js pubsub`, the messages that the stream still has after the run; `unknown` if
+ *   it could not be read, and undefined if it was not checked
+ */
 export function combineRun(
   plan: BenchmarkPlan,
   reports: GroupReport[],
@@ -94,40 +102,55 @@ export function combineRun(
   stored?: StoredMessages | 'unknown',
 ) {
   const {kind, rate} = plan
-  const hosts = new Map(
+  const hostsByClient = new Map(
     agents.flatMap(({clients, host}) => clients.map((client) => [client, host])),
   )
-  const all = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
-  const clients = all.map((report): ClientReport => {
-    const senders = report.role === 'subscriber' ? all : [report]
+  const reported = reports.flatMap((report) => report.clients).sort((a, b) => a.client - b.client)
+  const clients = reported.map((report): ClientReport => {
+    // Unsent messages count as late. A subscriber waits for those of all publishers.
+    const senders = report.role === 'subscriber' ? reported : [report]
     const unsent = senders.flatMap((sender) => sender.unsent ?? [])
     return {...report, latency: includeUnsent(report, unsent)}
   })
-  const measured = clients.filter(({role}) => role === getMeasuredClients(kind).role)
+  const measuredClients = clients.filter(({role}) => role === getMeasuredClients(kind).role)
   const publishers =
-    kinds[kind].subscribers && clients.filter((client) => !measured.includes(client))
-  const checked = checkDelivery(clients, assignRoles(plan).length, stored)
-  const published = publishers && sumReports(publishers)
+    kinds[kind].subscribers && clients.filter((client) => !measuredClients.includes(client))
+  const deliveryCheck = checkDelivery(clients, assignRoles(plan).length, stored)
+  const publisherTotals = publishers && sumReports(publishers)
 
-  const complete = (report: ClientReport): ClientReport => {
-    const lost = checked?.lostByClient.get(report.client) ?? report.lost
-    if (!published || report.role !== 'subscriber') return {...report, lost}
-    return {...report, lost, unanswered: Math.max(0, published.messages - report.messages - lost)}
+  // A client cannot know by itself what others have sent to it.
+  const addMissing = (report: ClientReport): ClientReport => {
+    const lost = deliveryCheck?.lostByClient.get(report.client) ?? report.lost
+    if (!publisherTotals || report.role !== 'subscriber') return {...report, lost}
+    return {
+      ...report,
+      lost,
+      unanswered: Math.max(0, publisherTotals.messages - report.messages - lost),
+    }
   }
 
   return {
-    ...sumReports(measured.map(complete)),
-    ...checked?.totals,
+    ...sumReports(measuredClients.map(addMissing)),
+    // For `js pubsub`, this replaces `lost` and `duplicates`, and adds `delivery`.
+    ...deliveryCheck?.totals,
     wanted_rate: rate,
-    publishers: published,
+    publishers: publisherTotals,
     clients: clients.map((report): ClientResult => {
       const client = report.client + 1
-      const totals = sumReports([complete(report)])
+      const totals = sumReports([addMissing(report)])
       const {role, server, rtt, quickest_answer} = report
-      return {client, role, agent: hosts.get(client), server, rtt, quickest_answer, ...totals}
+      return {
+        client,
+        role,
+        agent: hostsByClient.get(client),
+        server,
+        rtt,
+        quickest_answer,
+        ...totals,
+      }
     }),
     latency_timeline: toTimeline(reports.map(({latencies}) => latencies)),
-    backlog_grew: checkBacklog(plan, reports),
+    backlog_grew: checkBacklogGrowth(plan, reports),
     client_load: worstLoad(reports.map(({load}) => load)),
   }
 }
@@ -136,10 +159,13 @@ export function combineRun(
  * Needs latencies that count from when a message was due. Only benchmarks that support --find-rate
  * measure those.
  */
-function checkBacklog({kind, rate}: BenchmarkPlan, reports: GroupReport[]): boolean | undefined {
-  const {findRateAlternative: searchedWith, fillsBatches} = kinds[kind]
+function checkBacklogGrowth(
+  {kind, rate}: BenchmarkPlan,
+  reports: GroupReport[],
+): boolean | undefined {
+  const {findRateAlternative, fillsBatches} = kinds[kind]
   const parts = reports.map(({latencies}) => latencies)
-  if (!rate || searchedWith || !parts.every((part) => part !== undefined)) return undefined
+  if (!rate || findRateAlternative || !parts.every((part) => part !== undefined)) return undefined
   // The last batch is shorter than the others, so a few batches say nothing.
   return hasBacklogGrown(mergeIntervals(parts), fillsBatches ? 12 : 3)
 }
@@ -151,14 +177,21 @@ export function isLossMeasured({plan, runs}: Pick<BenchmarkResult, 'plan' | 'run
 }
 
 /** In seconds; the utilization of shorter runs is not meaningful. */
-const SHORT_S = 1
+const MIN_UTILIZATION_S = 1
 
 /** Share of a latency that may be a clock error. */
 const MAX_CLOCK_ERROR = 0.1
 
-export type EarlyEnd = {interrupted?: unknown; idle?: string; failed?: ErrorDescription}
+/** Why a benchmark ended before its work was done. Exactly one of the fields is set. */
+export type EarlyEnd = {
+  /** The reason of the abort signal. */
+  interrupted?: unknown
+  /** For how long nothing happened: `30s`. */
+  idle?: string
+  failed?: ErrorDescription
+}
 
-export function spread(values: number[]): Spread {
+export function toSpread(values: number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b)
   const middle = (sorted.length - 1) / 2
   const median = (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle)]!) / 2
@@ -172,14 +205,14 @@ export function listWarnings(
   agents: AgentFacts[] = [],
 ): string[] {
   const warnings: string[] = []
-  const busy = maxOfList(runs.map(({client_load: load}) => load.utilization))
-  const percent = `${Math.round(100 * busy)} %`
+  const utilization = maxOfList(runs.map(({client_load: load}) => load.utilization))
+  const percent = `${Math.round(100 * utilization)} %`
 
   const {rate, sleep} = plan
-  const behind = rate ? runs.filter((run) => isBehind(run, rate)) : []
-  if (rate && behind.length > 0) {
-    const slowest = minOfList(behind.map((run) => countOnce(run) / run.seconds))
-    const limit = behind.map((run) => findClientLimit(plan, run)).find(Boolean)
+  const slowRuns = rate ? runs.filter((run) => isBehindRate(run, rate)) : []
+  if (rate && slowRuns.length > 0) {
+    const slowest = minOfList(slowRuns.map((run) => countDistinctMessages(run) / run.seconds))
+    const limit = slowRuns.map((run) => findClientLimit(plan, run)).find(Boolean)
     warnings.push(
       `The target rate of ${formatNumber(rate)} messages per second was not reached: ${formatNumber(Math.floor(slowest))} (client CPU ${percent})${limit ? `; ${limit}` : ''}`,
     )
@@ -187,17 +220,21 @@ export function listWarnings(
 
   // A client that waits for an exact time is busy, but does not limit the rate.
   const isPaced = rate || sleep
-  if (!isPaced && busy >= CPU_BOUND && runs.every(({seconds}) => seconds >= SHORT_S)) {
+  if (
+    !isPaced &&
+    utilization >= CPU_BOUND &&
+    runs.every(({seconds}) => seconds >= MIN_UTILIZATION_S)
+  ) {
     warnings.push(`The benchmark client is CPU-bound (${percent}); try more --clients`)
   }
 
   const messages = sum(runs.map((run) => run.messages))
   const bytes = sum(runs.map((run) => run.bytes))
 
-  const mean = Math.round(bytes / messages)
-  if (kinds[plan.kind].onlyReceives && plan.size > 0 && messages > 0 && mean !== plan.size) {
+  const meanSize = Math.round(bytes / messages)
+  if (kinds[plan.kind].onlyReceives && plan.size > 0 && messages > 0 && meanSize !== plan.size) {
     warnings.push(
-      `Messages have ${formatNumber(mean)} bytes on average, including headers, not ${formatNumber(plan.size)} (--size)`,
+      `Messages have ${formatNumber(meanSize)} bytes on average, including headers, not ${formatNumber(plan.size)} (--size)`,
     )
   }
 
@@ -208,11 +245,16 @@ export function listWarnings(
     if (late) warnings.push(`Agent ${host} started ${duration(late)} late`)
   }
 
-  const apart = 2 * maxOfList(agents.map(({uncertainty}) => uncertainty))
-  const quick = minOfList(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
-  if (plan.subscribers !== undefined && agents.length > 1 && apart > MAX_CLOCK_ERROR * quick) {
+  // The clocks of a publisher and a subscriber can be wrong in opposite directions.
+  const clockErrorMs = 2 * maxOfList(agents.map(({uncertainty}) => uncertainty))
+  const medianMs = minOfList(runs.flatMap(({latency}) => (latency ? latency.p50 / 1000 : [])))
+  if (
+    plan.subscribers !== undefined &&
+    agents.length > 1 &&
+    clockErrorMs > MAX_CLOCK_ERROR * medianMs
+  ) {
     warnings.push(
-      `Latencies between agents are inaccurate by up to ${duration(apart)}, because of clock differences (the median is ${duration(quick)})`,
+      `Latencies between agents are inaccurate by up to ${duration(clockErrorMs)}, because of clock differences (the median is ${duration(medianMs)})`,
     )
   }
 
@@ -263,12 +305,12 @@ function explainFailure(
     return isIncomplete(plan, ending) ? describeError(ending.interrupted) : undefined
   }
 
-  const gone = agents
+  const lostAgents = agents
     .filter(({lost}) => lost !== undefined)
     .map(({host, lost}) => `agent ${host} was lost: ${lost}`)
-  if (gone.length > 0) {
+  if (lostAgents.length > 0) {
     return {
-      message: `${gone.join('; ')}; the result contains only the other agents`,
+      message: `${lostAgents.join('; ')}; the result contains only the other agents`,
       exitCode: ExitCode.Partial,
     }
   }
@@ -280,8 +322,9 @@ function explainFailure(
 
   // Messages that a publisher of `pubsub` could not send are not lost, but they are errors.
   const parts = runs.flatMap((run) => [run, ...(run.publishers ? [run.publishers] : [])])
-  const open = sum(parts.map((part) => part.unanswered ?? 0))
-  const unanswered = open > 0 ? [`${counted(open, 'message')} unanswered`] : []
+  const unansweredCount = sum(parts.map((part) => part.unanswered ?? 0))
+  const unanswered =
+    unansweredCount > 0 ? [`${counted(unansweredCount, 'message')} unanswered`] : []
 
   if (ending?.idle) {
     const expected = countExpectedMessages(plan)
@@ -290,16 +333,17 @@ function explainFailure(
     return {
       message: [message, ...unanswered].join('; '),
       exitCode: ExitCode.Timeout,
-      hint: `check that ${suggestIdleCheck(plan, open)}, or increase --idle-timeout`,
+      hint: `check that ${suggestIdleCheck(plan, unansweredCount)}, or increase --idle-timeout`,
     }
   }
 
   const errors = sum(parts.map((part) => part.errors))
-  const [worst] = parts.flatMap((part) => part.error_messages)
-  const missing = sum(runs.map((run) => (run.delivery ? 0 : run.lost)))
+  const [firstError] = parts.flatMap((part) => part.error_messages)
+  // `describeLoss` reports the loss of runs with a delivery check.
+  const lost = sum(runs.map((run) => (run.delivery ? 0 : run.lost)))
   const faults = [
-    ...(errors > 0 ? [`${counted(errors, 'message')} failed: ${worst!.message}`] : []),
-    ...(missing > 0 ? [`${counted(missing, 'message')} lost`] : []),
+    ...(errors > 0 ? [`${counted(errors, 'message')} failed: ${firstError!.message}`] : []),
+    ...(lost > 0 ? [`${counted(lost, 'message')} lost`] : []),
     ...unanswered,
   ]
   return faults.length > 0 ? {message: faults.join('; '), exitCode: ExitCode.Partial} : undefined
@@ -311,8 +355,11 @@ function suggestIdleCheck({kind, messages}: BenchmarkPlan, unanswered: number): 
   return unanswered > 0 ? 'the server or service responds' : 'the server responds and has messages'
 }
 
-/** Returns an error if fewer messages were available than planned. */
-export function missingMessages(
+/**
+ * Returns an error if the runs ended because the stream or bucket had fewer messages than planned.
+ * Without --msgs, any number but 0 is enough.
+ */
+export function findMessageShortage(
   {messages = 1}: BenchmarkPlan,
   {available = Infinity, where}: Pick<WorkloadSetup, 'available' | 'where'>,
   runs: Run[],
@@ -335,6 +382,7 @@ const INTERVAL_MS = 100
 /** With more points, every second one is removed and the interval doubles. */
 const MAX_POINTS = 600
 
+/** Records how many messages were done in all, at the start and at the end of each interval. */
 export class TimelineRecorder {
   private interval = INTERVAL_MS
   private points: number[] = []

@@ -32,20 +32,29 @@ export type GroupOptions = {
   plan: BenchmarkPlan
   /** The file of --payload. */
   payload?: Uint8Array
+  /**
+   * The ID of the benchmark. With it, clients tell their messages from those of other benchmarks.
+   */
   id: string
+  /** What the set-up has found out about the stream or bucket. */
   facts: WorkloadFacts
+  /** The clients of this group. */
   members: GroupMember[]
   settings: Settings
+  /** For `nats latency`: the server that delivers the messages. */
   receiving?: Settings
   /** The server of the command's own connection. */
   server?: BenchServerFacts
+  /** The progress of each client, for all threads of this machine (`sharedCounters`). */
   counters: SharedArrayBuffer
+  /** The 8 bytes of a `MessagePool`: how many messages are left for clients that share them. */
   pool: SharedArrayBuffer
 }
 
 export type GroupEvents = {
   reporter: Reporter
   failed(client: number, why: ErrorDescription): void
+  /** A publisher has finished its run. */
   published(client: number, messages: number): void
 }
 
@@ -80,12 +89,12 @@ export async function prepareAll(
   shift?: number,
 ): Promise<void> {
   const {plan, facts, members, counters, pool} = options
-  const possible = limitMessages(plan, facts.available)
+  const feasiblePlan = limitMessages(plan, facts.available)
   const roles = assignRoles(plan)
   new Float64Array(counters).fill(0)
-  new MessagePool(pool).fill(countPoolMessages(possible, number, members, roles.length))
+  new MessagePool(pool).fill(countPoolMessages(feasiblePlan, number, members, roles.length))
   await Promise.all(
-    groups.map((group) => group.prepare({...createRunOrder(possible, number, roles), shift})),
+    groups.map((group) => group.prepare({...createRunOrder(feasiblePlan, number, roles), shift})),
   )
 }
 
@@ -124,7 +133,8 @@ function checkConnected(client: BenchClient, run: ClientRun): void {
   })
 }
 
-async function describeOtherServer({connection}: BenchClient, {server, settings}: GroupOptions) {
+/** Undefined if the client is connected to the same server as the command itself. */
+async function describeServerIfOther({connection}: BenchClient, {server, settings}: GroupOptions) {
   const isSame =
     server?.id === connection.info?.server_id &&
     server?.url === getConnectedUrl(connection, settings)
@@ -133,11 +143,13 @@ async function describeOtherServer({connection}: BenchClient, {server, settings}
 
 type RunningClient = {member: GroupMember; client: BenchClient; workload: Workload}
 
+/** Clients that run in this thread. Worker threads and agents use this class too. */
 export class LocalGroup implements ClientGroup {
   readonly members: GroupMember[]
   private readonly options: GroupOptions
   private readonly events: GroupEvents
   private readonly clients: RunningClient[] = []
+  /** The server of client 0, if this group has that client, and the command has another server. */
   private server: BenchServerFacts | undefined
   private cancel = new AbortController()
   reportPublished: (published: Map<number, number>) => void = () => {}
@@ -164,7 +176,7 @@ export class LocalGroup implements ClientGroup {
           reporter,
         })
         group.clients.push({member, client, workload})
-        if (member.client === 0) group.server = await describeOtherServer(client, options)
+        if (member.client === 0) group.server = await describeServerIfOther(client, options)
       }
 
       // The server must have the subscriptions before anything is sent.
@@ -190,6 +202,7 @@ export class LocalGroup implements ClientGroup {
       const tally = new Tally(counters, member.client)
       // If there are fewer messages than clients, the last clients have none.
       const share = shares[member.client] ?? {first: 0, count: 0}
+      // The workload reads the run from its client when a message arrives.
       client.run = new ClientRun({tally, share, number, cancelled, published})
       client.run.scheduledBytes = estimateScheduledBytes(this.options.plan, share)
       return workload.prepare?.(client.run)
@@ -203,7 +216,9 @@ export class LocalGroup implements ClientGroup {
     delay.enable()
     const readUtilization = measureUtilization()
     const readLatencies = this.recordLatencies(time.start)
-    const reports = await Promise.all(this.clients.map((client) => this.runOne(client, time)))
+    const reportBuilders = await Promise.all(
+      this.clients.map((client) => this.runOne(client, time)),
+    )
     delay.disable()
 
     const utilization = readUtilization()
@@ -211,23 +226,23 @@ export class LocalGroup implements ClientGroup {
     const latencies = readLatencies()
 
     // Summarizing latencies takes a while, which would delay other clients of this thread.
-    const clients = reports.map((report) => report())
+    const clients = reportBuilders.map((build) => build())
     const load = {utilization, delay_p99: Number.isFinite(p99) ? p99 : 0}
     return {clients, load, latencies, server: this.server}
   }
 
-  /** Returns the function that ends the recording. */
+  /** Records the latencies of the measured clients by time. Returns the function that ends this. */
   private recordLatencies(start: number): () => LatencyIntervals {
     const recorder = new LatencyRecorder()
     const {role} = getMeasuredClients(this.options.plan.kind)
-    const all = this.clients
+    const clientLatencies = this.clients
       .filter(({member}) => member.role === role)
       .map(({client}) => client.currentRun.tally.latencies)
-    for (const latencies of all) latencies.timeline = recorder
+    for (const latencies of clientLatencies) latencies.timeline = recorder
 
     let previous = start
     const sample = () => {
-      for (const latencies of all) latencies.flush()
+      for (const latencies of clientLatencies) latencies.flush()
       const now = clock()
       recorder.sample((previous + now) / 2 - start, now - previous)
       previous = now
@@ -240,6 +255,7 @@ export class LocalGroup implements ClientGroup {
     }
   }
 
+  /** Does the work of a client in a run. Returns the function that builds its report. */
   private async runOne(
     {member, client, workload}: RunningClient,
     time: RunTime,
@@ -247,7 +263,7 @@ export class LocalGroup implements ClientGroup {
     const {plan} = this.options
     const run = client.currentRun
     const {tally, cancelled} = run
-    const before = client.reconnects
+    const reconnectsBefore = client.reconnects
     const server = client.connection.info?.server_name
     const rtt = getLink(client.connection).roundTrip
     let failure: ErrorDescription | undefined
@@ -256,6 +272,8 @@ export class LocalGroup implements ClientGroup {
     try {
       // The run may have been cancelled before its start.
       if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
+      // After a failure of the client, `work` can still be running, so the run is only removed
+      // here.
       client.run = undefined
       checkConnected(client, run)
     } catch (error) {
@@ -266,10 +284,10 @@ export class LocalGroup implements ClientGroup {
     const sends = splitsMessages(plan, member.role)
     const unsent = run.finish(!client.isConnected || (sends && Boolean(plan.sleep)))
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
-    const reconnects = client.reconnects - before
-    const of = describeLatency(plan, member.role)
+    const reconnects = client.reconnects - reconnectsBefore
+    const latencyOf = describeLatency(plan, member.role)
     return () => ({
-      ...tally.report(member, of, reconnects),
+      ...tally.report(member, latencyOf, reconnects),
       ...(sends && tally.balance(run.due)),
       unsent,
       server,
@@ -299,7 +317,8 @@ export type EventMessage =
   | {say: 'failed'; client: number; why: ErrorDescription}
   | {say: 'published'; client: number; messages: number}
 
-export const sendEvents = (send: (message: EventMessage) => void): GroupEvents => ({
+/** Creates event handlers that pass each event to `send`, for the RemoteGroup on the other side. */
+export const forwardEvents = (send: (message: EventMessage) => void): GroupEvents => ({
   reporter: forwardTo((notice) => send({say: 'warn', ...notice})),
   failed: (client, why) => send({say: 'failed', client, why}),
   published: (client, messages) => send({say: 'published', client, messages}),
@@ -334,7 +353,11 @@ export abstract class RemoteGroup<Order extends object> {
 
   protected abstract send(order: Order): void
 
-  protected ask<Answer = unknown>(answer: GroupMessage['say'], order?: Order): Promise<Answer> {
+  /** Sends the order, if there is one, and waits for the message whose `say` is `answer`. */
+  protected waitForAnswer<Answer = unknown>(
+    answer: GroupMessage['say'],
+    order?: Order,
+  ): Promise<Answer> {
     return new Promise((resolve, reject) => {
       if (this.failure) return reject(this.failure)
       this.waiting.set(answer, {resolve: resolve as Waiting['resolve'], reject})
@@ -342,6 +365,7 @@ export abstract class RemoteGroup<Order extends object> {
     })
   }
 
+  /** Passes a message on to the event handlers, or to the order that waits for it. */
   protected handle(message: GroupMessage): void {
     const {events} = this
     if (message.say === 'warn') events.reporter.report(message)
@@ -351,6 +375,7 @@ export abstract class RemoteGroup<Order extends object> {
     else this.waiting.get(message.say)?.resolve(message)
   }
 
+  /** Rejects the orders that wait for an answer, and all later ones. */
   protected fail(error: unknown): void {
     this.failure ??= error
     for (const {reject} of this.waiting.values()) reject(error)

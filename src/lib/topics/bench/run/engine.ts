@@ -1,3 +1,17 @@
+// Runs one benchmark: sets up its stream, connects its clients, and does the warm-up and the runs.
+// The clients work in groups: in this thread, in worker threads, or on agents (other machines).
+//
+// The folders of bench/ are stages. Each imports only from those above it:
+//   plan/      what to run: settings and flags
+//   measure/   counting and timing, in shared memory, so that reading interrupts no client
+//   workload/  what one client does; it frames messages once, and needs no promise for each
+//   setup/     streams, buckets and consumers
+//   kinds/     one object for each benchmark
+//   result/    totals, figures and assertions
+//   report/    text, files and comparisons
+//   run/       this engine, threads, agents, and the search of --find-rate
+//   commands/  command lines and plan files
+
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {type CliError, describeError, NotFoundError} from '#core/base/errors.ts'
 import {maxOfList} from '#core/base/integers.ts'
@@ -26,13 +40,13 @@ import {
   combineRun,
   type EarlyEnd,
   findFailure,
+  findMessageShortage,
   isIncomplete,
   isLossMeasured,
   listWarnings,
-  missingMessages,
-  spread,
   sum,
   TimelineRecorder,
+  toSpread,
 } from '../result/totals.ts'
 import {runNumber} from '../workload/messages.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
@@ -44,7 +58,7 @@ import {
   LocalGroup,
   prepareAll,
 } from './client-group.ts'
-import {startHere} from './threads.ts'
+import {startOnThisMachine} from './threads.ts'
 
 /** Time between the order to run and the start of the run, so that all threads are ready. */
 const LEAD_MS = 50
@@ -53,13 +67,14 @@ const LEAD_HERE_MS = 2
 const CHECK_INTERVAL_MS = 50
 const REPAIR_INTERVAL_MS = 250
 /** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
-const STOPPED_MS = 5000
-const BACKLOG_MS = 1000
+const STOPPED_WAIT_MS = 5000
+/** The same for the request that reads the backlog of its consumer. */
+const STOPPED_BACKLOG_WAIT_MS = 1000
 /**
  * A subscriber waits this many times longer for its first message: the publisher is started
  * separately.
  */
-const FIRST_MESSAGE = 10
+const FIRST_MESSAGE_WAIT_FACTOR = 10
 
 /** The environment of a benchmark. */
 export type EngineEnvironment = {
@@ -83,15 +98,15 @@ export type EngineEnvironment = {
 export type ConfirmedEnvironment = EngineEnvironment & {announcement: Announcement}
 
 export type BenchmarkObserver = {
-  /** All clients are connected. */
-  gathered?(agents: AgentFacts[], stream: WorkloadSetup['stream']): void
+  /** All clients are connected. With --find-rate, this is called for each step. */
+  clientsConnected?(agents: AgentFacts[], stream: WorkloadSetup['stream']): void
   /** A run begins; the warm-up is -1. */
-  begins?(run: number, plan: BenchmarkPlan): void
+  runBegins?(run: number, plan: BenchmarkPlan): void
   /** Called several times per second with the total and the milliseconds since the start. */
   progress?(messages: number, elapsed: number): void
-  ends?(): void
+  runEnds?(): void
   /** A step of --find-rate has ended; the first is number 1. */
-  stepped?(step: RateStep, number: number): void
+  stepEnded?(step: RateStep, number: number): void
 }
 
 /** A benchmark to run. */
@@ -122,45 +137,45 @@ export type ScheduleRun = (lead: number) => Promise<number>
  */
 export async function runBench(
   task: Task,
-  host: ConfirmedEnvironment,
+  env: ConfirmedEnvironment,
   schedule: ScheduleRun = async (lead) => clock() + lead,
 ): Promise<BenchmarkOutcome> {
   const {plan} = task
-  const {settings, connection, api, announcement, reporter, version, command, receiving} = host
-  await host.agents?.find()
+  const {settings, connection, api, announcement, reporter, version, command, receiving} = env
+  await env.agents?.find()
   const context = {plan, api, announcement, reporter}
   const setup: WorkloadSetup = (await kinds[plan.kind].setUp?.(context)) ?? {facts: {}}
-  const explainFull = await watchCapacity(context, setup)
+  const explainFull = await checkTargetCapacity(context, setup)
 
-  const bench = new Bench(task, host, setup, schedule)
+  const bench = new RunningBenchmark(task, env, setup, schedule)
   const started = new Date().toISOString()
   try {
     const server = await serverFacts(connection, settings)
     const receiver = receiving && (await serverFacts(receiving.connection, receiving.settings))
-    await bench.start(server)
+    await bench.connectClients(server)
     const runs = await bench.runAll()
-    const {ending, agents} = bench
+    const {earlyEnd, agents} = bench
 
     const result: BenchmarkResult = {
       format: 'nats-bench/1',
       id: bench.id,
       started,
       command,
-      plan: withWindow(plan, setup),
+      plan: withDedupWindow(plan, setup),
       environment: describeEnvironment(version, bench.groups.length - agents.length),
-      server: bench.server ?? server,
+      server: bench.firstClientServer ?? server,
       receiver,
       timed: kinds[plan.kind].timingDescription,
       stream: setup.stream,
       leader: setup.leader,
       loss_measured: isLossMeasured({plan, runs}),
       runs,
-      rate: spread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
+      rate: toSpread(runs.length > 0 ? runs.map(({rate}) => rate) : [0]),
       warnings: listWarnings(plan, runs, agents),
-      incomplete: isIncomplete(plan, ending) || bench.hasLost || undefined,
-      agents: host.agents && agents,
+      incomplete: isIncomplete(plan, earlyEnd) || bench.hasLostAgent || undefined,
+      agents: env.agents && agents,
     }
-    const failure = findFailure(result, ending)
+    const failure = findFailure(result, earlyEnd)
     if (failure) failure.hint ??= explainFull?.(runs)
     return {result, failure}
   } finally {
@@ -168,8 +183,12 @@ export async function runBench(
   }
 }
 
-/** Warns if a benchmark overfills its stream. Returns a function for the hint after its runs. */
-async function watchCapacity(
+/**
+ * Warns if a benchmark will overfill the stream that it writes to, its target.
+ *
+ * @returns a function that gives a hint after the runs, if the stream was full
+ */
+async function checkTargetCapacity(
   context: SetupContext & {plan: BenchmarkPlan},
   {target, close}: WorkloadSetup,
 ) {
@@ -185,32 +204,38 @@ async function watchCapacity(
 /**
  * Adds the duplicate window of a created stream, which the server chooses without --dedupwindow.
  */
-function withWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan {
+function withDedupWindow(plan: BenchmarkPlan, {stream}: WorkloadSetup): BenchmarkPlan {
   if (!plan.stream?.create || !stream) return plan
   return {...plan, stream: {...plan.stream, dedupWindow: Number(stream.duplicate_window)}}
 }
 
-class Bench {
+/**
+ * The clients of a benchmark and their runs. A failed client, an interruption, a lack of progress
+ * and a failed repair can each call `stop` at any time. The first reason counts: the groups then
+ * end the current run and report what they have, and no further run begins.
+ */
+class RunningBenchmark {
   readonly id = nuid.next()
   groups: ClientGroup[] = []
-  ending: EarlyEnd | undefined
+  earlyEnd: EarlyEnd | undefined
   /** The server of the first client, if the command's own connection has another one. */
-  server: BenchServerFacts | undefined
+  firstClientServer: BenchServerFacts | undefined
+  /** The `clock()` of the first `stop`. */
   private stoppedAt: number | undefined
   private readonly words: string[]
-  private readonly host: ConfirmedEnvironment
+  private readonly env: ConfirmedEnvironment
   private readonly setup: WorkloadSetup
   private readonly schedule: ScheduleRun
   private readonly options: GroupOptions
-  /** The messages of each publisher that finished its run. */
+  /** The number of messages of each publisher that has finished the current run, by client. */
   private published = new Map<number, number>()
 
-  constructor(task: Task, host: ConfirmedEnvironment, setup: WorkloadSetup, schedule: ScheduleRun) {
+  constructor(task: Task, env: ConfirmedEnvironment, setup: WorkloadSetup, schedule: ScheduleRun) {
     const {plan, payload, words} = task
     const members = assignRoles(plan).map((role, client) => ({client, role}))
-    const isSpread = host.agents !== undefined || host.settings.server.value.length > 1
+    const isSpread = env.agents !== undefined || env.settings.server.value.length > 1
     this.words = words
-    this.host = host
+    this.env = env
     this.setup = setup
     this.schedule = schedule
 
@@ -219,8 +244,8 @@ class Bench {
       payload,
       id: this.id,
       members,
-      settings: host.settings,
-      receiving: host.receiving?.settings,
+      settings: env.settings,
+      receiving: env.receiving?.settings,
       facts: {...setup.facts, available: setup.available, isSpread},
       counters: sharedCounters(members.length),
       pool: new SharedArrayBuffer(8),
@@ -231,15 +256,15 @@ class Bench {
     return this.groups.flatMap(({agent}) => agent ?? [])
   }
 
-  get hasLost(): boolean {
+  get hasLostAgent(): boolean {
     return this.agents.some(({lost}) => lost !== undefined)
   }
 
   /** Connects the clients. */
-  async start(server: BenchServerFacts): Promise<void> {
-    const {options, words, host} = this
+  async connectClients(server: BenchServerFacts): Promise<void> {
+    const {options, words, env} = this
     options.server = server
-    const {reporter, agents, observer} = host
+    const {reporter, agents, observer} = env
     const events: GroupEvents = {
       reporter,
       failed: (_client, failed) => this.stop({failed}),
@@ -249,15 +274,15 @@ class Bench {
       },
     }
 
-    const lost = ({host, lost}: AgentFacts) => {
+    const onAgentLost = ({host, lost}: AgentFacts) => {
       reporter.inform(`Agent ${host} was lost: ${lost}`)
       this.reportIfPublished()
     }
 
     this.groups = await (agents
-      ? agents.start(words, options, {...events, lost})
-      : startHere(options, events))
-    observer?.gathered?.(this.agents, this.setup.stream)
+      ? agents.start(words, options, {...events, lost: onAgentLost})
+      : startOnThisMachine(options, events))
+    observer?.clientsConnected?.(this.agents, this.setup.stream)
   }
 
   async runAll(): Promise<Run[]> {
@@ -265,16 +290,17 @@ class Bench {
     if (warmup) await this.runOnce(-1)
 
     const runs: Run[] = []
-    for (let number = 0; number < repeat && !this.ending && !this.hasLost; number++) {
+    for (let number = 0; number < repeat && !this.earlyEnd && !this.hasLostAgent; number++) {
       runs.push(await this.runOnce(number))
     }
 
-    this.ending ??= missingMessages(this.options.plan, this.setup, runs)
+    this.earlyEnd ??= findMessageShortage(this.options.plan, this.setup, runs)
     return runs
   }
 
+  /** @param number from 0; -1 is the warm-up */
   private async runOnce(number: number): Promise<Run> {
-    const {options, groups, host} = this
+    const {options, groups, env} = this
     const {plan} = options
     await this.setup.beforeRun?.()
     this.published = new Map()
@@ -287,18 +313,23 @@ class Bench {
     const running = Promise.all(
       groups.map((group) => group.run({start, duration: getRunDuration(plan, number)})),
     )
-    host.observer?.begins?.(number, plan)
+    env.observer?.runBegins?.(number, plan)
 
     const timeline = await this.watch(running, start)
     const reports = await running
-    this.server ??= reports.find(({server}) => server)?.server
-    host.observer?.ends?.()
-    const interrupted = this.ending?.interrupted ? true : undefined
-    const run = {stamp: runNumber(options.id, number), elapsed: clock() - start}
-    const isChecked = number >= 0 && !this.ending
-    const stored = isChecked ? await this.setup.readStored?.(run, host.signal) : undefined
-    const reading = this.setup.readBacklog?.()
-    const backlog = await (reading && this.ending ? waitAtMost(BACKLOG_MS, reading) : reading)
+    this.firstClientServer ??= reports.find(({server}) => server)?.server
+    env.observer?.runEnds?.()
+    const interrupted = this.earlyEnd?.interrupted ? true : undefined
+    // The stamp in the bodies tells the messages of this run from others in the stream.
+    const storedRun = {stamp: runNumber(options.id, number), elapsed: clock() - start}
+    const shouldReadStored = number >= 0 && !this.earlyEnd
+    const stored = shouldReadStored
+      ? await this.setup.readStored?.(storedRun, env.signal)
+      : undefined
+    const readingBacklog = this.setup.readBacklog?.()
+    const backlog = await (readingBacklog && this.earlyEnd
+      ? waitAtMost(STOPPED_BACKLOG_WAIT_MS, readingBacklog)
+      : readingBacklog)
     const combined = combineRun(plan, reports, this.agents, stored)
     return {started, ...combined, backlog, timeline, interrupted}
   }
@@ -307,7 +338,7 @@ class Bench {
    * Samples the progress of a run, and stops it when it is interrupted or nothing happens any more.
    */
   private async watch(running: Promise<unknown>, start: number): Promise<Run['timeline']> {
-    const {signal, observer} = this.host
+    const {signal, observer} = this.env
     const {plan, members} = this.options
     const counters = new Float64Array(this.options.counters)
     const timeline = new TimelineRecorder()
@@ -320,6 +351,7 @@ class Bench {
     signal.addEventListener('abort', interrupt, {once: true})
 
     const measured = members.filter(({role}) => role === getMeasuredClients(plan.kind).role)
+    // A fraction is the progress of an unfinished message. It counts as activity, but not as done.
     const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
     const repairing = this.repairWhenStalled(measured, finished.signal)
     let activity = -1
@@ -335,7 +367,7 @@ class Bench {
 
       const current = counters.reduce((total, count) => total + count, 0)
       if (current !== activity) [activity, activeAt] = [current, Math.max(start, now)]
-      else this.checkIdle(now - activeAt, current > 0)
+      else this.stopIfIdle(now - activeAt, current > 0)
 
       await sleep(CHECK_INTERVAL_MS, finished.signal)
     }
@@ -346,10 +378,14 @@ class Bench {
     return timeline.timeline
   }
 
+  /**
+   * Lets the set-up create a lost stream or consumer again, whenever a measured client has made no
+   * progress. Errors other than NotFoundError can be temporary, so the next round tries again.
+   */
   private async repairWhenStalled(measured: GroupMember[], finished: AbortSignal): Promise<void> {
     const {repair} = this.setup
     const counters = new Float64Array(this.options.counters)
-    while (repair && !this.ending) {
+    while (repair && !this.earlyEnd) {
       const before = counters.slice()
       await sleep(REPAIR_INTERVAL_MS, finished)
       if (finished.aborted) return
@@ -361,18 +397,25 @@ class Bench {
     }
   }
 
-  /** Reports `idle` milliseconds without progress after --timeout, and stops the run in the end. */
-  private checkIdle(idle: number, hasBegun: boolean): void {
+  /**
+   * Stops the run after --idle-timeout without progress. After the shorter --timeout, it tells the
+   * user why the benchmark still waits.
+   *
+   * @param hasBegun whether any client has made progress in this run
+   */
+  private stopIfIdle(idleMs: number, hasBegun: boolean): void {
     const {kind, idleTimeout, rate, sleep: pause = 0} = this.options.plan
     const {isEndless, waitsForFirst} = kinds[kind]
-    if (isEndless || this.ending) return
+    if (isEndless || this.earlyEnd) return
 
-    const link = getLink(this.host.connection)
-    const pauses = 2 * Math.max(pause, rate ? 1000 / rate : 0)
-    const limit = (waitsForFirst && !hasBegun ? FIRST_MESSAGE : 1) * idleTimeout + pauses
-    if (idle > limit) {
+    const link = getLink(this.env.connection)
+    // With --sleep or a low rate, nothing happens between two messages.
+    const plannedPauseMs = 2 * Math.max(pause, rate ? 1000 / rate : 0)
+    const limit =
+      (waitsForFirst && !hasBegun ? FIRST_MESSAGE_WAIT_FACTOR : 1) * idleTimeout + plannedPauseMs
+    if (idleMs > limit) {
       this.stop({idle: goDuration(Math.round(limit))})
-    } else if (idle > link.timeout + pauses && !waitsForFirst) {
+    } else if (idleMs > link.timeout + plannedPauseMs && !waitsForFirst) {
       link.explainDelay(`a benchmark waits up to ${goDuration(idleTimeout)} (--idle-timeout)`)
     }
   }
@@ -390,9 +433,9 @@ class Bench {
     for (const group of this.groups) group.reportPublished(this.published)
   }
 
-  private stop(ending: EarlyEnd): void {
-    if (this.ending) return
-    this.ending = ending
+  private stop(earlyEnd: EarlyEnd): void {
+    if (this.earlyEnd) return
+    this.earlyEnd = earlyEnd
     this.stoppedAt = clock()
     for (const group of this.groups) group.stop()
   }
@@ -402,7 +445,7 @@ class Bench {
     const finished = work.then(() => true)
     if (this.stoppedAt === undefined) return finished
 
-    const left = Math.max(0, this.stoppedAt + STOPPED_MS - clock())
+    const left = Math.max(0, this.stoppedAt + STOPPED_WAIT_MS - clock())
     return (await waitAtMost(left, finished).catch(() => false)) ?? false
   }
 
@@ -410,7 +453,7 @@ class Bench {
     await Promise.all(this.groups.map((group) => group.close()))
     const closing = this.setup.close?.()
     if (closing && !(await this.finishesInTime(closing))) {
-      this.host.reporter.inform("The benchmark's consumers may be left on the server")
+      this.env.reporter.inform("The benchmark's consumers may be left on the server")
     }
   }
 }

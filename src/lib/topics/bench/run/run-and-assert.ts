@@ -1,4 +1,3 @@
-// Runs a benchmark or a search, and checks its assertions.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {
   type BenchmarkOutcome,
@@ -8,36 +7,45 @@ import {
   type Task,
 } from './engine.ts'
 
-export async function measure(
+/** Runs a benchmark, or the search of --find-rate, and checks its assertions. */
+export async function runAndAssert(
   task: Task,
-  host: ConfirmedEnvironment,
+  env: ConfirmedEnvironment,
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
   const run = task.plan.findRate ? (await import('./search/steps.ts')).findRate : runBench
-  return judge(await run(task, host, schedule))
+  return applyAssertions(await run(task, env, schedule))
 }
 
-/** Assertions decide about failed messages. Any other failure keeps its exit code. */
-export async function judge(outcome: BenchmarkOutcome): Promise<BenchmarkOutcome> {
+/**
+ * Adds the verdicts of --assert to the result, and decides the failure anew. A failed assertion
+ * gives the exit code `Different`, and errors that an assertion allows are no failure. A failure
+ * with another exit code than `Partial`, such as a timeout, keeps that code.
+ */
+export async function applyAssertions(outcome: BenchmarkOutcome): Promise<BenchmarkOutcome> {
   const {result: measured, failure} = outcome
   if (!measured.plan.assertions) return outcome
 
-  const {acceptsFailure, checkResult, describeFailed, parseAssertion} = await import(
+  const {isAcceptedFailure, checkAssertionsOf, describeFailed, parseAssertion} = await import(
     '../result/assertions.ts'
   )
   const assertions = measured.plan.assertions.map(parseAssertion)
-  const checked = checkResult(assertions, measured)
-  const result = {...measured, assertions: checked.map(({text: _, ...finding}) => finding)}
+  const checked = checkAssertionsOf(assertions, measured)
+  const result = {
+    ...measured,
+    assertions: checked.map(({text: _, ...assertionResult}) => assertionResult),
+  }
   const failed = checked.filter(({held}) => !held).map(({text}) => text)
 
-  const isPartial = !failure || failure.exitCode === ExitCode.Partial
-  if (isPartial && failed.length > 0) {
+  const canAssertionsDecide = !failure || failure.exitCode === ExitCode.Partial
+  if (canAssertionsDecide && failed.length > 0) {
     const message = [describeFailed(failed), ...(failure ? [failure.message] : [])].join('\n')
     const {hint} = failure ?? {}
     return {result, failure: new CliError(message, {hint, exitCode: ExitCode.Different, result})}
   }
 
-  if (!failure || acceptsFailure(assertions, result, failure)) return {result}
+  if (!failure || isAcceptedFailure(assertions, result, failure)) return {result}
+  // The error carries the result for --json, which now includes the assertions.
   const {message, hint, exitCode} = failure
   return {result, failure: new CliError(message, {hint, exitCode, result})}
 }

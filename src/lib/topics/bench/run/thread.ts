@@ -5,7 +5,7 @@ import {describeError} from '#core/base/errors.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
 import {alignClock, machineClock} from '../measure/clock.ts'
 import type {RunTime} from '../plan/plan.ts'
-import {type GroupMessage, type GroupOptions, LocalGroup, sendEvents} from './client-group.ts'
+import {forwardEvents, type GroupMessage, type GroupOptions, LocalGroup} from './client-group.ts'
 
 export type ThreadOrder =
   | {say: 'clock'}
@@ -22,7 +22,7 @@ const port = parentPort
 const send = (message: GroupMessage) => port.postMessage(message)
 
 async function work(): Promise<void> {
-  const group = await LocalGroup.start(workerData as GroupOptions, sendEvents(send))
+  const group = await LocalGroup.start(workerData as GroupOptions, forwardEvents(send))
   port.on('message', async (message: ThreadOrder) => {
     if (message.say === 'clock') {
       send({say: 'clock', clock: machineClock()})

@@ -39,7 +39,7 @@ function isShort({
  * Starts clients on this machine: a single client, or several with little to do, in this thread;
  * others in one thread per processor.
  */
-export async function startHere(
+export async function startOnThisMachine(
   options: GroupOptions,
   events: GroupEvents,
 ): Promise<ClientGroup[]> {
@@ -91,12 +91,13 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
 
   static async start(options: GroupOptions, events: GroupEvents): Promise<ThreadGroup> {
     const group = new ThreadGroup(options, events)
-    await group.ask('ready')
+    await group.waitForAnswer('ready')
     return group
   }
 
   async alignClock(): Promise<void> {
-    const read = async () => (await this.ask<{clock: number}>('clock', {say: 'clock'})).clock
+    const read = async () =>
+      (await this.waitForAnswer<{clock: number}>('clock', {say: 'clock'})).clock
     this.send({say: 'align', ms: await compareClock(read)})
   }
 
@@ -105,11 +106,11 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async prepare(order: RunOrder): Promise<void> {
-    await this.ask('armed', {say: 'prepare', order})
+    await this.waitForAnswer('armed', {say: 'prepare', order})
   }
 
   async run(time: RunTime): Promise<GroupReport> {
-    const {report} = await this.ask<{report: GroupReport}>('report', {say: 'run', time})
+    const {report} = await this.waitForAnswer<{report: GroupReport}>('report', {say: 'run', time})
     return report
   }
 
@@ -123,7 +124,7 @@ class ThreadGroup extends RemoteGroup<ThreadOrder> implements ClientGroup {
   }
 
   async close(): Promise<void> {
-    await waitAtMost(CLOSE_MS, this.ask('closed', {say: 'close'})).catch(() => {})
+    await waitAtMost(CLOSE_MS, this.waitForAnswer('closed', {say: 'close'})).catch(() => {})
     await this.worker.terminate()
   }
 }

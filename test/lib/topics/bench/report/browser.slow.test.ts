@@ -9,7 +9,7 @@ import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {findChromium, NO_CHROMIUM, startBrowser} from '#support/tools/chromium.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
-import {labelled} from '#topics/bench/result/selection.ts'
+import {labelResults} from '#topics/bench/result/selection.ts'
 
 const program = findChromium()
 describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM})`, async () => {
@@ -33,7 +33,7 @@ describe.skipIf(!program)(program ? 'in Chromium' : `in Chromium (${NO_CHROMIUM}
     })
 
     const file = join(temporaryFolder(), 'report.html')
-    writeFileSync(file, toHtml(labelled(results)))
+    writeFileSync(file, toHtml(labelResults(results)))
     await page.goto(pathToFileURL(file).href)
     return {page, problems}
   }

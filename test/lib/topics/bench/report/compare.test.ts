@@ -13,7 +13,11 @@ import {
   listComparisonWarnings,
 } from '#topics/bench/report/compare/compare.ts'
 import {findProblem} from '#topics/bench/report/compare/read.ts'
-import {check, describeAssertion, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {
+  compareWithThreshold,
+  describeAssertion,
+  parseAssertion,
+} from '#topics/bench/result/assertions.ts'
 import {summarizeFigure} from '#topics/bench/result/figures.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 import {medianRun} from '#topics/bench/result/selection.ts'
@@ -153,7 +157,7 @@ describe('warnings of a comparison', () => {
 
 describe('assertions', () => {
   const holds = (text: string, result: BenchmarkResult, first = result) =>
-    check(parseAssertion(text), result, first)
+    compareWithThreshold(parseAssertion(text), result, first)
 
   test('compare a figure with a value and its unit', () => {
     for (const text of [

@@ -11,7 +11,7 @@ import {
 } from '#support/fixtures/bench-results.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {openReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
-import {labelled} from '#topics/bench/result/selection.ts'
+import {labelResults} from '#topics/bench/result/selection.ts'
 
 const cellsOf = (csv: string) =>
   csv
@@ -109,7 +109,8 @@ describe('the percentile distribution', () => {
 })
 
 describe('files', () => {
-  const results = () => labelled([createResult('latency', [createRun([{latency: tail(10, 1)}])])])
+  const results = () =>
+    labelResults([createResult('latency', [createRun([{latency: tail(10, 1)}])])])
 
   test('are written completely, also through links, and can be read by all users', async () => {
     const folder = temporaryFolder()
@@ -137,7 +138,10 @@ describe('files', () => {
   test('are not written without latencies', async () => {
     const folder = temporaryFolder()
     const hgrm = join(folder, 'a.hgrm')
-    const sentences = await openReports({hgrm}, SILENT).write(labelled([createResult('sub')]), {})
+    const sentences = await openReports({hgrm}, SILENT).write(
+      labelResults([createResult('sub')]),
+      {},
+    )
     expect(sentences).toEqual([`Not saved: ${hgrm}, because no latencies were measured`])
     expect(readdirSync(folder)).toEqual([])
   })

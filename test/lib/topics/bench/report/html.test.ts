@@ -2,17 +2,17 @@ import {describe, expect, test} from 'vitest'
 import {EVIL, evil, measured, searched} from '#support/fixtures/bench-pages.ts'
 import {createLatency, createResult, createRun, totals} from '#support/fixtures/bench-results.ts'
 import {
+  abbreviateNumber,
   linearAxis,
   logAxis,
   percentileAxis,
-  short,
   timeAxis,
 } from '#topics/bench/report/html/chart.ts'
 import {listRates, splitAtGaps} from '#topics/bench/report/html/charts.ts'
 import {html} from '#topics/bench/report/html/markup.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
-import {labelled} from '#topics/bench/result/selection.ts'
+import {labelResults} from '#topics/bench/result/selection.ts'
 
 describe('markup', () => {
   test('shows the command line, sizes with units, and the warnings of a comparison instead of those of results', () => {
@@ -22,19 +22,21 @@ describe('markup', () => {
       warnings: ['own'],
     })
 
-    const page = toHtml(labelled([result]))
+    const page = toHtml(labelResults([result]))
     expect(page).toContain('<pre>nats bench js pub sync x --create</pre>')
     expect(page).toContain('<span>max-bytes</span>1.0 GiB<')
     expect(page).toContain('<li>own</li>')
 
-    const comparison = toHtml(labelled([result, result]), {warnings: ['b ran elsewhere than a']})
+    const comparison = toHtml(labelResults([result, result]), {
+      warnings: ['b ran elsewhere than a'],
+    })
     expect(comparison).toContain('<li>b ran elsewhere than a</li>')
     expect(comparison).not.toContain('<li>result 1: own</li>')
   })
 
   test('says in the headline which rate was asked for', () => {
     const headline = (result: BenchmarkResult) =>
-      /Messages per second<.*?Bytes per second/s.exec(toHtml(labelled([result])))![0]
+      /Messages per second<.*?Bytes per second/s.exec(toHtml(labelResults([result])))![0]
 
     expect(headline(createResult('pub', undefined, {plan: {rate: 1000}}))).toContain(
       '1,000 messages in 1 s, with --rate 1,000',
@@ -45,12 +47,12 @@ describe('markup', () => {
 
   test('names the runtime', () => {
     const result = createResult('pub')
-    const withNode = toHtml(labelled([result]))
+    const withNode = toHtml(labelResults([result]))
     expect(withNode).toContain('<dt>Node.js</dt><dd>v20.19.0</dd>')
     expect(withNode).not.toContain('<dt>Bun</dt>')
 
     result.environment.bun = '1.3.0'
-    const withBun = toHtml(labelled([result]))
+    const withBun = toHtml(labelResults([result]))
     expect(withBun).toContain('<dt>Bun</dt><dd>1.3.0</dd>')
     expect(withBun).not.toContain('Node.js')
   })
@@ -67,7 +69,7 @@ describe('markup', () => {
   })
 
   test('contains no foreign markup', () => {
-    const page = toHtml(labelled([evil(), evil(), {...searched(EVIL), name: EVIL}]))
+    const page = toHtml(labelResults([evil(), evil(), {...searched(EVIL), name: EVIL}]))
     expect(page).not.toMatch(/<(img|script|link|iframe)/i)
     expect(page).not.toMatch(/[\u202e\u0007]/)
     expect(page).toContain('&lt;/script&gt;')
@@ -77,8 +79,8 @@ describe('markup', () => {
     const results = [evil(), measured()]
     const data = (page: string) =>
       JSON.parse(Buffer.from(/base64,([^"]+)"/.exec(page)![1]!, 'base64').toString())
-    expect(data(toHtml(labelled(results)))).toEqual(JSON.parse(JSON.stringify(results)))
-    expect(data(toHtml(labelled([results[1]!]))).rate).toEqual(results[1]!.rate)
+    expect(data(toHtml(labelResults(results)))).toEqual(JSON.parse(JSON.stringify(results)))
+    expect(data(toHtml(labelResults([results[1]!]))).rate).toEqual(results[1]!.rate)
   })
 })
 
@@ -86,18 +88,39 @@ describe('axes', () => {
   const labels = ({ticks}: {ticks: {label: string}[]}) => ticks.map(({label}) => label)
 
   test('have marks at round numbers', () => {
-    expect(labels(linearAxis(4_833_507, 5, short))).toEqual(['0', '1M', '2M', '3M', '4M', '5M'])
-    expect(labels(linearAxis(0, 4, short))).toEqual(['0', '0.25', '0.5', '0.75', '1'])
+    expect(labels(linearAxis(4_833_507, 5, abbreviateNumber))).toEqual([
+      '0',
+      '1M',
+      '2M',
+      '3M',
+      '4M',
+      '5M',
+    ])
+    expect(labels(linearAxis(0, 4, abbreviateNumber))).toEqual(['0', '0.25', '0.5', '0.75', '1'])
     expect(labels(timeAxis(3.2, 4))).toEqual(['0 s', '1 s', '2 s', '3 s'])
-    expect(labels(logAxis(30, 700, 10, short))).toEqual(['20', '50', '100', '200', '500', '1k'])
-    expect(labels(logAxis(3, 70_000, 8, short))).toEqual(['1', '10', '100', '1k', '10k', '100k'])
-    expect(labels(logAxis(10, 10, 8, short))).toEqual(['10', '100'])
+    expect(labels(logAxis(30, 700, 10, abbreviateNumber))).toEqual([
+      '20',
+      '50',
+      '100',
+      '200',
+      '500',
+      '1k',
+    ])
+    expect(labels(logAxis(3, 70_000, 8, abbreviateNumber))).toEqual([
+      '1',
+      '10',
+      '100',
+      '1k',
+      '10k',
+      '100k',
+    ])
+    expect(labels(logAxis(10, 10, 8, abbreviateNumber))).toEqual(['10', '100'])
     expect(labels(percentileAxis(1000))).toEqual(['0%', '50%', '90%', '99%', '99.9%'])
   })
 
   test('return positions from 0 to 1', () => {
-    expect(linearAxis(50, 5, short).at(25)).toBe(0.5)
-    expect(logAxis(1, 100, 8, short).at(10)).toBeCloseTo(0.5)
+    expect(linearAxis(50, 5, abbreviateNumber).at(25)).toBe(0.5)
+    expect(logAxis(1, 100, 8, abbreviateNumber).at(10)).toBeCloseTo(0.5)
     expect(percentileAxis(10_000).at(100)).toBeCloseTo(0.5)
     expect(percentileAxis(1).at(1)).toBe(0)
   })
@@ -147,7 +170,7 @@ describe('the rate over time', () => {
   })
 })
 
-const render = (...results: BenchmarkResult[]) => toHtml(labelled(results))
+const render = (...results: BenchmarkResult[]) => toHtml(labelResults(results))
 const listHeadings = (page: string) => [...page.matchAll(/<h2>(.*?)</g)].map(([, title]) => title)
 const findCard = (page: string, title: string) =>
   new RegExp(`<h2>${title}</h2>(.*?)</section>`, 's').exec(page)![1]!
@@ -248,9 +271,9 @@ test('a page can show runs without messages', () => {
     }),
   ])
 
-  const page = toHtml(labelled([empty]))
+  const page = toHtml(labelResults([empty]))
   expect(page).toContain('The runs were too short')
   expect(page).not.toMatch(/NaN|Infinity|undefined/)
   const one = createResult('latency', [createRun([{latency: createLatency([0])}])])
-  expect(toHtml(labelled([one, empty]))).not.toMatch(/NaN|Infinity|undefined/)
+  expect(toHtml(labelResults([one, empty]))).not.toMatch(/NaN|Infinity|undefined/)
 })

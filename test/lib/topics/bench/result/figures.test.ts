@@ -7,11 +7,11 @@ import {computeDifference} from '#topics/bench/report/compare/compare.ts'
 import {toCsv, toHgrm} from '#topics/bench/report/files.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import {renderResult} from '#topics/bench/report/text.ts'
-import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {compareWithThreshold, parseAssertion} from '#topics/bench/result/assertions.ts'
 import {FIGURES, type FigureName, summarizeFigure} from '#topics/bench/result/figures.ts'
 import type {Run} from '#topics/bench/result/result.ts'
-import {labelled} from '#topics/bench/result/selection.ts'
-import {spread, sumReports} from '#topics/bench/result/totals.ts'
+import {labelResults} from '#topics/bench/result/selection.ts'
+import {sumReports, toSpread} from '#topics/bench/result/totals.ts'
 
 /** The number of samples of 1 ms, 2 ms and so on. Only 3 have the value of a percentile. */
 const COUNTS = [49_998, 3, 39_997, 3, 8997, 3, 897, 3, 87, 3, 8, 1]
@@ -193,7 +193,7 @@ describe('the known figures', () => {
   })
 
   test('are in the HTML', () => {
-    const text = toHtml(labelled([result])).replace(/(<[^>]*>|\s)+/g, ' ')
+    const text = toHtml(labelResults([result])).replace(/(<[^>]*>|\s)+/g, ' ')
     expect(text).toContain('Messages per second 25,000 100,000 messages in 4 s')
     expect(text).toContain('Bytes per second 24 MiB')
     expect(text).toContain('P50 latency 2.00 ms request P99 latency 6.00 ms')
@@ -219,7 +219,7 @@ describe('several runs', () => {
   })
 
   test('have a spread', () => {
-    expect(spread([30, 100, 9])).toEqual({min: 9, median: 30, max: 100})
+    expect(toSpread([30, 100, 9])).toEqual({min: 9, median: 30, max: 100})
   })
 
   test.each([
@@ -255,7 +255,7 @@ test.each([
 
   for (const [name, values] of Object.entries(limits)) {
     const holds = (value: string) =>
-      check(parseAssertion(`${name} ${operator} ${value}`), answered, answered).held
+      compareWithThreshold(parseAssertion(`${name} ${operator} ${value}`), answered, answered).held
     expect(values.map(holds), name).toEqual(expected)
   }
 })

@@ -5,9 +5,9 @@ import {findProblem} from '#topics/bench/report/compare/read.ts'
 import {toCsv} from '#topics/bench/report/files.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import {renderResult} from '#topics/bench/report/text.ts'
-import {check, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {compareWithThreshold, parseAssertion} from '#topics/bench/result/assertions.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
-import {labelled} from '#topics/bench/result/selection.ts'
+import {labelResults} from '#topics/bench/result/selection.ts'
 import {findFailure} from '#topics/bench/result/totals.ts'
 
 function createPub(notSent: number, unanswered: number): BenchmarkResult {
@@ -21,13 +21,13 @@ const stalled = createPub(77, 33)
 const old = createResult('pub', [createRun([{}])])
 
 const holds = (assertion: string, result: BenchmarkResult) =>
-  check(parseAssertion(assertion), result, result).held
+  compareWithThreshold(parseAssertion(assertion), result, result).held
 
 describe('messages that were not sent or not answered', () => {
   test.each<[string, (result: BenchmarkResult) => unknown, RegExp]>([
     ['text', renderResult, /Not Sent: 77\s+Unanswered: 33/],
     ['CSV', (result) => toCsv([result]), /,Lost,Errors,NotSent,Unanswered\n.*,0,77,33\n/],
-    ['HTML', (result) => toHtml(labelled([result])), /33<small>unanswered.*77 not sent/],
+    ['HTML', (result) => toHtml(labelResults([result])), /33<small>unanswered.*77 not sent/],
   ])('are in the %s, if there are any', async (_, render, pattern) => {
     expect(String(await render(stalled))).toMatch(pattern)
     expect(String(await render(complete))).not.toMatch(/unanswered|not ?sent/i)

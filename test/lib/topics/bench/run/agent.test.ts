@@ -8,9 +8,9 @@ import {
 } from '#topics/bench/kinds/client-shares.ts'
 import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '#topics/bench/kinds/index.ts'
 import type {BenchOptions} from '#topics/bench/plan/flags.ts'
-import {estimate} from '#topics/bench/run/agent/agent-group.ts'
+import {estimateClockOffset} from '#topics/bench/run/agent/agent-group.ts'
 import {parseAgents} from '#topics/bench/run/agent/agents.ts'
-import {estimateLoad, refusal} from '#topics/bench/run/agent/limits.ts'
+import {estimateLoad, findExceededLimit} from '#topics/bench/run/agent/limits.ts'
 import {checkFacts, type Offer, readOffer} from '#topics/bench/run/agent/offer.ts'
 import {readWords} from '#topics/bench/run/agent-arguments.ts'
 import {createPlan} from '#topics/bench/run/create-plan.ts'
@@ -157,9 +157,13 @@ describe('limits', () => {
   test('other jobs count towards the limits', () => {
     const limits = {clients: 3, rate: 100}
     const two = plan('pub', {throughput: 60, clients: 2})
-    expect(refusal(two, [0, 1], limits, [])).toBeUndefined()
-    expect(refusal(two, [0, 1], limits, [{clients: 2, rate: 0}])).toMatch('4 are requested')
-    expect(refusal(two, [0, 1], limits, [{clients: 1, rate: 60}])).toMatch('120 are requested')
+    expect(findExceededLimit(two, [0, 1], limits, [])).toBeUndefined()
+    expect(findExceededLimit(two, [0, 1], limits, [{clients: 2, rate: 0}])).toMatch(
+      '4 are requested',
+    )
+    expect(findExceededLimit(two, [0, 1], limits, [{clients: 1, rate: 60}])).toMatch(
+      '120 are requested',
+    )
   })
 
   test.each<[BenchKindName, BenchOptions, string[], string | undefined]>([
@@ -173,7 +177,7 @@ describe('limits', () => {
     ['kv get', {bucket: 'B'}, ['a.>'], '$KV.B.>'],
     ['object put', {bucket: 'B'}, ['$KV.B.>'], '$O.B.>'],
   ])('%s %j with the allowed subjects %j', (kind, options, subjects, outside) => {
-    const reason = refusal(plan(kind, options), [0], {subjects}, [])
+    const reason = findExceededLimit(plan(kind, options), [0], {subjects}, [])
     expect(reason).toEqual(outside && expect.stringContaining(`do not include ${outside}`))
   })
 })
@@ -187,7 +191,7 @@ test('the shortest round trip determines the clock of an agent', () => {
 
   // The other clock is 1000 ahead. In slow round trips, one direction takes longer.
   const rounds = [round(0, 1009, 10), round(20, 1020.9, 22), round(40, 1041, 60)]
-  const {offset, uncertainty, timeOffset, slowest} = estimate(rounds)
+  const {offset, uncertainty, timeOffset, slowest} = estimateClockOffset(rounds)
   expect(offset).toBeCloseTo(999.9)
   expect([uncertainty, slowest]).toEqual([1, 20])
   expect(Math.abs(offset - 1000)).toBeLessThanOrEqual(uncertainty)

@@ -7,9 +7,9 @@ import {
   combineRun,
   findFailure,
   isIncomplete,
-  spread,
   sumReports,
   TimelineRecorder,
+  toSpread,
 } from '#topics/bench/result/totals.ts'
 import {InFlightMessages} from '#topics/bench/workload/in-flight.ts'
 import {
@@ -379,8 +379,8 @@ describe('the verdict', () => {
   })
 
   test('spread returns the minimum, median and maximum', () => {
-    expect(spread([3])).toEqual({min: 3, median: 3, max: 3})
-    expect(spread([3, 1])).toEqual({min: 1, median: 2, max: 3})
-    expect(spread([10, 9, 100])).toEqual({min: 9, median: 10, max: 100})
+    expect(toSpread([3])).toEqual({min: 3, median: 3, max: 3})
+    expect(toSpread([3, 1])).toEqual({min: 1, median: 2, max: 3})
+    expect(toSpread([10, 9, 100])).toEqual({min: 9, median: 10, max: 100})
   })
 })

@@ -21,9 +21,14 @@ export function checkStreams(stages: PlanStage[]): void {
   }
 }
 
+/**
+ * Whether the later job needs a storage that the stream of the earlier job cannot be changed to.
+ */
 function isConflict(earlier: PlanJob, later: PlanJob): boolean {
   if (describeTarget(earlier) !== describeTarget(later)) return false
 
+  // These are the settings with which the earlier job creates the stream. Without a storage, the
+  // job creates none, which includes all jobs that use no stream.
   const {stream, bucket} = earlier.plan
   const storage = stream?.storage ?? bucket?.storage
   const persist_mode = stream?.persistAsync ? 'async' : undefined
@@ -32,6 +37,7 @@ function isConflict(earlier: PlanJob, later: PlanJob): boolean {
   )
 }
 
+/** Names the stream or bucket of a job. Jobs with the same text use the same one. */
 function describeTarget({plan: {kind, stream, bucket}}: PlanJob): string {
   if (!bucket) return `stream ${stream?.name}`
   return `${kind.startsWith('object') ? 'object store' : 'bucket'} ${bucket.name}`

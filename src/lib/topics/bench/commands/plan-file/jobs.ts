@@ -1,3 +1,7 @@
+// Reads the jobs of a plan file. The fields of a job are the flags and the argument of its command.
+// A sweep gives some fields several values, and the stage runs once for each combination of them.
+// Errors are collected in the document as faults, each with its offset in the text (`at`).
+
 import {joinWithAnd} from '#core/base/text.ts'
 import {
   flagValue,
@@ -16,8 +20,8 @@ type JobFlag = YamlFlag & {allowNo?: boolean}
 const getJobFields = (kind: BenchKindName) =>
   new Map(Object.entries(jobFlags(kinds[kind].flags) as unknown as {[name: string]: JobFlag}))
 
-/** The flag names of aliases, for example `throughput` for `rate`. */
-const ALIASES = new Map(
+/** Maps each alias to the name of its flag, for example `rate` to `throughput`. */
+const FLAGS_BY_ALIAS = new Map(
   KINDS.flatMap((kind) =>
     [...getJobFields(kind)].flatMap(([name, {aliases = []}]) =>
       aliases.map((alias) => [alias, name] as const),
@@ -29,19 +33,27 @@ const listFieldNames = (kind: BenchKindName) => [
   ...Object.keys(kinds[kind].args),
   ...getJobFields(kind).keys(),
 ]
-const KNOWN_FIELDS = [...new Set(['kind', ...KINDS.flatMap(listFieldNames), ...ALIASES.keys()])]
+const KNOWN_FIELDS = [
+  ...new Set(['kind', ...KINDS.flatMap(listFieldNames), ...FLAGS_BY_ALIAS.keys()]),
+]
+
+export type JobField = YamlEntry & {
+  /** Set for defaults and the sweep of a stage. They are ignored if the kind lacks the field. */
+  optional?: boolean
+  /** Called if the kind has the field. A default or sweep that no job uses is a fault. */
+  markUsed?: () => void
+}
 
 /**
- * A field of a job. `use` is called if the kind has the field. If not, `optional` fields are
- * ignored.
+ * A benchmark to run. `words` are its flags and subject, for agents. `readPayload` reads the file
+ * of --payload when the job starts, because the files of all stages together could need too much
+ * memory.
  */
-export type JobField = YamlEntry & {optional?: boolean; use?: () => void}
-
-/**
- * A benchmark to run. `readPayload` reads the file of --payload when the job starts, because the
- * files of all stages together could need too much memory.
- */
-export type Work = {plan: BenchmarkPlan; words: string[]; readPayload: () => Uint8Array | undefined}
+export type JobBenchmark = {
+  plan: BenchmarkPlan
+  words: string[]
+  readPayload: () => Uint8Array | undefined
+}
 
 /**
  * Checks the fields of a job, and returns them by the names of their flags.
@@ -63,7 +75,7 @@ export function readJobFields(
 
   const fields = new Map<string, YamlEntry>()
   for (const entry of entries.values()) {
-    const name = ALIASES.get(entry.key) ?? entry.key
+    const name = FLAGS_BY_ALIAS.get(entry.key) ?? entry.key
     const other = fields.get(name)
     if (other) {
       document.fault(entry.keyAt, `${other.key} and ${entry.key} are the same; give one of them`)
@@ -83,7 +95,7 @@ export function readJobFields(
 export async function planJob(document: YamlDocument, fields: Map<string, JobField>, at: number) {
   const kindField = fields.get('kind')
   if (!kindField) document.fault(at, 'a job needs a kind, for example kind: js pub async')
-  kindField?.use?.()
+  kindField?.markUsed?.()
   const kind = kindField && document.oneOf(kindField, 'kind', KINDS)
   if (!kind) return undefined
 
@@ -92,7 +104,9 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
     document.fault(at, `a job of kind ${kind} needs a subject`)
   }
 
+  // A missing subject does not end this, so that the other faults of the job are reported too.
   if (!isValid) return undefined
+  // This turns a UsageError of `createPlan` into a fault at the field that the error names.
   return validFields(document, fields, at, () => ({
     plan: createPlan(kind, options, readPayload(options)?.length),
     words: toAgentWords(kind, given),
@@ -115,7 +129,7 @@ async function readJobValues(
   for (const [name, field] of fields) {
     if (name === 'kind') continue
 
-    const {key, keyAt, optional, use} = field
+    const {key, keyAt, optional, markUsed} = field
     const flag = flags.get(name)
     if (!flag && !(name in args)) {
       if (optional) continue
@@ -125,7 +139,7 @@ async function readJobValues(
       continue
     }
 
-    use?.()
+    markUsed?.()
     const value = flag ? await flagValue(document, field, flag) : document.text(field, key)
     if (value === undefined) isValid = false
 
@@ -147,34 +161,38 @@ function describeForeignField(kind: BenchKindName, name: string, key: string): s
 /**
  * Converts a valid field to flags as on the command line.
  *
- * @param flag undefined for the subject
+ * @param flagName undefined for the subject
  */
 function readGivenValues(
   document: YamlDocument,
   field: JobField,
-  flag: string | undefined,
+  flagName: string | undefined,
   value: unknown,
 ): GivenFlag[] {
-  if (typeof value === 'boolean') return [{flag, input: value ? `--${flag}` : `--no-${flag}`}]
+  if (typeof value === 'boolean') {
+    return [{flag: flagName, input: value ? `--${flagName}` : `--no-${flagName}`}]
+  }
   const items = document.isList(field) ? document.items(field, field.key) : [field]
-  return items.map((item) => ({flag, input: document.text(item, field.key)!}))
+  return items.map((item) => ({flag: flagName, input: document.text(item, field.key)!}))
 }
 
 /** A field with several values, for all jobs of a stage or for one of them. */
-export type MatrixAxis = {
+export type SweepField = {
   name: string
   at: number
-  job?: number
+  /** The job that has the sweep; undefined for the sweep of the stage. */
+  jobIndex?: number
   values: (YamlEntry & {text: string})[]
 }
-type Combination = {values: {axis: MatrixAxis; value: YamlEntry}[]; label: string}
+/** One value of each field. `label` is added to the name of the stage: ` size=16 clients=4`. */
+type Combination = {values: {field: SweepField; value: YamlEntry}[]; label: string}
 
 /** Reads a sweep: `{size: [16, 1KiB], clients: [1, 4]}`. */
 export const readSweep = (
   document: YamlDocument,
   sweep: Map<string, YamlEntry>,
-  job?: number,
-): MatrixAxis[] =>
+  jobIndex?: number,
+): SweepField[] =>
   [...readJobFields(document, sweep, 'a sweep')].map(([name, entry]) => {
     const {key, keyAt} = entry
     const values = document.items(entry, key, '[16, 128, 1KiB]').flatMap((item) => {
@@ -188,21 +206,22 @@ export const readSweep = (
       }
     }
 
-    return {name, at: keyAt, job, values}
+    return {name, at: keyAt, jobIndex, values}
   })
 
 /**
  * All combinations of the values; the last field varies fastest.
  *
- * @param jobs names of the jobs, for the labels
+ * @param jobNames names of the jobs, for the labels
  */
-export function combinations(axes: MatrixAxis[], jobs: string[]): Combination[] {
+export function listCombinations(sweepFields: SweepField[], jobNames: string[]): Combination[] {
   let all: Combination[] = [{values: [], label: ''}]
-  for (const axis of axes) {
-    const prefix = axis.job === undefined || jobs.length < 2 ? '' : `${jobs[axis.job]}.`
+  for (const field of sweepFields) {
+    const prefix =
+      field.jobIndex === undefined || jobNames.length < 2 ? '' : `${jobNames[field.jobIndex]}.`
     all = all.flatMap(({values, label}) =>
-      axis.values.map((value) => ({
-        values: [...values, {axis, value}],
+      field.values.map((value) => ({
+        values: [...values, {field, value}],
         label: `${label} ${prefix}${value.key}=${value.text}`,
       })),
     )

@@ -1,3 +1,8 @@
+// Reads a plan file in three phases: its structure (the drafts), the names and number of its
+// stages, and then each job with its defaults and each combination of its sweeps. A phase needs the
+// result of the one before, so it collects all its faults in the document, and then throws them
+// together.
+
 import {ExitCode, UsageError} from '#core/base/errors.ts'
 import {findSimilarWord} from '#core/base/flag-words.ts'
 import {joinWithAnd, quote} from '#core/base/text.ts'
@@ -9,25 +14,25 @@ import {join, type Text} from '#core/output/sanitize.ts'
 import {mergeLatencies} from '../../measure/tally.ts'
 import {describeLimit} from '../../report/search.ts'
 import {isSwept, listSweeps, renderSweep} from '../../report/sweep.ts'
-import {appliesTo, parseAssertion} from '../../result/assertions.ts'
+import {parseAssertion, planHasFigure} from '../../result/assertions.ts'
 import {
   formatCell,
   getFigure,
-  isUnmeasured,
+  isUnmeasuredLoss,
   NOT_MEASURED,
   summarizeFigure,
 } from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
-import {describeLatencies, selectWorkerColumns} from '../../result/selection.ts'
+import {describeLatencies, selectConsumerColumns} from '../../result/selection.ts'
 import {sum} from '../../result/totals.ts'
 import {
-  combinations,
+  type JobBenchmark,
   type JobField,
-  type MatrixAxis,
+  listCombinations,
   planJob,
   readJobFields,
   readSweep,
-  type Work,
+  type SweepField,
 } from './jobs.ts'
 
 /** Stages run one after the other, the jobs of a stage at the same time. */
@@ -37,13 +42,13 @@ type PlanFile = {name?: string; stages: PlanStage[]}
  * `sizes size=16 clients=4`.
  */
 export type PlanStage = {name: string; written: string; jobs: PlanJob[]}
-export type PlanJob = {name: string; hasDefaultAssertions?: boolean} & Work
+export type PlanJob = {name: string; hasDefaultAssertions?: boolean} & JobBenchmark
 
 /** More stages would run for days: the sweep must be wrong. */
 const MAX_STAGES = 1000
 
 type JobDraft = {fields: Map<string, YamlEntry>; sweep: Map<string, YamlEntry>; at: number}
-type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweeps: MatrixAxis[]}
+type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweepFields: SweepField[]}
 
 /**
  * Reads a plan file (docs/reference/bench-plans.md) and resolves its sweeps.
@@ -67,11 +72,11 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
 
   document.checkNames(drafts, 'stages')
   const count = sum(
-    drafts.map(({sweeps}) => sweeps.reduce((size, {values}) => size * values.length, 1)),
+    drafts.map(({sweepFields}) => sweepFields.reduce((size, {values}) => size * values.length, 1)),
   )
 
   if (count > MAX_STAGES) {
-    const at = drafts.find(({sweeps}) => sweeps.length > 0)?.sweeps[0]?.at ?? root.at
+    const at = drafts.find(({sweepFields}) => sweepFields.length > 0)?.sweepFields[0]?.at ?? root.at
     document.fault(
       at,
       `sweeps produce ${formatNumber(count)} stages, but the maximum is ${formatNumber(MAX_STAGES)}; remove some values`,
@@ -80,12 +85,14 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
 
   document.throwFaults()
 
-  const used = new Set<string>()
+  const usedDefaults = new Set<string>()
   const stages: PlanStage[] = []
-  for (const draft of drafts) stages.push(...(await resolve(document, draft, defaults, used)))
+  for (const draft of drafts) {
+    stages.push(...(await expandSweeps(document, draft, defaults, usedDefaults)))
+  }
 
   for (const [name, {key, keyAt}] of defaults) {
-    if (!used.has(name)) document.fault(keyAt, `no job of this plan uses ${key}`)
+    if (!usedDefaults.has(name)) document.fault(keyAt, `no job of this plan uses ${key}`)
   }
 
   document.throwFaults()
@@ -93,13 +100,18 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   return {name, stages}
 }
 
-/** An assertion in `defaults` is only about the jobs that have its figure, if there are any. */
+/**
+ * Removes an assertion of `defaults` from the jobs that lack its figure. If all jobs lack it, the
+ * assertion stays, so that it fails instead of being ignored.
+ */
 function limitDefaultAssertions(all: PlanJob[]): void {
   const plans = all.filter((job) => job.hasDefaultAssertions).map((job) => job.plan)
   for (const plan of plans) {
     plan.assertions &&= plan.assertions.filter((text) => {
       const assertion = parseAssertion(text)
-      return appliesTo(assertion, plan) || !plans.some((other) => appliesTo(assertion, other))
+      return (
+        planHasFigure(assertion, plan) || !plans.some((other) => planHasFigure(assertion, other))
+      )
     })
   }
 }
@@ -151,7 +163,7 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
     name,
     at,
     jobs,
-    sweeps: [sweep, ...jobs.map((job, i) => readSweep(document, job.sweep, i))].flat(),
+    sweepFields: [sweep, ...jobs.map((job, i) => readSweep(document, job.sweep, i))].flat(),
   }
 }
 
@@ -173,49 +185,56 @@ function readJob(document: YamlDocument, item: YamlValue): JobDraft {
 /**
  * Creates a stage for each combination of a sweep.
  *
- * @param used collects the names of used defaults
+ * @param usedDefaults collects the names of used defaults
  */
-async function resolve(
+async function expandSweeps(
   document: YamlDocument,
-  {name: written, jobs: drafts, sweeps}: StageDraft,
+  {name: written, jobs: drafts, sweepFields}: StageDraft,
   defaults: Map<string, YamlEntry>,
-  used: Set<string>,
+  usedDefaults: Set<string>,
 ): Promise<PlanStage[]> {
-  const usedAxes = new Set<MatrixAxis>()
+  const usedSweepFields = new Set<SweepField>()
   const names = jobNames(document, drafts)
   const defaultFields = [...defaults].map(([name, entry]): [string, JobField] => [
     name,
-    {...entry, optional: true, use: () => used.add(name)},
+    {...entry, optional: true, markUsed: () => usedDefaults.add(name)},
   ])
   const stages: PlanStage[] = []
 
-  for (const {values, label} of combinations(sweeps, names)) {
+  for (const {values, label} of listCombinations(sweepFields, names)) {
     const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
       const swept = values
-        .filter(({axis}) => axis.job === i || axis.job === undefined)
-        .map(({axis, value}): [string, JobField] => [
-          axis.name,
-          {...value, optional: axis.job === undefined, use: () => usedAxes.add(axis)},
+        .filter(({field}) => field.jobIndex === i || field.jobIndex === undefined)
+        .map(({field, value}): [string, JobField] => [
+          field.name,
+          {
+            ...value,
+            optional: field.jobIndex === undefined,
+            markUsed: () => usedSweepFields.add(field),
+          },
         ])
       // Later entries replace earlier ones. The job's own sweep comes after that of the stage.
       const fields = new Map<string, JobField>([...defaultFields, ...swept, ...draft.fields])
-      // A default that a job replaces counts as used.
-      for (const [name, {keyAt}] of defaults) if (fields.get(name)!.keyAt !== keyAt) used.add(name)
+      // A default that a job replaces counts as used. The offset of a key shows where it is from.
+      for (const [name, {keyAt}] of defaults) {
+        if (fields.get(name)!.keyAt !== keyAt) usedDefaults.add(name)
+      }
       fields.delete('name')
 
-      const work = await planJob(document, fields, draft.at)
+      const benchmark = await planJob(document, fields, draft.at)
+      // This is also true for a job without any assertions.
       const hasDefaultAssertions = fields.get('assert')?.keyAt === defaults.get('assert')?.keyAt
-      if (work) jobs.push({name: names[i]!, hasDefaultAssertions, ...work})
+      if (benchmark) jobs.push({name: names[i]!, hasDefaultAssertions, ...benchmark})
     }
-    stages.push({name: written + label, written, jobs: followSearch(jobs)})
+    stages.push({name: written + label, written, jobs: runUntilSearchEnds(jobs)})
   }
 
-  for (const axis of sweeps) {
-    if (!usedAxes.has(axis)) {
+  for (const field of sweepFields) {
+    if (!usedSweepFields.has(field)) {
       document.fault(
-        axis.at,
-        `no job of this stage uses the sweep parameter ${axis.values[0]!.key}`,
+        field.at,
+        `no job of this stage uses the sweep parameter ${field.values[0]!.key}`,
       )
     }
   }
@@ -223,14 +242,17 @@ async function resolve(
   return stages
 }
 
-/** The other jobs of a stage are the load beside its search, so only `msgs` ends them earlier. */
-function followSearch(jobs: PlanJob[]): PlanJob[] {
+/**
+ * If a job searches with `find-rate`, the other jobs of its stage are background load. This removes
+ * their duration and repetitions, so that they run until the search ends, unless they have `msgs`.
+ */
+function runUntilSearchEnds(jobs: PlanJob[]): PlanJob[] {
   if (!jobs.some(({plan}) => plan.findRate)) return jobs
   return jobs.map((job) => {
     if (job.plan.findRate || job.words.some((word) => word.startsWith('--msgs='))) return job
     const words = job.words.filter((word) => !/^--(duration|repeat)=/.test(word))
     const plan = {...job.plan, messages: undefined, duration: undefined, repeat: 1}
-    // Agents would use the default number of messages.
+    // Agents create their plan from the words, and would use the default number of messages.
     return {...job, plan, words: ['--duration=24h', ...words]}
   })
 }
@@ -322,7 +344,7 @@ export function renderResults(results: BenchmarkResult[]): Text {
 
 function renderJobs(results: BenchmarkResult[]): Text {
   const hasSearch = results.some(({limit}) => limit)
-  const ofWorkers = selectWorkerColumns(results)
+  const consumerColumns = selectConsumerColumns(results)
   const head = [
     'Stage and job',
     'Messages',
@@ -332,7 +354,7 @@ function renderJobs(results: BenchmarkResult[]): Text {
     'p99',
     'Errors',
     'Lost',
-    ...ofWorkers.map((name) => getFigure(name).head),
+    ...consumerColumns.map((name) => getFigure(name).head),
     ...(hasSearch ? ['Limited by'] : []),
   ]
 
@@ -352,8 +374,8 @@ function renderJobs(results: BenchmarkResult[]): Text {
       time(latency?.p50),
       time(latency?.p99),
       formatNumber(total('errors')),
-      isUnmeasured(result, 'lost') ? NOT_MEASURED : formatNumber(total('lost')),
-      ...ofWorkers.map((name) => formatCell(name, summarizeFigure(result, name)?.value)),
+      isUnmeasuredLoss(result, 'lost') ? NOT_MEASURED : formatNumber(total('lost')),
+      ...consumerColumns.map((name) => formatCell(name, summarizeFigure(result, name)?.value)),
       ...(hasSearch ? [limit ? describeLimit(limit) : ''] : []),
     ]
   })

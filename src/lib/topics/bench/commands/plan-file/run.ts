@@ -7,7 +7,7 @@ import {clock} from '../../measure/clock.ts'
 import {renderStep} from '../../report/search.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import type {BenchmarkObserver, BenchmarkOutcome, ConfirmedEnvironment} from '../../run/engine.ts'
-import {judge, measure} from '../../run/run-and-assert.ts'
+import {applyAssertions, runAndAssert} from '../../run/run-and-assert.ts'
 import type {PlanJob, PlanStage} from './read.ts'
 
 /**
@@ -18,31 +18,34 @@ import type {PlanJob, PlanStage} from './read.ts'
  */
 export async function runStages(
   stages: PlanStage[],
-  host: ConfirmedEnvironment,
+  env: ConfirmedEnvironment,
   reporter: Reporter,
 ) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
-  const stepped: BenchmarkObserver['stepped'] = (step, count) =>
+  const stepped: BenchmarkObserver['stepEnded'] = (step, count) =>
     reporter.notice(renderStep(step, count))
   for (const [i, stage] of stages.entries()) {
     reporter.notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
     )
     // One bar cannot show several jobs.
-    const observer = {...(stage.jobs.length === 1 && host.observer), stepped}
-    const outcomes = await runStage(stage, {...host, observer})
-    const found = outcomes.flatMap(({result}) => result ?? [])
-    for (const {name, rate, highest_rate: highest} of found) {
+    const observer = {...(stage.jobs.length === 1 && env.observer), stepped}
+    const outcomes = await runStage(stage, {...env, observer})
+    const stageResults = outcomes.flatMap(({result}) => result ?? [])
+    for (const {name, rate, highest_rate: highest} of stageResults) {
       reporter.notice(`${name}: ${formatNumber(Math.round(highest ?? rate.median))} msgs/sec`)
     }
-    warnOfSlowWorkers(found)
-    results.push(...found)
+    warnOfSlowWorkers(stageResults)
+    results.push(...stageResults)
     failures.push(...outcomes.flatMap(({failure}) => failure ?? []))
     if (outcomes.some(({result}) => !result || result.incomplete)) break
   }
 
-  return {results, failure: combine(host.signal.aborted ? [host.signal.reason] : failures, results)}
+  return {
+    results,
+    failure: combineFailures(env.signal.aborted ? [env.signal.reason] : failures, results),
+  }
 }
 
 /** A search judges only its own messages, not the workers that consume them. */
@@ -59,7 +62,7 @@ function warnOfSlowWorkers(results: BenchmarkResult[]): void {
   }
 }
 
-function combine(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
+function combineFailures(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
   const [first] = failures
   if (!first) return undefined
   // A failed assertion keeps its exit code, also in several stages.
@@ -70,19 +73,19 @@ function combine(failures: CliError[], result: BenchmarkResult[]): CliError | un
 }
 
 /** The reasons for stopping a job: another job of its stage has failed, or all others are done. */
-const STOPPED = new CliError('stopped with the other jobs of the stage')
-const DONE = new CliError(STOPPED.message)
+const OTHER_JOB_FAILED = new CliError('stopped with the other jobs of the stage')
+const OTHER_JOBS_DONE = new CliError(OTHER_JOB_FAILED.message)
 const ENDED_EARLY =
   'It ended before the rate search of its stage, so the later steps ran without it'
 
 /** Connects the jobs of a stage one after the other, and starts their runs together. */
 async function runStage(
   stage: PlanStage,
-  host: ConfirmedEnvironment,
+  env: ConfirmedEnvironment,
 ): Promise<Partial<BenchmarkOutcome>[]> {
   const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
   const stop = new AbortController()
-  const signal = AbortSignal.any([host.signal, stop.signal])
+  const signal = AbortSignal.any([env.signal, stop.signal])
   const searching = new Set(stage.jobs.filter(({plan}) => plan.findRate))
   let unfinished = stage.jobs.filter((job) => !isEndless(job)).length
 
@@ -105,26 +108,26 @@ async function runStage(
     }
 
     try {
-      const {result, failure} = await measure(
+      const {result, failure} = await runAndAssert(
         {...job, payload: job.readPayload()},
-        {...host, signal},
+        {...env, signal},
         schedule,
       )
 
-      const isStopped = result.runs.at(-1)?.interrupted && !host.signal.aborted
+      const isStopped = result.runs.at(-1)?.interrupted && !env.signal.aborted
       if (isStopped) return await concludeStopped(job, {...result, name}, signal.reason)
 
-      if (result.incomplete) stop.abort(STOPPED)
+      if (result.incomplete) stop.abort(OTHER_JOB_FAILED)
       else if ([...searching].some((other) => other !== job)) result.warnings.push(ENDED_EARLY)
-      return {result: {...result, name}, failure: failure && named(name, failure)}
+      return {result: {...result, name}, failure: failure && withJobName(name, failure)}
     } catch (error) {
-      stop.abort(STOPPED)
-      return {failure: named(name, error)}
+      stop.abort(OTHER_JOB_FAILED)
+      return {failure: withJobName(name, error)}
     } finally {
       leave()
       ready()
       searching.delete(job)
-      if (!isEndless(job) && --unfinished === 0) stop.abort(DONE)
+      if (!isEndless(job) && --unfinished === 0) stop.abort(OTHER_JOBS_DONE)
     }
   }
 
@@ -144,14 +147,14 @@ async function concludeStopped(
   result: BenchmarkResult & {name: string},
   reason: unknown,
 ): Promise<Partial<BenchmarkOutcome>> {
-  const stopped = {result: isEndless(job) ? completed(result) : result}
-  if (reason !== DONE) return stopped
+  const stopped = {result: isEndless(job) ? markCompleted(result) : result}
+  if (reason !== OTHER_JOBS_DONE) return stopped
 
-  const judged = await judge(stopped)
-  return {...judged, failure: judged.failure && named(result.name, judged.failure)}
+  const judged = await applyAssertions(stopped)
+  return {...judged, failure: judged.failure && withJobName(result.name, judged.failure)}
 }
 
-const completed = (result: BenchmarkResult): BenchmarkResult => ({
+const markCompleted = (result: BenchmarkResult): BenchmarkResult => ({
   ...result,
   incomplete: undefined,
   runs: result.runs.map((run) => ({...run, interrupted: undefined})),
@@ -161,7 +164,7 @@ const completed = (result: BenchmarkResult): BenchmarkResult => ({
 const isEndless = ({plan}: PlanJob): boolean =>
   kinds[plan.kind].isEndless || (plan.messages === undefined && plan.duration === undefined)
 
-function named(name: string, error: unknown): CliError {
+function withJobName(name: string, error: unknown): CliError {
   const {message, hint, exitCode} = describeError(error)
   return new CliError(`${name}: ${message}`, {hint, exitCode, cause: error})
 }

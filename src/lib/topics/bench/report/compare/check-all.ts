@@ -1,29 +1,34 @@
-import {type Assertion, appliesTo, checkResult} from '../../result/assertions.ts'
-import type {ResultGroup} from './compare.ts'
-import type {Read} from './read.ts'
+// The jobs of a plan have different figures, so an assertion is only checked for the jobs that have
+// its figure. If no job has it, the assertion is checked anyway, and fails instead of being
+// ignored.
 
-/** `sizing size=128B:` for the job `sizing size=128B: load`. */
-const readStage = ({result: {name = ''}}: Read): string => name.slice(0, name.lastIndexOf(': ') + 1)
+import {type Assertion, checkAssertionsOf, planHasFigure} from '../../result/assertions.ts'
+import type {ResultGroup} from './compare.ts'
+import type {FileResult} from './read.ts'
+
+/** `sizing size=128B:` for the job `sizing size=128B: load`; empty for a result without a stage. */
+const readStage = ({result: {name = ''}}: FileResult): string =>
+  name.slice(0, name.lastIndexOf(': ') + 1)
 
 /** Whether a job may lack a figure because another one has it. A search speaks only for its stage. */
-const isCoveredBy = (other: Read, job: Read, assertion: Assertion): boolean =>
+const isCoveredBy = (other: FileResult, job: FileResult, assertion: Assertion): boolean =>
   other.file === job.file &&
-  appliesTo(assertion, other.result.plan) &&
+  planHasFigure(assertion, other.result.plan) &&
   (assertion.name !== 'highest_rate' ||
     (readStage(job) !== '' && readStage(job) === readStage(other)))
 
-/** Checks all assertions for all results. Of the jobs of a plan, only those with the figure count. */
+/** Checks the assertions for all results. The findings of a group are ordered by assertion. */
 export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {
   const all = groups.flatMap(({entries}) => entries)
-  const concerns = (assertion: Assertion, job: Read) =>
-    appliesTo(assertion, job.result.plan) ||
+  const mustCheck = (assertion: Assertion, job: FileResult) =>
+    planHasFigure(assertion, job.result.plan) ||
     !all.some((other) => isCoveredBy(other, job, assertion))
 
   return groups.flatMap(({title, entries}) => {
     const findings = entries.flatMap(({label, file, result}) => {
       const where = groups.length > 1 ? `${title} of ${label}` : label
-      const own = assertions.filter((assertion) => concerns(assertion, {file, result}))
-      const checked = checkResult(own, result, entries[0].result)
+      const applicable = assertions.filter((assertion) => mustCheck(assertion, {file, result}))
+      const checked = checkAssertionsOf(applicable, result, entries[0].result)
       return checked.map((finding) => ({label, ...finding, text: `${where}: ${finding.text}`}))
     })
     const texts = assertions.map(({text}) => text)

@@ -1,3 +1,8 @@
+// Compares saved results. `groupResults` decides which belong together, and each result of a group
+// is compared with its first one. The rest of this file turns groups into warnings, JSON and
+// tables.
+// A result of --find-rate (a search) has a highest rate, but only one run, so it has its own rules.
+
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
@@ -5,11 +10,11 @@ import {join, styled, type Text} from '#core/output/sanitize.ts'
 import {planFacts} from '../../plan/plan.ts'
 import {
   FIGURES,
-  type Figure,
   type FigureName,
+  type FigureSummary,
   formatAmount,
   getFigure,
-  isUnmeasured,
+  isUnmeasuredLoss,
   NOT_MEASURED,
   summarizeFigure,
 } from '../../result/figures.ts'
@@ -18,9 +23,9 @@ import type {LabelledResult} from '../../result/selection.ts'
 import {getRateFigure, isSwept, listSweeps, renderSweep} from '../sweep.ts'
 import {listLeaderWarnings} from './leader.ts'
 import {listOutdated} from './outdated.ts'
-import type {Read} from './read.ts'
+import type {FileResult} from './read.ts'
 
-type Entry = Read & {label: string}
+type Entry = FileResult & {label: string}
 /** Results that are compared with the first one. */
 export type ResultGroup = {title: string; entries: [Entry, ...Entry[]]}
 
@@ -29,32 +34,33 @@ export type ResultGroup = {title: string; entries: [Entry, ...Entry[]]}
  * Files with several results, from plans, are compared by name. The results of a single file are
  * compared with the first one of their kind.
  */
-export function groupResults(files: Read[][]): ResultGroup[] {
-  const isSingle = files.length === 1
-  if (!isSingle && files.every((results) => results.length === 1)) {
+export function groupResults(files: FileResult[][]): ResultGroup[] {
+  const isOneFile = files.length === 1
+  if (!isOneFile && files.every((results) => results.length === 1)) {
     const all = files.flat()
     const title = [...new Set(all.map(({result}) => result.plan.kind))].join(', ')
-    return toGroups(title, labelled(all, false))
+    return toGroups(title, toEntries(all, false))
   }
 
-  const groups = new Map<string, Read[]>()
+  const groups = new Map<string, FileResult[]>()
   for (const results of files) {
-    const unique = uniqueNames()
+    const unique = createUniqueNamer()
     for (const read of results) {
       const {name, plan} = read.result
-      const key = isSingle ? plan.kind : unique(name ?? plan.kind)
+      const key = isOneFile ? plan.kind : unique(name ?? plan.kind)
       groups.set(key, [...(groups.get(key) ?? []), read])
     }
   }
 
-  return [...groups].flatMap(([title, reads]) => toGroups(title, labelled(reads, isSingle)))
+  return [...groups].flatMap(([title, reads]) => toGroups(title, toEntries(reads, isOneFile)))
 }
 
 /** One group, or none without entries. */
 const toGroups = (title: string, [first, ...others]: Entry[]): ResultGroup[] =>
   first ? [{title, entries: [first, ...others]}] : []
 
-function uniqueNames(): (name: string) => string {
+/** Returns a function that numbers repeated names: `pub`, `pub (2)`. */
+function createUniqueNamer(): (name: string) => string {
   const seen = new Map<string, number>()
   return (name) => {
     const count = (seen.get(name) ?? 0) + 1
@@ -64,24 +70,26 @@ function uniqueNames(): (name: string) => string {
 }
 
 /** Labels results with their files, or within one file with their names. */
-function labelled(reads: Read[], withinFile: boolean): Entry[] {
-  const unique = uniqueNames()
+function toEntries(reads: FileResult[], isOneFile: boolean): Entry[] {
+  const unique = createUniqueNamer()
   return reads.map((read) => ({
     ...read,
-    label: unique((withinFile && read.result.name) || read.file),
+    label: unique((isOneFile && read.result.name) || read.file),
   }))
 }
 
-export const forReport = (groups: ResultGroup[], isSingle: boolean): LabelledResult[] =>
+/** Lists the results of all groups for a report, each with the first of its group as its base. */
+export const forReport = (groups: ResultGroup[], isOneFile: boolean): LabelledResult[] =>
   groups.flatMap(({title, entries}) =>
     entries.map(({label, file, result}) => ({
-      file: isSingle ? undefined : file,
-      label: groups.length > 1 && !isSingle ? `${title}, ${label}` : label,
+      file: isOneFile ? undefined : file,
+      label: groups.length > 1 && !isOneFile ? `${title}, ${label}` : label,
       result,
       base: entries[0].result,
     })),
   )
 
+/** Settings whose differences are not reported. */
 const IGNORED_FIELDS = new Set([
   'subject',
   'stream',
@@ -96,12 +104,12 @@ const IGNORED_FIELDS = new Set([
  * Reasons to doubt a comparison: different plans, servers or machines, and the warnings of each
  * result.
  */
-export function listComparisonWarnings({entries}: ResultGroup, withinFile: boolean): string[] {
+export function listComparisonWarnings({entries}: ResultGroup, isOneFile: boolean): string[] {
   const [first, ...others] = entries
   const outdated = entries.flatMap(({file, result}) =>
     listOutdated(result).map((warning) => `${file}: ${warning}`),
   )
-  const own = entries.flatMap(({label, result}) =>
+  const ofEachResult = entries.flatMap(({label, result}) =>
     [
       ...(result.incomplete ? ['the benchmark is incomplete'] : []),
       ...(result.agents ?? []).flatMap(({host, lost}) =>
@@ -109,20 +117,23 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
       ),
       ...result.warnings,
     ].map((warning) => {
-      const row = !withinFile && isSwept(result) ? `, ${result.name}` : ''
+      const row = !isOneFile && isSwept(result) ? `, ${result.name}` : ''
       return `${label}${row}: ${warning}`
     }),
   )
 
-  const between = others.flatMap(({label, result}) => {
+  const mismatches = others.flatMap(({label, result}) => {
     const kind = result.plan.kind
     const baseKind = first.result.plan.kind
     const settings = listChangedSettings(first.result, result)
     const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
-    const environment = differences(collectEnvironment(first.result), collectEnvironment(result))
+    const environment = listDifferences(
+      collectEnvironment(first.result),
+      collectEnvironment(result),
+    )
 
     // Jobs of one plan differ intentionally, and a single setting is what the user compares.
-    const isComparable = withinFile || (kind === baseKind && settings.length <= 1)
+    const isComparable = isOneFile || (kind === baseKind && settings.length <= 1)
     return [
       ...(isComparable
         ? []
@@ -132,13 +143,13 @@ export function listComparisonWarnings({entries}: ResultGroup, withinFile: boole
         : []),
     ]
   })
-  return [...between, ...listLeaderWarnings(entries), ...outdated, ...own]
+  return [...mismatches, ...listLeaderWarnings(entries), ...outdated, ...ofEachResult]
 }
 
 /** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */
-export function listUnmatched(groups: ResultGroup[], files: Read[][]): string[] {
+export function listUnmatched(groups: ResultGroup[], files: FileResult[][]): string[] {
   return groups.flatMap(({title, entries}) => {
-    const isIn = (reads: Read[]) =>
+    const isIn = (reads: FileResult[]) =>
       reads.some((read) => entries.some(({result}) => result === read.result))
     const lacking = files.filter((reads) => !isIn(reads)).map((reads) => reads[0]!.file)
     return lacking.length > 0 ? [`${title} is missing in ${lacking.join(', ')}`] : []
@@ -146,7 +157,7 @@ export function listUnmatched(groups: ResultGroup[], files: Read[][]): string[] 
 }
 
 const listChangedSettings = (first: BenchmarkResult, other: BenchmarkResult): string[] =>
-  differences(collectSettings(first), collectSettings(other))
+  listDifferences(collectSettings(first), collectSettings(other))
 
 /** Describes the setting in which two results of a kind differ, if it is the only one. */
 function findComparedSetting(first: BenchmarkResult, other: BenchmarkResult): string | undefined {
@@ -156,12 +167,12 @@ function findComparedSetting(first: BenchmarkResult, other: BenchmarkResult): st
 
 type Facts = Record<string, unknown>
 
-const differences = (before: Facts, after: Facts): string[] =>
+const listDifferences = (before: Facts, after: Facts): string[] =>
   [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .filter((name) => (before[name] ?? 'none') !== (after[name] ?? 'none'))
-    .map((name) => `${name} ${shown(after[name])} instead of ${shown(before[name])}`)
+    .map((name) => `${name} ${formatFact(after[name])} instead of ${formatFact(before[name])}`)
 
-const shown = (value: unknown) =>
+const formatFact = (value: unknown) =>
   typeof value === 'number' ? formatNumber(value) : String(value ?? 'none')
 
 const STREAM_FIELDS = [
@@ -242,34 +253,41 @@ export function computeDifference(
   if (!before || !after) return undefined
 
   const lower = before.value < after.value ? first : other
-  const isOpen = name === 'highest_rate' && before.value !== after.value && isLowerBound(lower)
+  // If the lower search stopped before it had found its limit, its true rate can be any higher one.
+  const isUndecided =
+    name === 'highest_rate' && before.value !== after.value && isOnlyLowerBound(lower)
   return {
     first: before.value,
     value: after.value,
     ratio: before.value > 0 ? after.value / before.value : undefined,
-    verdict: isOpen ? 'unknown' : decideVerdict(name, before, after),
+    verdict: isUndecided ? 'unknown' : decideVerdict(name, before, after),
   }
 }
 
-/** Whether a search ended before any rate had failed. */
-const isLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
+/** Whether a search has ended at its --rate or early, so that a higher rate might have passed. */
+const isOnlyLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
   limit?.by === 'ceiling' || incomplete === true
 
 /**
  * Any difference in faults counts. Other figures vary between runs, so the runs of both results
  * must not overlap.
  */
-function decideVerdict(name: FigureName, before: Figure, after: Figure): Verdict {
+function decideVerdict(name: FigureName, before: FigureSummary, after: FigureSummary): Verdict {
   const {combine, higherIs} = getFigure(name)
-  const a = before.runs
-  const b = after.runs
+  const runsBefore = before.runs
+  const runsAfter = after.runs
 
   if (name === 'highest_rate') {
     const values = [before.value, after.value]
     if (maxOfList(values) <= SEARCH_NOISE * minOfList(values)) return 'same'
   } else if (combine !== 'sum') {
-    if (Math.min(a.length, b.length) < MIN_RUNS) return 'unknown'
-    if (maxOfList(a) >= minOfList(b) && maxOfList(b) >= minOfList(a)) return 'same'
+    if (Math.min(runsBefore.length, runsAfter.length) < MIN_RUNS) return 'unknown'
+    if (
+      maxOfList(runsBefore) >= minOfList(runsAfter) &&
+      maxOfList(runsAfter) >= minOfList(runsBefore)
+    ) {
+      return 'same'
+    }
   }
 
   if (before.value === after.value) return 'same'
@@ -293,7 +311,7 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       /** The setting that differs from the first result, if it is the only one. */
       compared_setting: findComparedSetting(entries[0].result, result),
       /** If false, `lost` is 0 and says nothing, and the verdict of its difference is `unknown`. */
-      loss_measured: !isUnmeasured(result, 'lost'),
+      loss_measured: !isUnmeasuredLoss(result, 'lost'),
       figures: byName(Object.keys(FIGURES) as FigureName[], (name) => getJsonValue(result, name)),
       differences:
         i === 0
@@ -306,14 +324,14 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
 
 /** Scripts rely on `lost` being a number. */
 const getJsonValue = (result: BenchmarkResult, name: FigureName): number | undefined =>
-  isUnmeasured(result, name) ? 0 : summarizeFigure(result, name)?.value
+  isUnmeasuredLoss(result, name) ? 0 : summarizeFigure(result, name)?.value
 
 function getJsonDifference(
   first: BenchmarkResult,
   other: BenchmarkResult,
   name: FigureName,
 ): Difference | undefined {
-  if (!isUnmeasured(first, name) && !isUnmeasured(other, name)) {
+  if (!isUnmeasuredLoss(first, name) && !isUnmeasuredLoss(other, name)) {
     return computeDifference(first, other, name)
   }
   return {
@@ -332,20 +350,21 @@ const byName = <T>(
   )
 
 /** A table for each sweep, and for each group of the other results. */
-export function renderComparison(files: Read[][]): Text {
+export function renderComparison(files: FileResult[][]): Text {
   const results = files.map((reads) => reads.map(({result}) => result))
-  const hasPlan = files.some((reads) => reads.length > 1)
-  const names = labelled(
+  // Only a plan file produces several results. A single result is never shown as a sweep.
+  const hasPlanResults = files.some((reads) => reads.length > 1)
+  const names = toEntries(
     files.map(([first]) => first!),
     false,
   ).map(({label}) => label)
   const compared = files.length > 1 ? {files: names, compare: compareRates} : undefined
 
-  const sweeps = hasPlan ? listSweeps(results) : []
+  const sweeps = hasPlanResults ? listSweeps(results) : []
   const groups = groupResults(files).flatMap(({title, entries}) =>
     toGroups(
       title,
-      entries.filter(({result}) => !hasPlan || !isSwept(result)),
+      entries.filter(({result}) => !hasPlanResults || !isSwept(result)),
     ),
   )
   return join(
@@ -359,15 +378,17 @@ export const compareRates = (first: BenchmarkResult, other: BenchmarkResult): st
 
 export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries
+  // A row is shown if any result has the figure. `lost` is also shown to say that it was not
+  // measured.
   const figures = COMPARED.filter((name) =>
-    entries.some(({result}) => isUnmeasured(result, name) || summarizeFigure(result, name)),
+    entries.some(({result}) => isUnmeasuredLoss(result, name) || summarizeFigure(result, name)),
   )
   const faults = RARE_FAULTS.filter((name) =>
     entries.some(({result}) => summarizeFigure(result, name)?.value),
   )
   const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
   const cell = (name: FigureName, {result}: Entry) =>
-    isUnmeasured(result, name) || (faults.includes(name) && !summarizeFigure(result, name))
+    isUnmeasuredLoss(result, name) || (faults.includes(name) && !summarizeFigure(result, name))
       ? NOT_MEASURED
       : formatAmount(name, summarizeFigure(result, name)?.value)
 
@@ -380,7 +401,7 @@ export function renderGroup({title, entries}: ResultGroup): Text {
     ]),
   ])
 
-  const describe = (name: string, of: (result: BenchmarkResult) => string) => [
+  const createTextRow = (name: string, of: (result: BenchmarkResult) => string) => [
     name,
     of(first.result),
     ...others.flatMap(({result}) => [of(result), '']),
@@ -388,11 +409,11 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const hasSearch = entries.some(({result}) => result.limit)
   const table = renderTable(title, head, [
     ...rows,
-    ...(hasSearch ? [describe('Limited By', ({limit}) => limit?.by ?? '')] : []),
+    ...(hasSearch ? [createTextRow('Limited By', ({limit}) => limit?.by ?? '')] : []),
     ...(figures.includes('p50')
-      ? [describe('Latency Of', ({runs}) => runs[0]?.latency?.of ?? '')]
+      ? [createTextRow('Latency Of', ({runs}) => runs[0]?.latency?.of ?? '')]
       : []),
-    describe('Runs', ({runs}) => formatNumber(runs.length)),
+    createTextRow('Runs', ({runs}) => formatNumber(runs.length)),
   ])
   if (others.length === 0) return table
 

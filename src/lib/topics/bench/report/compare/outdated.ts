@@ -1,17 +1,24 @@
+// Some versions have changed how a benchmark measures, so older results cannot be compared with
+// newer ones. Each constant is the first version with the present method, for the benchmarks it
+// names.
+
 import {compareVersions} from '#core/base/versions.ts'
 import {MIN_TIMER_INTERVAL_MS} from '../../measure/clock.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 
-/** The first version that measures as this one does. */
-const METHOD_SINCE = '0.5.0'
-const SEARCH_SINCE = '0.7.0'
-/** Until then, --doubleack did not wait. */
-const WAITS_SINCE = '0.14.0'
-/** Until then, --sleep was busy waiting, except in the kinds that read through a consumer. */
-const SLEEP_SINCE = '0.16.0'
+/** All benchmarks. */
+const BASIC_METHOD_SINCE = '0.5.0'
+/** The search of --find-rate. */
+const SEARCH_METHOD_SINCE = '0.7.0'
+/** --doubleack, which did not wait before. */
+const DOUBLE_ACK_WAITS_SINCE = '0.14.0'
+/** --sleep, which was busy waiting before, except in CONSUMING_KINDS. */
+const SLEEP_TIMER_SINCE = '0.16.0'
 const CONSUMING_KINDS: BenchmarkResult['plan']['kind'][] = ['js consume', 'js fetch', 'js ordered']
-/** Until then, `latency` and the clients that wait for each answer were busy waiting at any rate. */
-const TIMER_SINCE = '0.17.0'
+/**
+ * `latency`, and the clients that wait for each answer. They were busy waiting at any rate before.
+ */
+const RATE_TIMER_SINCE = '0.17.0'
 const SYNCHRONOUS_KINDS: BenchmarkResult['plan']['kind'][] = [
   'service request',
   'js pub sync',
@@ -19,7 +26,7 @@ const SYNCHRONOUS_KINDS: BenchmarkResult['plan']['kind'][] = [
   'kv put',
 ]
 
-/** Whether a benchmark now waits for its schedule with a timer, and did not before TIMER_SINCE. */
+/** Whether a benchmark waits for its schedule with a timer, but not before RATE_TIMER_SINCE. */
 function hasChangedToTimer(plan: BenchmarkResult['plan']): boolean {
   const {kind, rate, findRate, clients, batch} = plan
   if (kind === 'latency') return true
@@ -31,11 +38,14 @@ function hasChangedToTimer(plan: BenchmarkResult['plan']): boolean {
   return rate !== undefined && (1000 * clients) / rate >= MIN_TIMER_INTERVAL_MS
 }
 
-function findMethodVersion(plan: BenchmarkResult['plan']): string {
+/** Several changes can affect a plan. The newest one decides, so they are tested in that order. */
+function findOldestComparableVersion(plan: BenchmarkResult['plan']): string {
   const {kind, sleep, consumer} = plan
-  if (hasChangedToTimer(plan)) return TIMER_SINCE
-  if (sleep && !CONSUMING_KINDS.includes(kind)) return SLEEP_SINCE
-  return consumer?.doubleAck && consumer.acks !== 'none' ? WAITS_SINCE : METHOD_SINCE
+  if (hasChangedToTimer(plan)) return RATE_TIMER_SINCE
+  if (sleep && !CONSUMING_KINDS.includes(kind)) return SLEEP_TIMER_SINCE
+  return consumer?.doubleAck && consumer.acks !== 'none'
+    ? DOUBLE_ACK_WAITS_SINCE
+    : BASIC_METHOD_SINCE
 }
 
 /** Warns if the program, or one of its agents, has measured with an older method. */
@@ -43,12 +53,15 @@ export function listOutdated({plan, environment, agents = []}: BenchmarkResult):
   const versions = new Set(
     [environment, ...agents.map((agent) => agent.environment)].map(({nats}) => nats),
   )
-  // Agents only run the steps of a search.
+  // The coordinator chooses the steps of a search, so the versions of its agents do not matter.
   const isOldSearch = (version: string) =>
-    plan.findRate && version === environment.nats && compareVersions(version, SEARCH_SINCE) < 0
+    plan.findRate &&
+    version === environment.nats &&
+    compareVersions(version, SEARCH_METHOD_SINCE) < 0
   return [...versions]
     .filter(
-      (version) => compareVersions(version, findMethodVersion(plan)) < 0 || isOldSearch(version),
+      (version) =>
+        compareVersions(version, findOldestComparableVersion(plan)) < 0 || isOldSearch(version),
     )
     .map(
       (version) =>

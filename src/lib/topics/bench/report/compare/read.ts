@@ -9,7 +9,7 @@ import {LIMITS} from '../search.ts'
 
 const HINT = 'give the output of nats bench … --json'
 
-export type Read = {file: string; result: BenchmarkResult}
+export type FileResult = {file: string; result: BenchmarkResult}
 
 const MAX_BYTES = 1024 ** 3
 
@@ -19,7 +19,7 @@ const MAX_BYTES = 1024 ** 3
  *
  * @throws CliError that names the file if it cannot be read or contains something else
  */
-export async function readResults(file: string, signal: AbortSignal): Promise<Read[]> {
+export async function readResults(file: string, signal: AbortSignal): Promise<FileResult[]> {
   const name = inputName(file)
   const document = parseJsonDocument(
     name,

@@ -1,3 +1,6 @@
+// Draws a line chart as SVG, without scripts. An axis maps a value to a position from 0 to 1, and
+// `toX` and `toY` map a value to pixels. All other numbers in the markup are pixels.
+
 import {formatNumber} from '#core/output/human.ts'
 import {html, type Markup, px} from './markup.ts'
 
@@ -20,6 +23,7 @@ export type ChartMarker = {point: Point; color: number; failed: boolean; title: 
 
 /** A box with values, which is shown while the pointer is over a part of the chart. */
 export type Tip = {
+  /** The part of the horizontal axis, in its values. */
   from: number
   to: number
   title: string
@@ -40,6 +44,7 @@ export type Chart = {
   tips?: Tip[]
 }
 
+/** Maps a value to a position. */
 type Scale = (value: number) => number
 type Size = {width: number; height: number}
 const MARGIN = {top: 14, right: 18, bottom: 30, left: 58}
@@ -55,104 +60,107 @@ export function drawChart(chart: Chart, {width, height}: Size): Markup {
   const {id, x, y, lines, markers = [], goal, tips = []} = chart
   const right = width - MARGIN.right
   const bottom = height - MARGIN.bottom
-  const left = (value: number) => MARGIN.left + x.at(value) * (right - MARGIN.left)
-  const top = (value: number) => bottom - y.at(value) * (bottom - MARGIN.top)
-  const rows = y.ticks.map(({value, label}) => {
-    const at = px(top(value))
+  const toX = (value: number) => MARGIN.left + x.at(value) * (right - MARGIN.left)
+  const toY = (value: number) => bottom - y.at(value) * (bottom - MARGIN.top)
+  const gridLines = y.ticks.map(({value, label}) => {
+    const at = px(toY(value))
     return html`<line class="grid" x1="${MARGIN.left}" x2="${right}" y1="${at}" y2="${at}"/><text x="${MARGIN.left - 8}" y="${at}" dy=".35em" text-anchor="end">${label}</text>`
   })
 
   return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}-t ${id}-d">
 <title id="${id}-t">${chart.title}</title><desc id="${id}-d">${chart.description}</desc>
-${rows}${renderAxisMarks(x, left, bottom, right)}
-${lines.map((line) => drawLine(line, left, top, bottom))}
-${markers.map((marker) => drawMarker(marker, left, top))}
-${goal && drawGoal(goal, top, right)}
-${tips.map((tip) => drawTip(tip, left, top, {width, height}))}
+${gridLines}${renderAxisMarks(x, toX, bottom, right)}
+${lines.map((line) => drawLine(line, toX, toY, bottom))}
+${markers.map((marker) => drawMarker(marker, toX, toY))}
+${goal && drawGoal(goal, toY, right)}
+${tips.map((tip) => drawTip(tip, toX, toY, {width, height}))}
 </svg>`
 }
 
 /** The marks of the horizontal axis, without labels that would overlap. */
 export function renderAxisMarks(
   {ticks}: ChartAxis,
-  left: Scale,
+  toX: Scale,
   bottom: number,
   right: number,
 ): Markup[] {
-  let end = -Infinity
+  let previousEnd = -Infinity
   return ticks.flatMap(({value, label}) => {
-    const at = left(value)
-    const half = label.length * 3.6
-    const [anchor, from] =
-      at + half > right + MARGIN.right ? ['end', at - 2 * half] : ['middle', at - half]
-    if (from < end + 8) return []
-    end = from + 2 * half
+    const at = toX(value)
+    const halfWidth = label.length * 3.6
+    const [anchor, labelStart] =
+      at + halfWidth > right + MARGIN.right
+        ? ['end', at - 2 * halfWidth]
+        : ['middle', at - halfWidth]
+    if (labelStart < previousEnd + 8) return []
+    previousEnd = labelStart + 2 * halfWidth
     return html`<line class="mark" x1="${px(at)}" x2="${px(at)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(at)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`
   })
 }
 
 function drawLine(
   {points, color, faint, steps, filled, dotted}: ChartLine,
-  left: Scale,
-  top: Scale,
+  toX: Scale,
+  toY: Scale,
   bottom: number,
 ): Markup {
   const moves = points.map(([x, y], i) => {
-    if (i === 0) return `M${px(left(x))} ${px(top(y))}`
-    return steps ? `V${px(top(y))}H${px(left(x))}` : `L${px(left(x))} ${px(top(y))}`
+    if (i === 0) return `M${px(toX(x))} ${px(toY(y))}`
+    return steps ? `V${px(toY(y))}H${px(toX(x))}` : `L${px(toX(x))} ${px(toY(y))}`
   })
   const path = moves.join('')
   const [start] = points
   const area =
     filled &&
     start &&
-    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(left(start[0]))}Z"/>`
+    html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(toX(start[0]))}Z"/>`
   const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${dotted ? ' dotted' : ''}`
   return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
 
 function drawMarker(
   {point: [x, y], color, failed, title}: ChartMarker,
-  left: Scale,
-  top: Scale,
+  toX: Scale,
+  toY: Scale,
 ): Markup {
   const shape = failed
     ? html`<path class="line" d="M-5 -5L5 5M-5 5L5 -5"/>`
     : html`<circle class="dot" r="4.5"/>`
-  return html`<g class="marker ${getColorClass(color)}" transform="translate(${px(left(x))} ${px(top(y))})"><title>${title}</title><circle class="catch" r="7"/>${shape}</g>`
+  return html`<g class="marker ${getColorClass(color)}" transform="translate(${px(toX(x))} ${px(toY(y))})"><title>${title}</title><circle class="catch" r="7"/>${shape}</g>`
 }
 
 function drawGoal(
   {value, label}: {value: number; label: string},
-  top: Scale,
+  toY: Scale,
   right: number,
 ): Markup {
-  const at = top(value)
+  const at = toY(value)
   return html`<line class="goal" x1="${MARGIN.left}" x2="${right}" y1="${px(at)}" y2="${px(at)}"/><text class="goal" x="${right}" y="${px(at - 6)}" text-anchor="end">${label}</text>`
 }
 
-/** Draws a tip, which CSS shows and hides. */
+/** Draws a tip. CSS shows its group `tip` while the pointer is over the invisible area `catch`. */
 function drawTip(
   {from, to, title, values}: Tip,
-  left: Scale,
-  top: Scale,
+  toX: Scale,
+  toY: Scale,
   {width, height}: Size,
 ): Markup {
-  const start = left(from)
-  const end = left(to)
+  const start = toX(from)
+  const end = toX(to)
   const middle = (start + end) / 2
-  const box = middle + 12 + TIP_WIDTH > width ? middle - 12 - TIP_WIDTH : middle + 12
+  // The box is to the right of the cursor, unless it does not fit there.
+  const boxLeft = middle + 12 + TIP_WIDTH > width ? middle - 12 - TIP_WIDTH : middle + 12
   const dot = (color: number, x: number, y: number) =>
     html`<circle class="dot ${getColorClass(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
 
   const rows = values.map(({label, value, color}, i) => {
     const y = MARGIN.top + 38 + i * TIP_LINE
     const name = label.length > 14 ? `${label.slice(0, 13)}…` : label
-    return html`${dot(color, box + 14, y - 4)}<text x="${px(box + 24)}" y="${y}">${name}</text><text class="value" x="${px(box + TIP_WIDTH - 10)}" y="${y}" text-anchor="end">${value}</text>`
+    return html`${dot(color, boxLeft + 14, y - 4)}<text x="${px(boxLeft + 24)}" y="${y}">${name}</text><text class="value" x="${px(boxLeft + TIP_WIDTH - 10)}" y="${y}" text-anchor="end">${value}</text>`
   })
 
-  const dots = values.map(({color, y}) => dot(color, middle, top(y)))
-  return html`<g class="spot"><rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/><g class="tip"><line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>${dots}<rect class="box" x="${px(box)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/><text class="head" x="${px(box + 10)}" y="${MARGIN.top + 18}">${title}</text>${rows}</g></g>`
+  const dots = values.map(({color, y}) => dot(color, middle, toY(y)))
+  return html`<g class="spot"><rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/><g class="tip"><line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>${dots}<rect class="box" x="${px(boxLeft)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/><text class="head" x="${px(boxLeft + 10)}" y="${MARGIN.top + 18}">${title}</text>${rows}</g></g>`
 }
 
 /** An axis: its marks, and the position of each value from 0 to 1. */
@@ -186,16 +194,16 @@ export function timeAxis(seconds: number, count: number): ChartAxis {
 }
 
 /**
- * A logarithmic axis with marks at 1, 2 and 5 of each power of ten; with more than `most` marks,
+ * A logarithmic axis with marks at 1, 2 and 5 of each power of ten; with more than `maxTicks`,
  * only at the powers.
  */
 export function logAxis(
   smallest: number,
   largest: number,
-  most: number,
+  maxTicks: number,
   format: (value: number) => string,
 ): ChartAxis {
-  const marks = (digits: number[]) => {
+  const listTickValues = (digits: number[]) => {
     const from = Math.floor(Math.log10(smallest))
     const powers = Array.from(
       {length: Math.ceil(Math.log10(largest)) - from + 1},
@@ -207,8 +215,9 @@ export function logAxis(
     return values.slice(Math.max(0, first), last + 1 || undefined)
   }
 
-  const fine = marks([1, 2, 5])
-  const found = fine.length <= most ? fine : marks([1])
+  const fine = listTickValues([1, 2, 5])
+  const found = fine.length <= maxTicks ? fine : listTickValues([1])
+  // An axis needs two different ends.
   const values = found.length > 1 ? found : found.flatMap((value) => [value, value * 10])
   const low = Math.log(values[0]!)
   const high = Math.log(values.at(-1)!)
@@ -251,7 +260,7 @@ const MAGNITUDES: [size: number, unit: string][] = [
 ]
 
 /** A number with up to three digits: `5.87M`, `120k`, `48`. */
-export function short(value: number): string {
+export function abbreviateNumber(value: number): string {
   const [size, unit] = MAGNITUDES.find(([least]) => value >= least) ?? [1, '']
   const amount = value / size
   return amount >= 1000

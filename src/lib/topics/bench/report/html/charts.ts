@@ -1,10 +1,15 @@
+// The charts of the HTML report: rate and latency over time, latency by percentile, and the steps
+// of --find-rate. The page has no scripts, so each chart is cut into areas, and the values that the
+// pointer shows over each area (its tip) are worked out here.
+
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {LatencyStats} from '../../measure/tally.ts'
 import {createPercentileReader} from '../../result/figures.ts'
-import {formatLatency, rate, tick} from '../../result/format.ts'
+import {formatLatency, formatLatencyTick, formatRate} from '../../result/format.ts'
 import type {RateStep, Run} from '../../result/result.ts'
 import {type LabelledResult, medianRun} from '../../result/selection.ts'
 import {
+  abbreviateNumber,
   type Chart,
   type ChartAxis,
   type ChartLine,
@@ -14,29 +19,28 @@ import {
   logAxis,
   type Point,
   percentileAxis,
-  short,
   type Tip,
   timeAxis,
 } from './chart.ts'
 import {html, type Markup} from './markup.ts'
 
 /** A result in the report, with the number of its colour. */
-export type Shown = LabelledResult & {color: number}
+export type ShownResult = LabelledResult & {color: number}
 
 const WIDE = {width: 960, height: 320}
 /** For phones, where a smaller chart would have tiny text. */
 const NARROW = {width: 340, height: 260}
 const MAX_TIP_VALUES = 12
-/** Number of places with a tip. */
-const PLACES = 80
+const TIP_AREAS = 80
 
-type Curve = ChartLine & {label: string; read: (x: number) => number | undefined}
+/** A line with what its tips need. `valueAt` is undefined where the line has no value. */
+type Curve = ChartLine & {label: string; valueAt: (x: number) => number | undefined}
 
 /** The lines of all runs. Those with the median rate are drawn over the others. */
 const createCurves = (
-  shown: Shown[],
+  shown: ShownResult[],
   getPoints: (run: Run) => Point[],
-  read: (points: Point[]) => Curve['read'],
+  createValueAt: (points: Point[]) => Curve['valueAt'],
 ): Curve[] =>
   shown.flatMap(({result, label, color}) => {
     const median = medianRun(result)?.run
@@ -46,7 +50,7 @@ const createCurves = (
     return runs.flatMap((run) => {
       const points = getPoints(run)
       return points.length > 1
-        ? {points, color, faint: run !== median, label: name, read: read(points)}
+        ? {points, color, faint: run !== median, label: name, valueAt: createValueAt(points)}
         : []
     })
   })
@@ -54,58 +58,70 @@ const createCurves = (
 const listXValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([x]) => x))
 const listYValues = (curves: Curve[]) => curves.flatMap(({points}) => points.map(([, y]) => y))
 
-type Drawing = Omit<Chart, 'x' | 'y'> & {axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}}
+/** A chart whose axes depend on its size. */
+type ResizableChart = Omit<Chart, 'x' | 'y'> & {
+  axes(isNarrow: boolean): {x: ChartAxis; y: ChartAxis}
+}
 
 /** Draws a chart in two sizes; the page shows the one that fits. */
-function drawBoth({id, axes, tips, ...chart}: Drawing): Markup {
+function drawInBothSizes({id, axes, tips, ...chart}: ResizableChart): Markup {
   const wide = drawChart({...chart, id: `${id}-w`, ...axes(false), tips}, WIDE)
   const narrow = drawChart({...chart, id: `${id}-n`, ...axes(true)}, NARROW)
   return html`<div class="wide">${wide}</div><div class="narrow">${narrow}</div>`
 }
 
-type Diagram = Omit<Drawing, 'lines' | 'tips'> & {
+type ChartWithTips = Omit<ResizableChart, 'lines' | 'tips'> & {
   curves: Curve[]
-  /** The edges of the places with tips, and the texts of the tips. */
-  edges: number[]
-  middle(from: number, to: number): number
-  titleAt(x: number): string
-  format(y: number): string
+  /** The values of x between which each tip is shown. */
+  tipEdges: number[]
+  /** The x at which the curves are read for a tip. */
+  tipMiddle(from: number, to: number): number
+  tipTitleAt(x: number): string
+  formatTipValue(y: number): string
 }
 
-function drawWithTips({curves, edges, middle, titleAt, format, ...chart}: Diagram): Markup {
+function drawWithTips({
+  curves,
+  tipEdges,
+  tipMiddle,
+  tipTitleAt,
+  formatTipValue,
+  ...chart
+}: ChartWithTips): Markup {
   const readable = curves.filter(({faint}) => !faint)
-  const tips = edges.slice(1).flatMap((to, i): Tip[] => {
-    const from = edges[i]!
-    const at = middle(from, to)
-    const values = readable.flatMap(({label, color, read}) => {
-      const y = read(at)
-      return y === undefined ? [] : {label, color, y, value: format(y)}
+  const tips = tipEdges.slice(1).flatMap((to, i): Tip[] => {
+    const from = tipEdges[i]!
+    const at = tipMiddle(from, to)
+    const values = readable.flatMap(({label, color, valueAt}) => {
+      const y = valueAt(at)
+      return y === undefined ? [] : {label, color, y, value: formatTipValue(y)}
     })
     if (values.length === 0) return []
-    return [{from, to, title: titleAt(at), values: values.slice(0, MAX_TIP_VALUES)}]
+    return [{from, to, title: tipTitleAt(at), values: values.slice(0, MAX_TIP_VALUES)}]
   })
 
-  return drawBoth({...chart, lines: curves, tips})
+  return drawInBothSizes({...chart, lines: curves, tips})
 }
 
-const readStep = (points: Point[]) => (x: number) =>
+/** Reads a curve in which each point has the value of the interval that ends at it. */
+const readStaircase = (points: Point[]) => (x: number) =>
   x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
 
 const placeTipsInTime = (seconds: number) => ({
-  edges: Array.from({length: PLACES + 1}, (_, i) => (i * seconds) / PLACES),
-  middle: (from: number, to: number) => (from + to) / 2,
-  titleAt: (x: number) => `${x.toFixed(2)} s`,
+  tipEdges: Array.from({length: TIP_AREAS + 1}, (_, i) => (i * seconds) / TIP_AREAS),
+  tipMiddle: (from: number, to: number) => (from + to) / 2,
+  tipTitleAt: (x: number) => `${x.toFixed(2)} s`,
 })
 
 /** A logarithmic axis has no 0. */
 const positive = (value: number) => Math.max(0.001, value)
 
 const latencyAxis = (values: number[], isNarrow: boolean) =>
-  logAxis(minOfList(values), maxOfList(values), isNarrow ? 8 : 12, tick)
+  logAxis(minOfList(values), maxOfList(values), isNarrow ? 8 : 12, formatLatencyTick)
 
 /** The rate over time; undefined if no run was long enough. */
-export function rateChart(shown: Shown[]): Markup | undefined {
-  const curves = createCurves(shown, listRates, readStep).map(
+export function rateChart(shown: ShownResult[]): Markup | undefined {
+  const curves = createCurves(shown, listRates, readStaircase).map(
     (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
   )
   if (curves.length === 0) return undefined
@@ -118,29 +134,36 @@ export function rateChart(shown: Shown[]): Markup | undefined {
     id: 'rate',
     title: 'Messages per second over time',
     description: shown
-      .map(({result, label}) => `${label}: ${rate(result.rate.median)} messages per second`)
+      .map(({result, label}) => `${label}: ${formatRate(result.rate.median)} messages per second`)
       .join('; '),
     curves,
     axes: (isNarrow) => ({
       x: timeAxis(seconds, isNarrow ? 4 : 10),
-      y: linearAxis(max, isNarrow ? 4 : 6, short),
+      y: linearAxis(max, isNarrow ? 4 : 6, abbreviateNumber),
     }),
-    goal: target ? {value: target, label: `target: ${rate(target)}/s`} : undefined,
+    goal: target ? {value: target, label: `target: ${formatRate(target)}/s`} : undefined,
     ...placeTipsInTime(seconds),
-    format: (y) => `${rate(y)}/s`,
+    formatTipValue: (y) => `${formatRate(y)}/s`,
   })
 }
 
-/** The mean rate of each interval, at its end; and of the first interval also at its start. */
+/**
+ * The mean rate of each interval, at its end; and of the first interval also at its start. The
+ * timeline has the running total of messages.
+ */
 export function listRates({timeline, seconds}: Run): Point[] {
   const {messages} = timeline
   const interval = timeline.interval_ms / 1000
-  const done = messages.indexOf(messages.at(-1) ?? 0)
+  const lastProgress = messages.indexOf(messages.at(-1) ?? 0)
 
   // A client that waits for its first message is timed from then on.
-  const first = done * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
-  // Nothing may have been done at the end of the run.
-  const last = Math.max(done, Math.min(messages.length - 1, first + Math.ceil(seconds / interval)))
+  const first =
+    lastProgress * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  // The line continues to the end of the run, even if no message was done there.
+  const last = Math.max(
+    lastProgress,
+    Math.min(messages.length - 1, first + Math.ceil(seconds / interval)),
+  )
   const points: Point[] = []
   for (let i = first + 1; i <= last; i++) {
     const from = (i - 1 - first) * interval
@@ -164,7 +187,7 @@ const PERCENTILES = [
 ] as const
 
 /** P50 and P99 over time, of the runs with the median rate; undefined if none has them. */
-export function latencyTimeChart(shown: Shown[]): Markup | undefined {
+export function latencyTimeChart(shown: ShownResult[]): Markup | undefined {
   const curves = shown.flatMap(({result, label, color}) => {
     const timeline = medianRun(result)?.run.latency_timeline
     if (!timeline) return []
@@ -177,7 +200,7 @@ export function latencyTimeChart(shown: Shown[]): Markup | undefined {
           dotted,
           steps: true,
           label: shown.length > 1 ? `${title} ${label}` : title,
-          read: readStep(points),
+          valueAt: readStaircase(points),
         }),
       ),
     )
@@ -196,7 +219,7 @@ export function latencyTimeChart(shown: Shown[]): Markup | undefined {
       y: latencyAxis(values, isNarrow),
     }),
     ...placeTipsInTime(seconds),
-    format: formatLatency,
+    formatTipValue: formatLatency,
   })
 }
 
@@ -212,14 +235,14 @@ export function splitAtGaps(values: (number | null)[], interval: number): Point[
 }
 
 /** P50 and P99 of the steps of --find-rate; undefined if no step has them. */
-export function stepChart(shown: Shown[]): Markup | undefined {
+export function stepChart(shown: ShownResult[]): Markup | undefined {
   const lines = shown.flatMap(({result: {steps = []}, label, color}) =>
     PERCENTILES.map(({name, title, dotted}) => {
       const markers = steps.flatMap((step): ChartMarker[] => {
         const latency = step[name]
         if (latency === undefined) return []
 
-        const what = `${rate(step.wanted_rate)}/s, ${title} ${formatLatency(latency)}, ${describeOutcome(step)}`
+        const what = `${formatRate(step.wanted_rate)}/s, ${title} ${formatLatency(latency)}, ${describeOutcome(step)}`
         const point: Point = [positive(step.wanted_rate), positive(latency)]
         return [
           {
@@ -244,7 +267,7 @@ export function stepChart(shown: Shown[]): Markup | undefined {
 
   const rates = markers.map(({point: [x]}) => x)
   const latencies = markers.map(({point: [, y]}) => y)
-  return drawBoth({
+  return drawInBothSizes({
     id: 'steps',
     title: 'Latency by rate',
     description: 'P50 and P99 of each step. The table below has the values.',
@@ -255,7 +278,7 @@ export function stepChart(shown: Shown[]): Markup | undefined {
         minOfList(rates),
         maxOfList(rates),
         isNarrow ? 6 : 16,
-        (value) => `${short(value)}/s`,
+        (value) => `${abbreviateNumber(value)}/s`,
       ),
       y: latencyAxis(latencies, isNarrow),
     }),
@@ -266,11 +289,11 @@ export const describeOutcome = ({passed, limit}: RateStep): string =>
   passed ? 'passed' : `failed${limit ? `: ${limit.reason}` : ''}`
 
 /** Latency by percentile; undefined if no latencies were measured. */
-export function latencyChart(shown: Shown[]): Markup | undefined {
+export function latencyChart(shown: ShownResult[]): Markup | undefined {
   const curves = createCurves(
     shown,
     (run) => (run.latency ? percentilePoints(run.latency) : []),
-    interpolate,
+    readInterpolated,
   )
   if (curves.length === 0) return undefined
 
@@ -288,10 +311,10 @@ export function latencyChart(shown: Shown[]): Markup | undefined {
     description: descriptions.join('; '),
     curves,
     axes: (isNarrow) => ({x: percentileAxis(end), y: latencyAxis(listYValues(curves), isNarrow)}),
-    edges: Array.from({length: PLACES + 1}, (_, i) => Math.max(10, end) ** (i / PLACES)),
-    middle: (from, to) => Math.sqrt(from * to),
-    titleAt: (x) => `P${percentage(x)}`,
-    format: formatLatency,
+    tipEdges: Array.from({length: TIP_AREAS + 1}, (_, i) => Math.max(10, end) ** (i / TIP_AREAS)),
+    tipMiddle: (from, to) => Math.sqrt(from * to),
+    tipTitleAt: (x) => `P${formatPercentile(x)}`,
+    formatTipValue: formatLatency,
   })
 }
 
@@ -300,22 +323,24 @@ function percentilePoints(measured: LatencyStats): Point[] {
   const {count, max} = measured
   const at = createPercentileReader(measured)
 
+  // A single sample is drawn as a level line over the shortest axis, from 0% to 90%.
   if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
 
   const steps = Math.ceil(Math.log10(count) * 24)
   return Array.from({length: steps + 1}, (_, i): Point => {
-    const inverse = count ** (i / steps)
-    return [inverse, positive(i === steps ? max : at(100 * (1 - 1 / inverse)))]
+    const oneIn = count ** (i / steps)
+    return [oneIn, positive(i === steps ? max : at(100 * (1 - 1 / oneIn)))]
   })
 }
 
-const percentage = (inverse: number) => {
-  const percent = 100 * (1 - 1 / inverse)
-  return percent < 90 ? percent.toFixed(0) : percent.toFixed(Math.ceil(Math.log10(inverse)) - 1)
+/** @param oneIn 1/(1 - p), such as 1000 for `99.9` */
+const formatPercentile = (oneIn: number) => {
+  const percent = 100 * (1 - 1 / oneIn)
+  return percent < 90 ? percent.toFixed(0) : percent.toFixed(Math.ceil(Math.log10(oneIn)) - 1)
 }
 
 /** Reads a curve between its points, on logarithmic axes. */
-const interpolate = (points: Point[]) => (x: number) => {
+const readInterpolated = (points: Point[]) => (x: number) => {
   const next = points.findIndex(([at]) => at >= x)
   const before = points[next - 1]
   const after = points[next]

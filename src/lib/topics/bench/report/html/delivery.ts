@@ -4,7 +4,7 @@ import {findLongestPause, type Pause} from '../../measure/delivery/pauses.ts'
 import type {Run} from '../../result/result.ts'
 import {describePause, listDeliveryRows} from '../delivery.ts'
 import {COLORS, renderAxisMarks, timeAxis} from './chart.ts'
-import type {Shown} from './charts.ts'
+import type {ShownResult} from './charts.ts'
 import {html, type Markup, px} from './markup.ts'
 
 const WIDE = {width: 960, ticks: 10}
@@ -16,7 +16,7 @@ const AXIS_HEIGHT = 30
 const MIN_BAR_WIDTH = 2
 
 /** The messages and pauses of each run of `js pubsub`; undefined for other kinds. */
-export function deliveryCard(shown: Shown[]): Markup | undefined {
+export function deliveryCard(shown: ShownResult[]): Markup | undefined {
   const parts = shown.flatMap(({result: {runs}, label, color}) =>
     runs.flatMap((run, i) => {
       const {delivery} = run

@@ -1,9 +1,9 @@
 import {counted, formatNumber} from '#core/output/human.ts'
-import {checkResult, parseAssertion} from '../../result/assertions.ts'
+import {checkAssertionsOf, parseAssertion} from '../../result/assertions.ts'
 import {FAILURES, formatAmount, summarizeFigure} from '../../result/figures.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {describeLimit} from '../search.ts'
-import type {Shown} from './charts.ts'
+import type {ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
 type Checked = {text: string; held: boolean}
@@ -13,11 +13,14 @@ type Checked = {text: string; held: boolean}
  *
  * @param compared undefined for the page of a run
  */
-export function assertionCards(shown: Shown[], compared?: Checked[]): Markup {
+export function assertionCards(shown: ShownResult[], compared?: Checked[]): Markup {
   const own = shown.flatMap(({result, label}) => {
     const assertions = (result.assertions ?? []).map(({assertion}) => parseAssertion(assertion))
     const prefix = shown.length > 1 ? `${label}: ` : ''
-    return checkResult(assertions, result).map(({text, held}) => ({text: prefix + text, held}))
+    return checkAssertionsOf(assertions, result).map(({text, held}) => ({
+      text: prefix + text,
+      held,
+    }))
   })
   return html`${assertionsCard(compared ?? [])}${assertionsCard(own, compared && ' in the saved runs')}`
 }
@@ -37,7 +40,7 @@ function assertionsCard(checked: Checked[], where = ''): Markup | undefined {
 }
 
 /** The messages that failed in all runs; undefined if there are none. */
-export function failuresCard(shown: Shown[]): Markup | undefined {
+export function failuresCard(shown: ShownResult[]): Markup | undefined {
   const items = shown.flatMap(({result, label}) => {
     const counts = FAILURES.flatMap((name) => {
       const count = summarizeFigure(result, name)?.value
@@ -68,7 +71,7 @@ function findCommonError({runs}: BenchmarkResult): string | undefined {
 }
 
 /** The answers of --find-rate; undefined without any. */
-export function highestRateCard(shown: Shown[]): Markup | undefined {
+export function highestRateCard(shown: ShownResult[]): Markup | undefined {
   const answers = shown.flatMap(({result: {highest_rate: highest, limit}, label}) => {
     if (highest === undefined) return []
 

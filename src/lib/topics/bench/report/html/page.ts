@@ -1,3 +1,8 @@
+// The HTML report is a column of cards. A single result gets tiles with its main figures, and
+// several get a table. Results of a sweep, which repeats a stage of a plan with several values, get
+// their own card. The `html` template leaves out false and undefined, so `a && b` is an optional
+// part.
+
 import {toJson} from '#core/base/json.ts'
 import {dateTime} from '#core/output/human.ts'
 import {kinds} from '../../kinds/index.ts'
@@ -5,20 +10,20 @@ import type {BenchmarkResult, ComparisonFindings} from '../../result/result.ts'
 import {type LabelledResult, medianRun} from '../../result/selection.ts'
 import {isSwept} from '../sweep.ts'
 import {COLORS} from './chart.ts'
-import {latencyChart, latencyTimeChart, rateChart, type Shown, stepChart} from './charts.ts'
+import {latencyChart, latencyTimeChart, rateChart, type ShownResult, stepChart} from './charts.ts'
 import {deliveryCard} from './delivery.ts'
 import {assertionCards, failuresCard, highestRateCard} from './findings.ts'
 import {html, type Markup, STYLE} from './markup.ts'
-import {facts, findSharedSettings, listSettings, type Settings} from './settings.ts'
+import {findSharedSettings, listSettings, type Settings, settingsList} from './settings.ts'
 import {sweepCards} from './sweep.ts'
 import {
   clientTable,
-  headline,
+  environmentDetails,
+  headlineTiles,
   percentileTable,
   resultTable,
   runTable,
   stepTable,
-  surroundings,
 } from './tables.ts'
 
 /** The page loads nothing and has no scripts. */
@@ -33,49 +38,50 @@ export function toHtml(
   entries: LabelledResult[],
   {warnings, assertions}: ComparisonFindings = {},
 ): string {
-  const shown = entries.map((entry, i): Shown => ({...entry, color: i}))
+  const shown = entries.map((entry, i): ShownResult => ({...entry, color: i}))
   const results = entries.map(({result}) => result)
   const [first] = results
   if (!first) throw new Error('a report needs at least one result')
 
-  const only = results.length === 1 ? first : undefined
+  const onlyResult = results.length === 1 ? first : undefined
   // Charts with a line for each result of a sweep would be unreadable.
-  const others = shown.filter(({result}) => only || !isSwept(result))
+  const charted = shown.filter(({result}) => onlyResult || !isSwept(result))
   const titles = [...new Set(results.map(({plan}) => kinds[plan.kind].title))]
-  const title = only
-    ? kinds[only.plan.kind].title
+  const title = onlyResult
+    ? kinds[onlyResult.plan.kind].title
     : `${titles.join(', ')}: ${results.length} results`
 
-  const shared = findSharedSettings(results)
+  const sharedSettings = findSharedSettings(results)
 
   return String(html`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}"><title>${title} - nats bench</title><style>${STYLE}</style></head>
 <body><main>
-<header><div class="eyebrow">nats bench${only?.name && ` · ${only.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${facts(shared)}</header>
-${assertionCards(shown, assertions)}${failuresCard(shown)}${!only && sweepCards(shown)}${highestRateCard(others)}
+<header><div class="eyebrow">nats bench${onlyResult?.name && ` · ${onlyResult.name}`} · ${dateTime(new Date(first.started))}</div><h1>${title}</h1>${settingsList(sharedSettings)}</header>
+${assertionCards(shown, assertions)}${failuresCard(shown)}${!onlyResult && sweepCards(shown)}${highestRateCard(charted)}
 ${warningsCard(warnings ?? collectWarnings(shown))}
-${others.length > 0 && (only ? headline(only) : resultsCard(others))}
-${stepsCard(shown)}${deliveryCard(shown)}${others.length > 0 && charts(others)}
-${shown.map((entry) => details(entry, only ? undefined : shared))}
-<footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${download(results)}">Download the ${only ? 'result' : 'results'} as JSON</a></footer>
+${charted.length > 0 && (onlyResult ? headlineTiles(onlyResult) : resultsCard(charted))}
+${stepsCard(shown)}${deliveryCard(shown)}${charted.length > 0 && chartCards(charted)}
+${shown.map((entry) => detailCards(entry, onlyResult ? undefined : sharedSettings))}
+<footer><span>Written by nats ${first.environment.nats}</span><a download="bench.json" href="data:application/json;base64,${toBase64Json(results)}">Download the ${onlyResult ? 'result' : 'results'} as JSON</a></footer>
 </main></body></html>
 `)
 }
 
-function resultsCard(shown: Shown[]): Markup {
+function resultsCard(shown: ShownResult[]): Markup {
+  // Each result is compared with its base, which is the first result of its group.
   const bases = new Set(shown.map(({base}) => base))
-  const first = bases.size === 1 && shown.find(({result}) => bases.has(result))
-  const ratios = first
-    ? `Ratios compare with ${first.label}.`
+  const commonBase = bases.size === 1 && shown.find(({result}) => bases.has(result))
+  const ratios = commonBase
+    ? `Ratios compare with ${commonBase.label}.`
     : 'Ratios compare with the first result of the same name or kind.'
   return html`<section class="card"><h2>Results</h2><p>${ratios}</p>${resultTable(shown)}</section>`
 }
 
-const download = (results: BenchmarkResult[]) =>
+const toBase64Json = (results: BenchmarkResult[]) =>
   Buffer.from(`${toJson(results.length === 1 ? results[0] : results, 2)}\n`).toString('base64')
 
-const collectWarnings = (shown: Shown[]): string[] =>
+const collectWarnings = (shown: ShownResult[]): string[] =>
   shown.flatMap(({result, label}) => {
     const prefix = shown.length > 1 ? `${label}: ` : ''
     const lost = (result.agents ?? []).flatMap(({host, lost}) =>
@@ -90,7 +96,8 @@ function warningsCard(all: string[]): Markup | undefined {
   return html`<section class="card warn"><h2>Warnings</h2><ul>${all.map((warning) => html`<li>${warning}</li>`)}</ul></section>`
 }
 
-function stepsCard(shown: Shown[]): Markup | undefined {
+/** The steps of --find-rate: a table for each result, and a chart of those that are not swept. */
+function stepsCard(shown: ShownResult[]): Markup | undefined {
   const searches = shown.filter(({result}) => result.steps?.length)
   if (searches.length === 0) return undefined
 
@@ -102,7 +109,7 @@ function stepsCard(shown: Shown[]): Markup | undefined {
   return html`<section class="card"><h2>Latency by rate</h2><p>P50 and P99 of each step by its target rate, on logarithmic axes. Steps without latencies are only in the table.</p>${chart && percentileLegend(shown.length > 1 ? drawn : [], markers)}${chart}${tables}</section>`
 }
 
-function latencyTimeCard(shown: Shown[]): Markup | undefined {
+function latencyTimeCard(shown: ShownResult[]): Markup | undefined {
   const chart = latencyTimeChart(shown)
   if (!chart) return undefined
 
@@ -114,20 +121,20 @@ function latencyTimeCard(shown: Shown[]): Markup | undefined {
 /** The number of timeline intervals up to which a chart is not meaningful. */
 const FEW_INTERVALS = 5
 
-function charts(shown: Shown[]): Markup {
+function chartCards(shown: ShownResult[]): Markup {
   const rates = rateChart(shown)
   const latencies = latencyChart(shown)
   const runs = shown.flatMap(({result}) => result.runs)
   const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
-  const of = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
+  const latencyKinds = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
   return html`<section class="card"><h2>Messages per second over time</h2>
 <p>${rates ? `Mean rate per ${shown[0]!.result.runs[0]?.timeline.interval_ms} ms.${isShort ? ' The runs were too short for a meaningful chart; try --duration 10s.' : ''}` : 'The runs were too short for a chart.'}</p>${rates && legend(shown)}${rates}</section>
 ${latencyTimeCard(shown)}
-${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${of.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
+${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${latencyKinds.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
 }
 
 /** Explains the lines: runs of one result, or several results. */
-function legend(shown: Shown[]): Markup | undefined {
+function legend(shown: ShownResult[]): Markup | undefined {
   const several = shown.some(({result}) => result.runs.length > 1)
   const others = several && html`<li><span class="key faint"></span>other runs</li>`
   if (shown.length === 1) {
@@ -139,24 +146,25 @@ function legend(shown: Shown[]): Markup | undefined {
   return html`<ul class="legend">${shown.map(resultKey)}${others}</ul>`
 }
 
-const resultKey = ({label, color}: Shown) =>
+const resultKey = ({label, color}: ShownResult) =>
   html`<li><span class="c${color % COLORS}"><span class="key"></span></span>${label}</li>`
 
-const percentileLegend = (shown: Shown[], more?: Markup) =>
+/** @param shown the results that need a colour key; none on the page of a single result */
+const percentileLegend = (shown: ShownResult[], more?: Markup) =>
   html`<ul class="legend">${shown.map(resultKey)}<li><span class="key"></span>P99</li><li><span class="key dotted"></span>P50</li>${more}</ul>`
 
 /**
  * Runs, clients and environment of a result.
  *
- * @param shared the settings of all results, if there are several; the details are folded then
+ * @param sharedSettings the settings of all results, if there are several; the details are folded then
  */
-function details({result, label}: Shown, shared?: Settings): Markup {
+function detailCards({result, label}: ShownResult, sharedSettings?: Settings): Markup {
   const clients = clientTable(result)
-  const runs = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
-  const all = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
-  if (shared) {
-    const own = [...listSettings(result)].filter(([name]) => !shared.has(name))
-    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${facts(new Map(own))}<details><summary>Runs, clients, server and machine</summary>${runs}${all}${surroundings(result)}</details></section>`
+  const runSection = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
+  const clientSection = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
+  if (sharedSettings) {
+    const ownSettings = [...listSettings(result)].filter(([name]) => !sharedSettings.has(name))
+    return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${settingsList(new Map(ownSettings))}<details><summary>Runs, clients, server and machine</summary>${runSection}${clientSection}${environmentDetails(result)}</details></section>`
   }
-  return html`${runs && html`<section class="card">${runs}</section>`}<section class="card">${all}</section><section class="card"><h2>Environment</h2>${surroundings(result)}</section>`
+  return html`${runSection && html`<section class="card">${runSection}</section>`}<section class="card">${clientSection}</section><section class="card"><h2>Environment</h2>${environmentDetails(result)}</section>`
 }

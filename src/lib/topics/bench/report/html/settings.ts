@@ -27,7 +27,7 @@ export function findSharedSettings(results: BenchmarkResult[]): Settings {
   )
 }
 
-export function facts(settings: Settings): Markup {
+export function settingsList(settings: Settings): Markup {
   const command = settings.get(COMMAND)
   const items = [...settings]
     .filter(([name]) => name !== COMMAND)

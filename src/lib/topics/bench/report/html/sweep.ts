@@ -11,12 +11,12 @@ import {
   toSweepTable,
 } from '../sweep.ts'
 import {COLORS} from './chart.ts'
-import type {Shown} from './charts.ts'
+import type {ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 import {table} from './tables.ts'
 
 /** For each sweep, its table and a bar for each rate. */
-export function sweepCards(shown: Shown[]): Markup[] {
+export function sweepCards(shown: ShownResult[]): Markup[] {
   const files = [...new Set(shown.map(({file = ''}) => file))]
   const results = files.map((name) =>
     shown.filter(({file = ''}) => file === name).map(({result}) => result),
@@ -31,7 +31,7 @@ export function sweepCards(shown: Shown[]): Markup[] {
 }
 
 function drawBars(sweep: Sweep, files: string[]): Markup {
-  const readRate = (result: Shown['result']) =>
+  const readRate = (result: ShownResult['result']) =>
     summarizeFigure(result, getRateFigure(result))?.value ?? 0
   const most = maxOfList(listResults(sweep).map(readRate), 1)
   const fields = listFields(sweep)

@@ -7,20 +7,21 @@ import {
   type FigureName,
   formatCell,
   getFigure,
-  isUnmeasured,
+  isUnmeasuredLoss,
   NOT_MEASURED,
   summarizeFigure,
 } from '../../result/figures.ts'
-import {formatLatency, rate} from '../../result/format.ts'
+import {formatLatency, formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result/result.ts'
 import {medianRun, selectColumns} from '../../result/selection.ts'
 import {listGroups} from '../text.ts'
-import {describeOutcome, type Shown} from './charts.ts'
+import {describeOutcome, type ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
 const MAX_CLIENTS = 200
 const PERCENTILES = [50, 75, 90, 95, 99, 99.9, 99.99, 99.999]
-const FAULTS: FigureName[] = [
+/** The counts on the tile of faults. The first one that is not 0 becomes its large number. */
+const FAULTS_BY_SEVERITY: FigureName[] = [
   'errors',
   'lost',
   'unanswered',
@@ -48,15 +49,16 @@ const CLIENT_COLUMNS: FigureName[] = [
   'duplicates',
 ]
 
-const seconds = (run: Run) => formatCell('seconds', run.seconds)
+const formatSeconds = (run: Run) => formatCell('seconds', run.seconds)
 
-export function percentileTable(shown: Shown[]): Markup {
+export function percentileTable(shown: ShownResult[]): Markup {
   const rows = shown.flatMap(({result, label}) => {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []
 
     const {count, min, max} = measured
     const at = createPercentileReader(measured)
+    // P99 needs 100 samples. The 1e-6 makes up for rounding errors, as in 100 - 99.9.
     const hasSamples = (percentile: number) => count >= 100 / (100 - percentile) - 1e-6
     const values = PERCENTILES.map((percentile) =>
       hasSamples(percentile) ? formatLatency(at(percentile)) : '',
@@ -76,15 +78,15 @@ export function percentileTable(shown: Shown[]): Markup {
 
 /** The steps of --find-rate; undefined without any. */
 export function stepTable(
-  {result: {steps = []}, label}: Shown,
+  {result: {steps = []}, label}: ShownResult,
   isOnly: boolean,
 ): Markup | undefined {
   if (steps.length === 0) return undefined
 
   const rows = steps.map((step, i) => [
     i + 1,
-    rate(step.wanted_rate),
-    rate(step.rate),
+    formatRate(step.wanted_rate),
+    formatRate(step.rate),
     formatCell('seconds', step.seconds),
     formatCell('p50', step.p50),
     formatCell('p99', step.p99),
@@ -125,12 +127,13 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
   return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${formatNumber(more)} more clients are listed in the JSON result.</p>`}`
 }
 
-const list = (entries: Record<string, string | number | undefined>): Markup =>
+const definitionList = (entries: Record<string, string | number | undefined>): Markup =>
   html`<dl>${Object.entries(entries)
     .filter(([, value]) => value !== undefined && value !== '')
     .map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>`
 
-export function surroundings({
+/** How a result was timed, and on which server, machines and stream. */
+export function environmentDetails({
   server,
   environment,
   stream,
@@ -156,18 +159,18 @@ export function surroundings({
         'Clock uncertainty': `±${uncertainty.toFixed(3)} ms`,
         'Late start': late === undefined ? undefined : `${late.toFixed(1)} ms`,
         Lost: lost,
-        ...machine(own),
+        ...listMachineFacts(own),
       }
-      return html`<h3>Agent ${host}</h3>${list(agentFacts)}`
+      return html`<h3>Agent ${host}</h3>${definitionList(agentFacts)}`
     },
   )
   return html`<h3>Timing</h3><p>${timed.charAt(0).toUpperCase()}${timed.slice(1)}</p>
-<div class="columns"><div><h3>Server</h3>${list(serverFacts)}</div><div><h3>Clients</h3>${list(machine(environment))}</div></div>
+<div class="columns"><div><h3>Server</h3>${definitionList(serverFacts)}</div><div><h3>Clients</h3>${definitionList(listMachineFacts(environment))}</div></div>
 ${agentLists}
 ${stream && html`<details><summary>Configuration of the stream</summary><pre>${toJson(stream, 2)}</pre></details>`}`
 }
 
-const machine = ({
+const listMachineFacts = ({
   nats,
   node,
   bun,
@@ -188,20 +191,24 @@ const machine = ({
   Threads: formatNumber(threads),
 })
 
-export function headline(result: BenchmarkResult): Markup {
-  const {rate: all, runs} = result
+/** The main figures of a single result, in large numbers. */
+export function headlineTiles(result: BenchmarkResult): Markup {
+  const {rate: rates, runs} = result
   const [run] = runs
-  const duration = run && `${counted(run.messages, 'message')} in ${seconds(run)} s`
-  const range =
-    runs.length > 1 ? `${rate(all.min)} to ${rate(all.max)} in ${runs.length} runs` : duration
+  const singleRunNote = run && `${counted(run.messages, 'message')} in ${formatSeconds(run)} s`
+  const rateNote =
+    runs.length > 1
+      ? `${formatRate(rates.min)} to ${formatRate(rates.max)} in ${runs.length} runs`
+      : singleRunNote
 
   const wanted = runs[0]?.wanted_rate ?? result.plan.rate
   const target = wanted ? `, with --rate ${formatNumber(wanted)}` : ''
 
-  const time = (name: FigureName, title: string) => {
+  const latencyTile = (name: FigureName, title: string) => {
     const measured = summarizeFigure(result, name)
     if (!measured) return undefined
 
+    // A tile shows the unit in a smaller font.
     const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(formatLatency(measured.value)) ?? []
     return tile(
       title,
@@ -214,9 +221,9 @@ export function headline(result: BenchmarkResult): Markup {
   const backlog = summarizeFigure(result, 'backlog')
   const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
-${tile('Messages per second', rate(all.median), '', range && range + target, 'main')}
+${tile('Messages per second', formatRate(rates.median), '', rateNote && rateNote + target, 'main')}
 ${tile('Bytes per second', size, unit, 'including headers')}
-${time('p50', 'P50 latency')}${time('p99', 'P99 latency')}${backlog && tile('Backlog', formatNumber(backlog.value), '', 'at the end')}${faultTile(result)}
+${latencyTile('p50', 'P50 latency')}${latencyTile('p99', 'P99 latency')}${backlog && tile('Backlog', formatNumber(backlog.value), '', 'at the end')}${faultTile(result)}
 </section>`
 }
 
@@ -231,12 +238,12 @@ const tile = (
   html`<div class="tile ${kind}"><div class="name">${name}</div><div class="number ${color}">${amount}<small>${unit}</small></div><div class="more">${more}</div></div>`
 
 function faultTile(result: BenchmarkResult): Markup {
-  const faults = FAULTS.map((name) => ({
+  const faults = FAULTS_BY_SEVERITY.map((name) => ({
     name,
     count: summarizeFigure(result, name)?.value ?? 0,
   })).filter(({count}) => count > 0)
   const [first, ...others] = faults
-  const hasLoss = !isUnmeasured(result, 'lost')
+  const hasLoss = !isUnmeasuredLoss(result, 'lost')
   const title = hasLoss ? 'Errors and losses' : 'Errors'
   const describe = (details: string[]) =>
     [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
@@ -264,22 +271,23 @@ export const table = (caption: string, head: string[], rows: Cells[], hasTotal =
 
 const listHeads = (columns: FigureName[]) => columns.map((name) => getFigure(name).head)
 
-export function resultTable(shown: Shown[]): Markup {
+export function resultTable(shown: ShownResult[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
   const measured = selectColumns(runs, COLUMNS)
+  // `lost` is always shown, to tell a loss of 0 from one that was not measured.
   const columns = COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
-  const rows = shown.map(({result, label, color, base: first}) => [
+  const rows = shown.map(({result, label, color, base: baseResult}) => [
     html`<span class="c${color % 8}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
-      if (isUnmeasured(result, name)) return NOT_MEASURED
+      if (isUnmeasuredLoss(result, name)) return NOT_MEASURED
 
       const value = summarizeFigure(result, name)?.value
-      const base = summarizeFigure(first, name)?.value
+      const baseValue = summarizeFigure(baseResult, name)?.value
       if (value === undefined) return undefined
 
       const ratio =
-        result !== first && base
-          ? html`<span class="ratio">${(value / base).toFixed(2)}x</span>`
+        result !== baseResult && baseValue
+          ? html`<span class="ratio">${(value / baseValue).toFixed(2)}x</span>`
           : undefined
       return html`${formatCell(name, value)}${ratio}`
     }),
@@ -290,11 +298,12 @@ export function resultTable(shown: Shown[]): Markup {
 export function runTable(result: BenchmarkResult): Markup {
   const columns = selectColumns(result.runs, COLUMNS)
   const median = medianRun(result)?.index
+  // A row is the summary of a result: of one with only that run, or of the whole one.
   const cells = (one: BenchmarkResult) =>
     columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
   const labelRun = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`
   const rows = result.runs.map(
-    (run: Run, i): Cells => [labelRun(i), seconds(run), ...cells({...result, runs: [run]})],
+    (run: Run, i): Cells => [labelRun(i), formatSeconds(run), ...cells({...result, runs: [run]})],
   )
 
   return table(

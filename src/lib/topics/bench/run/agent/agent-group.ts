@@ -1,3 +1,10 @@
+// An agent is a process on another machine that runs clients for this command, the coordinator. An
+// AgentGroup is the coordinator's side of one job: it sends orders, and waits for their answers.
+// The orders are `gather` (connect the clients), then for each run `arm` (prepare it) and `run`,
+// and at last `close`. Clocks are compared around each run, so that all agents start together.
+// During a run, `conclude` tells subscribers how many messages were published, and `stop` ends it
+// early.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {maxOfList} from '#core/base/integers.ts'
@@ -22,15 +29,27 @@ type AcceptedAgent = {id: string; host: string; environment: Environment}
 
 type AgentGroupOptions = {connection: NatsConnection; events: AgentEvents; signal: AbortSignal}
 
-const ANSWERS = ['ready', 'armed', 'clock', 'report', 'closed', 'warn', 'failed', 'published']
+/** The answers and events that `RemoteGroup.handle` knows. */
+const HANDLED_BY_REMOTE_GROUP = [
+  'ready',
+  'armed',
+  'clock',
+  'report',
+  'closed',
+  'warn',
+  'failed',
+  'published',
+]
 
 export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   readonly agent: AgentFacts
+  /** The time that an order needs at most: twice the slowest round trip, to have a margin. */
   lead = 0
-  private readonly lost: AgentEvents['lost']
+  private readonly onLost: AgentEvents['lost']
   private readonly channel: Channel
+  /** The messages of each client, which the engine watches. The agent's reports fill them. */
   private readonly counters: Float64Array
-  /** How far the coordinator's clock is ahead of the agent's. */
+  /** How far the coordinator's monotonic clock is ahead of the agent's, in milliseconds. */
   private shift = 0
   private isStopped = false
 
@@ -50,7 +69,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
 
     const clients = members.map(({client}) => client + 1)
     this.agent = {host, id, clock_offset: 0, uncertainty: 0, clients, environment}
-    this.lost = events.lost
+    this.onLost = events.lost
     this.counters = new Float64Array(counters)
 
     const {agent: to, coordinator: from} = jobSubjects(job, id)
@@ -58,7 +77,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     this.channel = new Channel(
       connection,
       {to, from},
-      {message: receive, lost: (why) => this.lose(why)},
+      {message: receive, lost: (why) => this.markLost(why)},
     )
   }
 
@@ -80,7 +99,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
 
     try {
       const {id, facts, payload} = groupOptions
-      await group.ask('ready', {
+      await group.waitForAnswer('ready', {
         say: 'gather',
         id,
         facts,
@@ -101,6 +120,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     this.channel.send(order)
   }
 
+  /** @param message any JSON that has arrived, even null */
   private receive(message: FromAgent): void {
     const {agent, counters, members} = this
     if (message?.say === 'broken') {
@@ -108,12 +128,12 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
       this.channel.close()
       this.fail(new CliError(`agent ${agent.host}: ${text}`, {hint, exitCode}))
     } else if (message?.say === 'leaving') {
-      this.lose(message.why)
+      this.markLost(message.why)
     } else if (message?.say === 'progress') {
       members.forEach(({client}, i) => {
         counters[client] = Number(message.messages[i])
       })
-    } else if (ANSWERS.includes(message?.say)) {
+    } else if (HANDLED_BY_REMOTE_GROUP.includes(message?.say)) {
       if (message.say === 'ready') agent.environment.threads = message.threads
       if (message.say === 'report') {
         for (const {client, messages} of message.report.clients) counters[client] = messages
@@ -126,12 +146,12 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     }
   }
 
-  private lose(why: string): void {
+  private markLost(why: string): void {
     const {agent} = this
     if (agent.lost !== undefined) return
     agent.lost = why
     this.channel.close()
-    this.lost(agent)
+    this.onLost(agent)
     this.fail(new CliError(`agent ${agent.host} was lost: ${why}`, {exitCode: ExitCode.Partial}))
   }
 
@@ -152,14 +172,16 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     this.isStopped = false
     await this.unlessLost(async () => {
       await this.synchronize()
-      await this.ask('armed', {say: 'arm', number, shift: this.shift})
+      await this.waitForAnswer('armed', {say: 'arm', number, shift: this.shift})
     })
   }
 
   private async synchronize(): Promise<void> {
     const {offset, uncertainty, timeOffset, slowest} = await this.compareClocks()
+    // `offset` is how far the agent is ahead, and `shift` is the opposite.
     this.shift = -offset
     this.lead = 2 * slowest
+    // The time of day is only shown to the user. Runs are timed with the monotonic clock.
     this.agent.clock_offset = timeOffset
     this.agent.uncertainty = Math.max(this.agent.uncertainty, uncertainty)
   }
@@ -168,15 +190,15 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
     const rounds: Round[] = []
     while (rounds.length < ROUND_TRIPS) {
       const sent = {clock: machineClock(), time: Date.now()}
-      const there = await this.ask<Times>('clock', {say: 'clock'})
+      const there = await this.waitForAnswer<Times>('clock', {say: 'clock'})
       rounds.push({sent, there, back: {clock: machineClock(), time: Date.now()}})
     }
-    return estimate(rounds)
+    return estimateClockOffset(rounds)
   }
 
   async run({start}: RunTime): Promise<GroupReport> {
     const answer = await this.unlessLost(() =>
-      this.ask<{report: GroupReport}>('report', {say: 'run', start}),
+      this.waitForAnswer<{report: GroupReport}>('report', {say: 'run', start}),
     )
     if (!answer) return {clients: [], load: {utilization: 0, delay_p99: 0}}
 
@@ -202,7 +224,7 @@ export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   }
 
   async close(): Promise<void> {
-    await this.unlessLost(() => this.ask('closed', {say: 'close'}))
+    await this.unlessLost(() => this.waitForAnswer('closed', {say: 'close'}))
   }
 }
 
@@ -219,7 +241,7 @@ type Round = {sent: Times; there: Times; back: Times}
  *
  * @param rounds at least one; all results are in milliseconds
  */
-export function estimate(rounds: Round[]) {
+export function estimateClockOffset(rounds: Round[]) {
   const trip = ({sent, back}: Round) => back.clock - sent.clock
   const best = rounds.reduce((one, other) => (trip(other) < trip(one) ? other : one))
   const ahead = ({sent, there, back}: Round, of: keyof Times) =>

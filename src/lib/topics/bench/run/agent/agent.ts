@@ -1,3 +1,7 @@
+// `nats bench agent`: a micro service (ADR-32) that runs clients for benchmarks on other machines.
+// Such a benchmark, the coordinator, finds the agent by its service statistics, and offers it a job
+// in a request. Each accepted job becomes an AgentJob, which has its own subjects.
+
 import {headers, type Msg, nuid} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
@@ -6,7 +10,7 @@ import {announce, Endpoint, SERVICE_GROUP, serviceError} from '#topics/service/s
 import {describeEnvironment} from '../../result/result.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
 import {AgentJob, type JobOptions} from './job.ts'
-import {type AgentLoad, estimateLoad, refusal} from './limits.ts'
+import {type AgentLoad, estimateLoad, findExceededLimit} from './limits.ts'
 import {type Offer, PROTOCOL, Refusal, readOffer} from './offer.ts'
 
 type EventDetails = {
@@ -28,12 +32,13 @@ type AgentOptions = JobOptions & {
   log(event: string, text: string, details?: EventDetails): void
 }
 
-/** Accepts jobs, from one coordinator at a time. */
+/** Announces itself as soon as it is created, and accepts jobs from one coordinator at a time. */
 export class Agent {
   readonly id = nuid.next()
   private readonly options: AgentOptions
   private readonly jobs = new Map<AgentJob, AgentLoad>()
-  private coordinator: string | undefined
+  /** The coordinator of the current jobs; undefined without jobs. */
+  private coordinatorId: string | undefined
   private readonly endpoint: Endpoint
   private readonly leaveService: () => Promise<void>
 
@@ -48,7 +53,7 @@ export class Agent {
       subjects: subjects?.join(' '),
     })
 
-    const known = metadata
+    const metadataTexts = metadata
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => [name, String(value)])
     const description = 'Runs benchmark clients for nats bench --agents'
@@ -56,9 +61,10 @@ export class Agent {
 
     const state = (): AgentState => ({
       host,
+      // This is constant, for coordinators of version 0.1.0. Later ones read `job_protocol`.
       protocol: 1,
       job_protocol: PROTOCOL,
-      coordinator: this.coordinator,
+      coordinator: this.coordinatorId,
     })
     this.endpoint = new Endpoint({name: 'offer', subject: offerSubject(id)}, state)
 
@@ -72,8 +78,14 @@ export class Agent {
       },
     })
 
-    const facts = {name: AGENT, id, version, description, metadata: Object.fromEntries(known)}
-    const withdraw = announce(control, facts, [this.endpoint])
+    const service = {
+      name: AGENT,
+      id,
+      version,
+      description,
+      metadata: Object.fromEntries(metadataTexts),
+    }
+    const withdraw = announce(control, service, [this.endpoint])
     this.leaveService = async () => {
       if (!control.isClosed()) await Promise.all([subscription.drain(), withdraw()])
     }
@@ -93,38 +105,43 @@ export class Agent {
     const {version, log} = this.options
     const start = performance.now()
 
-    let coordinator = 'an unknown host'
+    let coordinatorHost = 'an unknown host'
     let reason: string | undefined
     try {
       const offer = await readOffer(request.string(), version)
-      coordinator = offer.host
+      coordinatorHost = offer.host
       this.accept(offer)
+      // The number of threads is 0 here, and is reported when the clients are connected.
       request.respond(toJson(describeEnvironment(version, 0)))
     } catch (error) {
       reason = describeError(error).message
       const code = error instanceof Refusal ? error.code : 500
-      const block = headers()
-      for (const [name, value] of serviceError(code, reason)) block.set(name, value)
-      request.respond('', {headers: block})
-      log('refused', `Refused a job from ${coordinator}: ${reason}`, {coordinator, reason})
+      const errorHeaders = headers()
+      for (const [name, value] of serviceError(code, reason)) errorHeaders.set(name, value)
+      request.respond('', {headers: errorHeaders})
+      log('refused', `Refused a job from ${coordinatorHost}: ${reason}`, {
+        coordinator: coordinatorHost,
+        reason,
+      })
     }
 
+    // For the statistics of the service, in which a refusal counts as an error.
     this.endpoint.count(performance.now() - start, reason)
   }
 
   private accept(offer: Offer): void {
     const {job, coordinator, host, plan, clients} = offer
     const {limits, log} = this.options
-    if (this.coordinator !== undefined && this.coordinator !== coordinator) {
+    if (this.coordinatorId !== undefined && this.coordinatorId !== coordinator) {
       throw new Refusal(409, 'it is running another benchmark')
     }
 
-    const reason = refusal(plan, clients, limits, [...this.jobs.values()])
+    const reason = findExceededLimit(plan, clients, limits, [...this.jobs.values()])
     if (reason) throw new Refusal(403, reason)
 
     const accepted = new AgentJob(offer, this.id, this.options)
     this.jobs.set(accepted, estimateLoad(plan, clients))
-    this.coordinator = coordinator
+    this.coordinatorId = coordinator
     const {kind, subject, stream, bucket} = plan
     const where = subject ?? stream?.name ?? bucket?.name
 
@@ -144,7 +161,7 @@ export class Agent {
 
     void accepted.ended.then(({why, messages}) => {
       this.jobs.delete(accepted)
-      if (this.jobs.size === 0) this.coordinator = undefined
+      if (this.jobs.size === 0) this.coordinatorId = undefined
 
       const done = `${formatNumber(messages)} ${messages === 1 ? 'message' : 'messages'} in finished runs`
       if (why === undefined) {

@@ -1,3 +1,7 @@
+// The agents of --agents, as the command that uses them (the coordinator) sees them. It discovers
+// free agents once, by asking for the statistics of their service. For each benchmark, it then
+// offers each agent a job: a part of the clients.
+
 import {hostname} from 'node:os'
 import {createInbox, type NatsConnection, nuid} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
@@ -10,12 +14,13 @@ import type {Environment} from '../../result/result.ts'
 import {type ClientGroup, type GroupOptions, startAll} from '../client-group.ts'
 import {type AgentEvents, AgentGroup} from './agent-group.ts'
 import {AGENT, type AgentState, offerSubject} from './channel.ts'
-import {type Offer, PROTOCOL, release, toOfferedPlan} from './offer.ts'
+import {formatRelease, type Offer, PROTOCOL, toOfferedPlan} from './offer.ts'
 
 const RETRY_INTERVAL_MS = 250
 const MAX_AGENTS = 1000
 const EXIT_CODES: {[code: string]: number} = {403: ExitCode.Auth, 409: ExitCode.Conflict}
 
+/** A number of agents, or their hosts or IDs. */
 type Selection = number | string[]
 
 /**
@@ -25,25 +30,25 @@ type Selection = number | string[]
  */
 export function parseAgents(text: string): Selection {
   const names = text.split(',').map((name) => name.trim())
-  const wrong = (problem: string) =>
+  const invalid = (problem: string) =>
     new UsageError(
       `--agents: ${quote(text)} ${problem}`,
       'give a number of agents, or their hosts: 4 or load1,load2',
     )
-  if (names.some((name) => name === '')) throw wrong('has an empty name')
-  if (names.length > MAX_AGENTS) throw wrong(`names more than ${MAX_AGENTS} agents`)
+  if (names.some((name) => name === '')) throw invalid('has an empty name')
+  if (names.length > MAX_AGENTS) throw invalid(`names more than ${MAX_AGENTS} agents`)
   if (!/^[-+]?[\d.]+$/.test(text)) return names
 
   const count = Number(text)
   if (Number.isInteger(count) && count >= 1 && count <= MAX_AGENTS) return count
-  throw wrong(`must be a number of agents from 1 to ${MAX_AGENTS}`)
+  throw invalid(`must be a number of agents from 1 to ${MAX_AGENTS}`)
 }
 
 /** `version` is the version of nats on the agent. */
 type FoundAgent = AgentState & {id: string; version: string}
 
 export class Agents {
-  private readonly coordinator = nuid.next()
+  private readonly coordinatorId = nuid.next()
   private readonly selection: Selection
   private readonly count: number
   private readonly connection: NatsConnection
@@ -51,8 +56,8 @@ export class Agents {
   private readonly signal: AbortSignal
   private readonly version: string
   private found: Promise<FoundAgent[]> | undefined
-  /** The number of clients in all benchmarks so far. */
-  private clients = 0
+  /** The number of clients in all benchmarks so far. The round-robin continues from there. */
+  private distributedClients = 0
 
   /**
    * @param options the control connection, the timeout of responses in milliseconds, and the
@@ -82,10 +87,10 @@ export class Agents {
   /**
    * Finds the agents, once for all benchmarks of the command.
    *
-   * @throws CliError (6) if there are not enough in time
+   * @throws CliError (Timeout) if there are not enough in time
    */
   find(): Promise<FoundAgent[]> {
-    this.found ??= this.search()
+    this.found ??= this.discover()
     return this.found
   }
 
@@ -94,17 +99,17 @@ export class Agents {
    * benchmark.
    *
    * @param words the flags and the subject
-   * @throws CliError if an agent refuses (4, 8), cannot connect, or is lost (9)
+   * @throws CliError if an agent refuses (Auth, Conflict), cannot connect, or is lost (Partial)
    */
   async start(
     words: string[],
     groupOptions: GroupOptions,
     events: AgentEvents,
   ): Promise<ClientGroup[]> {
-    const {connection, signal, clients} = this
+    const {connection, signal, distributedClients: clients} = this
     const {members} = groupOptions
     const agents = await this.find()
-    this.clients += members.length
+    this.distributedClients += members.length
 
     const parts = agents.map((agent, at) => ({
       agent,
@@ -114,9 +119,9 @@ export class Agents {
       },
     }))
 
-    const working = parts.filter(({part}) => part.members.length > 0)
+    const agentsWithClients = parts.filter(({part}) => part.members.length > 0)
     return startAll(
-      working.map(async ({agent, part}) => {
+      agentsWithClients.map(async ({agent, part}) => {
         const job = nuid.next()
         const environment = await this.offer(agent, job, words, part)
         return AgentGroup.start(job, {...agent, environment}, part, {connection, events, signal})
@@ -124,7 +129,7 @@ export class Agents {
     )
   }
 
-  private async search(): Promise<FoundAgent[]> {
+  private async discover(): Promise<FoundAgent[]> {
     const {count, connection, timeout, signal} = this
     const answers = new Map<string, FoundAgent>()
     const inbox = createInbox(inboxPrefix(connection))
@@ -134,7 +139,7 @@ export class Agents {
       callback: (error, message) => {
         const agent = error ? undefined : readState(message.string())
         if (agent) answers.set(agent.id, agent)
-        if (this.choose([...answers.values()]).length >= count) enough.abort()
+        if (this.selectFree([...answers.values()]).length >= count) enough.abort()
       },
     })
 
@@ -154,15 +159,16 @@ export class Agents {
 
     if (signal.aborted) throw signal.reason
     const all = [...answers.values()]
-    const chosen = this.choose(all)
+    const chosen = this.selectFree(all)
     if (chosen.length >= count) return chosen.slice(0, count)
-    throw this.notEnough(all)
+    throw this.createNotEnoughError(all)
   }
 
   private isFree = ({job_protocol: protocol, coordinator}: FoundAgent) =>
-    protocol === PROTOCOL && (coordinator === undefined || coordinator === this.coordinator)
+    protocol === PROTOCOL && (coordinator === undefined || coordinator === this.coordinatorId)
 
-  private choose(all: FoundAgent[]): FoundAgent[] {
+  /** The free agents that match the selection. A host that is named twice needs two agents. */
+  private selectFree(all: FoundAgent[]): FoundAgent[] {
     const free = all.filter(this.isFree)
     if (typeof this.selection === 'number') return free
     return this.selection.flatMap((name) => {
@@ -171,17 +177,17 @@ export class Agents {
     })
   }
 
-  private notEnough(all: FoundAgent[]): CliError {
+  private createNotEnoughError(all: FoundAgent[]): CliError {
     const {selection, count, timeout, version} = this
     const sorted = all.toSorted((a, b) => (a.host < b.host ? -1 : 1))
     const free = sorted.filter(this.isFree).map(({host}) => host)
-    const isSame = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
+    const hasSameProtocol = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
 
     const others = sorted
       .filter((agent) => !this.isFree(agent))
       .map(
         (agent) =>
-          `${agent.host} ${isSame(agent) ? 'is busy' : `has ${describeAgentRelease(agent)}, not ${release(version, PROTOCOL)}`}`,
+          `${agent.host} ${hasSameProtocol(agent) ? 'is busy' : `has ${describeAgentRelease(agent)}, not ${formatRelease(version, PROTOCOL)}`}`,
       )
 
     const found = [free.join(', ') || 'none', ...others].join('; ')
@@ -189,19 +195,20 @@ export class Agents {
       typeof selection === 'number' ? counted(count, 'agent') : `agents ${selection.join(', ')}`
     return new CliError(`${wanted} needed; found within ${goDuration(timeout)}: ${found}`, {
       exitCode: ExitCode.Timeout,
-      hint: sorted.every(isSame)
+      hint: sorted.every(hasSameProtocol)
         ? 'start `nats bench agent` on each machine that generates load; check --timeout and --control-context'
         : 'install the same version of nats on all machines, and restart their agents',
     })
   }
 
+  /** Offers a job to an agent. Returns the environment of the agent if it accepts. */
   private async offer(
     {id, host}: FoundAgent,
     job: string,
     words: string[],
     part: GroupOptions,
   ): Promise<Environment> {
-    const {connection, coordinator, timeout, version} = this
+    const {connection, coordinatorId: coordinator, timeout, version} = this
     const {plan, payload, members} = part
     const offer: Offer = {
       protocol: PROTOCOL,
@@ -232,8 +239,12 @@ export class Agents {
   }
 }
 
-const describeAgentRelease = ({version, protocol, job_protocol: newer = protocol}: FoundAgent) =>
-  release(version, newer)
+/** Agents of version 0.1.0 send only `protocol`. For later ones, that field is a constant. */
+const describeAgentRelease = ({
+  version,
+  protocol,
+  job_protocol: jobProtocol = protocol,
+}: FoundAgent) => formatRelease(version, jobProtocol)
 
 type ServiceStatistics = {
   id: unknown

@@ -1,3 +1,10 @@
+// The agent's side of one benchmark. It follows the orders of the coordinator:
+//   gather    connect the clients, and answer `ready`
+//   arm       prepare a run, and answer `armed`
+//   run       do the run, and answer `report`; `conclude` and `stop` can arrive meanwhile
+//   close     end the job, and answer `closed`
+// `arm` and `run` repeat for each run. An order that is invalid or out of turn ends the job.
+
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
@@ -7,10 +14,10 @@ import {machineClock, sleep} from '../../measure/clock.ts'
 import {mergeIntervals} from '../../measure/latency-timeline.ts'
 import {sharedCounters} from '../../measure/tally.ts'
 import {worstLoad} from '../../result/totals.ts'
-import {type ClientGroup, type GroupOptions, prepareAll, sendEvents} from '../client-group.ts'
-import {startHere} from '../threads.ts'
+import {type ClientGroup, forwardEvents, type GroupOptions, prepareAll} from '../client-group.ts'
+import {startOnThisMachine} from '../threads.ts'
 import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
-import {type AgentLimits, checkStream} from './limits.ts'
+import {type AgentLimits, checkStreamSubjects} from './limits.ts'
 import {checkFacts, type Offer} from './offer.ts'
 
 const PROGRESS_MS = 100
@@ -38,11 +45,15 @@ export class AgentJob {
   /** The size of the file of --payload. */
   private readonly payloadSize: number | undefined
   private readonly groupOptions: GroupOptions
+  /** Set by `gather`. `groups` stays empty until this has resolved. */
   private starting: Promise<ClientGroup[]> | undefined
   private groups: ClientGroup[] = []
-  private prepared: {number: number; shift: number} | undefined
+  /** Set from `arm` until `run`. `shift` is how far the coordinator's clock is ahead. */
+  private preparedRun: {number: number; shift: number} | undefined
+  /** Set from `run` until the clients have reported. */
   private running: Promise<void> | undefined
-  private messages = 0
+  /** The messages of all finished runs, without the warm-up. */
+  private finishedMessages = 0
   private isEnding = false
 
   constructor({job, plan, payload, clients}: Offer, agent: string, options: JobOptions) {
@@ -51,6 +62,7 @@ export class AgentJob {
     this.options = options
     this.groupOptions = {
       plan,
+      // `gather` brings the ID, the facts about the stream, and the payload.
       id: '',
       facts: {},
       settings: options.settings,
@@ -89,16 +101,16 @@ export class AgentJob {
     const {groups} = this
     switch (message?.say) {
       case 'gather':
-        this.start(message)
+        this.startClients(message)
         break
       case 'clock':
         this.send({say: 'clock', clock: machineClock(), time: Date.now()})
         break
       case 'arm':
-        void this.orLeave(this.prepare(message))
+        void this.leaveOnError(this.prepare(message))
         break
       case 'run':
-        this.running = this.orLeave(this.run(message))
+        this.running = this.leaveOnError(this.run(message))
         break
       case 'conclude': {
         const published = message.published.map(
@@ -118,7 +130,15 @@ export class AgentJob {
     }
   }
 
-  private start({id, facts, payload}: {id: unknown; facts: unknown; payload?: unknown}): void {
+  private startClients({
+    id,
+    facts,
+    payload,
+  }: {
+    id: unknown
+    facts: unknown
+    payload?: unknown
+  }): void {
     const {groupOptions, payloadSize} = this
     if (this.starting || typeof id !== 'string') throw new Error('a control message is invalid')
 
@@ -147,24 +167,25 @@ export class AgentJob {
 
   private async connect(): Promise<ClientGroup[]> {
     const {groupOptions, options} = this
-    await checkStream(groupOptions.plan, options.limits, options.settings)
+    await checkStreamSubjects(groupOptions.plan, options.limits, options.settings)
 
-    const events = sendEvents((message) => this.send(message))
+    const events = forwardEvents((message) => this.send(message))
     const reporter = forwardTo((notice) => {
       options.reporter.report(notice)
       events.reporter.report(notice)
     })
 
-    return startHere(groupOptions, {...events, reporter})
+    return startOnThisMachine(groupOptions, {...events, reporter})
   }
 
-  private orLeave(work: Promise<void>): Promise<void> {
+  private leaveOnError(work: Promise<void>): Promise<void> {
     return work.catch((error) => this.leave(describeError(error).message))
   }
 
   private async prepare({number, shift}: {number: number; shift: number}): Promise<void> {
     const {groupOptions, groups} = this
     const {repeat} = groupOptions.plan
+    // Runs are numbered from 0, and -1 is the warm-up.
     const isValid =
       Number.isInteger(number) && number >= -1 && number < repeat && Number.isFinite(shift)
     if (groups.length === 0 || this.running || !isValid) {
@@ -172,17 +193,19 @@ export class AgentJob {
     }
 
     await prepareAll(groups, groupOptions, number, shift)
-    this.prepared = {number, shift}
+    this.preparedRun = {number, shift}
     this.send({say: 'armed'})
   }
 
   private async run({start}: {start: number}): Promise<void> {
-    const {groupOptions, groups, prepared} = this
+    const {groupOptions, groups, preparedRun} = this
     const {plan, members} = groupOptions
-    if (!prepared || !Number.isFinite(start)) throw new Error('a run was ordered at the wrong time')
+    if (!preparedRun || !Number.isFinite(start)) {
+      throw new Error('a run was ordered at the wrong time')
+    }
 
-    this.prepared = undefined
-    const {number, shift} = prepared
+    this.preparedRun = undefined
+    const {number, shift} = preparedRun
     const late = Math.max(0, machineClock() + shift - start)
     const counters = new Float64Array(groupOptions.counters)
     const sendProgress = () =>
@@ -193,7 +216,9 @@ export class AgentJob {
       const time = {start, duration: getRunDuration(plan, number)}
       const reports = await Promise.all(groups.map((group) => group.run(time)))
       const clients = reports.flatMap((report) => report.clients)
-      if (number >= 0) this.messages += clients.reduce((sum, {messages}) => sum + messages, 0)
+      if (number >= 0) {
+        this.finishedMessages += clients.reduce((sum, {messages}) => sum + messages, 0)
+      }
       const server = reports.find((report) => report.server)?.server
       this.running = undefined
 
@@ -205,6 +230,7 @@ export class AgentJob {
     }
   }
 
+  /** @param why undefined if the coordinator has closed the job */
   private async end(why?: string): Promise<void> {
     if (this.isEnding) return
 
@@ -219,6 +245,6 @@ export class AgentJob {
     await Promise.all(groups.map((group) => group.close()))
     if (why === undefined) this.send({say: 'closed'})
     this.channel.close()
-    this.ended.resolve({why, messages: this.messages})
+    this.ended.resolve({why, messages: this.finishedMessages})
   }
 }

@@ -9,6 +9,7 @@ import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import type {ClientRole} from '../../plan/plan.ts'
 import {BenchClient} from '../../workload/client.ts'
 
+/** What an agent allows its jobs: --max-clients, --max-rate and --subjects. */
 export type AgentLimits = {
   clients?: number
   /** Messages per second over all clients. */
@@ -22,32 +23,34 @@ export type AgentLoad = {clients: number; rate: number}
 const SENDING: ClientRole[] = ['publisher', 'requester', 'getter', 'putter']
 
 /** The load of some clients of a benchmark. Without --rate, the rate of senders is infinite. */
-export function estimateLoad(plan: BenchmarkPlan, clients: number[]): AgentLoad {
+export function estimateLoad(plan: BenchmarkPlan, clientNumbers: number[]): AgentLoad {
   const roles = assignRoles(plan)
   const shares = assignShares(plan, roles)
-  const sending = clients.filter((client) => SENDING.includes(roles[client]!))
+  const sending = clientNumbers.filter((client) => SENDING.includes(roles[client]!))
   const rate = sending.reduce((sum, client) => sum + (shares[client]!.rate ?? Infinity), 0)
-  return {clients: clients.length, rate}
+  return {clients: clientNumbers.length, rate}
 }
 
 /**
  * Returns the reason if a job would exceed the limits.
  *
+ * @param clientNumbers the clients of the benchmark that this agent would run
  * @param others the current jobs
  */
-export function refusal(
+export function findExceededLimit(
   plan: BenchmarkPlan,
-  clients: number[],
+  clientNumbers: number[],
   limits: AgentLimits,
   others: AgentLoad[],
 ): string | undefined {
-  const load = estimateLoad(plan, clients)
+  const load = estimateLoad(plan, clientNumbers)
   const total = (what: keyof AgentLoad) =>
     others.reduce((sum, other) => sum + other[what], load[what])
   if (limits.clients !== undefined && total('clients') > limits.clients) {
     return `its --max-clients is ${formatNumber(limits.clients)}, but ${formatNumber(total('clients'))} are requested`
   }
 
+  // A job that sends nothing adds nothing to the rate.
   if (limits.rate !== undefined && load.rate > 0 && total('rate') > limits.rate) {
     const asked =
       load.rate === Infinity
@@ -56,10 +59,13 @@ export function refusal(
     return `its --max-rate is ${formatNumber(limits.rate)} messages per second, but ${asked}`
   }
 
-  return forbidden(listUsedSubjects(plan), limits)
+  return describeForbiddenSubject(listUsedSubjects(plan), limits)
 }
 
-function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string | undefined {
+function describeForbiddenSubject(
+  subjects: string[],
+  {subjects: allowed}: AgentLimits,
+): string | undefined {
   const outside =
     allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
   return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
@@ -67,7 +73,7 @@ function forbidden(subjects: string[], {subjects: allowed}: AgentLimits): string
 
 /**
  * The subjects that a benchmark uses. Those of a stream that it reads are known later
- * (checkStream).
+ * (checkStreamSubjects).
  */
 function listUsedSubjects(plan: BenchmarkPlan): string[] {
   const {kind, subject, subjects, way, stream} = plan
@@ -80,9 +86,9 @@ function listUsedSubjects(plan: BenchmarkPlan): string[] {
  * Checks the subjects of a stream that a benchmark reads.
  *
  * @param settings for connecting to the measured servers
- * @throws CliError (4) if a subject is not allowed
+ * @throws CliError (Auth) if a subject is not allowed
  */
-export async function checkStream(
+export async function checkStreamSubjects(
   plan: BenchmarkPlan,
   limits: AgentLimits,
   settings: Settings,
@@ -95,7 +101,7 @@ export async function checkStream(
     const {config} = await streamInfo(client.api, stream.name)
     // A mirror or source can have any subject.
     const stored = config.mirror || config.sources?.length ? ['>'] : (config.subjects ?? [])
-    const reason = forbidden(stored, limits)
+    const reason = describeForbiddenSubject(stored, limits)
     if (reason) throw new CliError(reason, {exitCode: ExitCode.Auth})
   } finally {
     await client.close()

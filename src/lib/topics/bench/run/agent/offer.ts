@@ -119,14 +119,14 @@ const invalidOffer = () => new Refusal(400, 'the offer is invalid')
 /** The version of nats with protocol 1. Its offers do not contain the version. */
 const FIRST_VERSION = '0.1.0'
 
-export const release = (version: string, protocol: unknown): string =>
+export const formatRelease = (version: string, protocol: unknown): string =>
   `nats ${version} (protocol ${protocol})`
 
 function otherVersion({version = FIRST_VERSION, protocol}: Partial<Offer>, own: string): Refusal {
-  const other = release(version, protocol)
+  const other = formatRelease(version, protocol)
   return new Refusal(
     400,
-    `it has ${release(own, PROTOCOL)}, but the benchmark was started with ${other}; install the same version on both machines`,
+    `it has ${formatRelease(own, PROTOCOL)}, but the benchmark was started with ${other}; install the same version on both machines`,
   )
 }
 

@@ -1,3 +1,6 @@
+// The streams of benchmarks refuse new messages when they are full. This file estimates whether the
+// runs will fit, and suggests flags that make room.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
@@ -15,14 +18,15 @@ const MIB = 1024 ** 2
 /** The header of --dedup. */
 const ID_BYTES = 52
 /** A suggested limit has room for what the estimate leaves out, such as the headers of batches. */
-const RESERVE = 1.1
-const RESERVE_BYTES = 256
+const RESERVE_FACTOR = 1.1
+const RESERVE_BYTES_PER_MESSAGE = 256
 
 /**
- * Warns if the runs of a plan will overfill their stream or bucket.
+ * Warns if the runs of a plan will overfill their stream or bucket. If that is only because the
+ * account has allowed less than the default size, it fails instead, and deletes an unused stream.
  *
  * @param info the stream before --purge
- * @throws CliError (9) if nobody asked for its size, which the account has forced on us
+ * @throws CliError (Partial) in that case
  */
 export async function checkCapacity(
   context: SetupContext & {plan: BenchmarkPlan},
@@ -33,7 +37,7 @@ export async function checkCapacity(
   if (!overfill) return
 
   const hint = suggestRoom(plan, info)
-  if (hasReducedSize(plan, info)) {
+  if (isDefaultSizeReduced(plan, info)) {
     // An unused stream would keep its share of the account.
     const {last_seq: last, consumer_count: consumers} = info.state
     if (last === 0 && consumers === 0) await deleteStream(api, info.config.name, announcement)
@@ -42,9 +46,18 @@ export async function checkCapacity(
   reporter.inform(`Messages will fail: ${overfill}; ${hint}`)
 }
 
-function hasReducedSize({stream, bucket}: BenchmarkPlan, {config}: StreamInfo): boolean {
-  const isSetUp = bucket ? isCreatedByBenchmark(config) : stream?.create && isOwnStream(config)
-  return Boolean(isSetUp) && (bucket ?? stream)?.maxBytes === GIB && Number(config.max_bytes) < GIB
+/** Whether the set-up has made the stream smaller than the default of --maxbytes, which is GIB. */
+function isDefaultSizeReduced({stream, bucket}: BenchmarkPlan, {config}: StreamInfo): boolean {
+  // The set-up changes a bucket only if a benchmark has created it. With --create, it also changes
+  // a stream that merely has the default name.
+  const isSizedByBenchmark = bucket
+    ? isCreatedByBenchmark(config)
+    : stream?.create && isOwnStream(config)
+  return (
+    Boolean(isSizedByBenchmark) &&
+    (bucket ?? stream)?.maxBytes === GIB &&
+    Number(config.max_bytes) < GIB
+  )
 }
 
 function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string | undefined {
@@ -60,6 +73,7 @@ function describeOverfill(plan: BenchmarkPlan, info: StreamInfo): string | undef
   return `the benchmark stores at least ${bytes(added)}${runs}, but ${what} is limited to ${bytes(limit)}${present}`
 }
 
+/** Whether the server has refused messages because their stream had reached a limit. */
 export function hasFullStream(runs: Run[]): boolean {
   const errors = runs.flatMap((run) => (run.publishers ?? run).error_messages)
   return errors.some(({message}) =>
@@ -83,9 +97,10 @@ function suggestRoom(plan: BenchmarkPlan, info: StreamInfo): string {
 
   const limit = Number(config.max_bytes)
   const {added, kept, messages} = estimateBytes(plan, info)
-  const needed = RESERVE * (added + kept) + RESERVE_BYTES * messages
-  const isKnown = added + kept > limit && (plan.rate || !(plan.duration || plan.warmup))
-  const size = isKnown ? `--maxbytes ${Math.ceil(needed / MIB)}MB` : 'a higher --maxbytes'
+  const needed = RESERVE_FACTOR * (added + kept) + RESERVE_BYTES_PER_MESSAGE * messages
+  // Without a rate, nobody knows how many messages a duration or a warm-up will store.
+  const canSuggestSize = added + kept > limit && (plan.rate || !(plan.duration || plan.warmup))
+  const size = canSuggestSize ? `--maxbytes ${Math.ceil(needed / MIB)}MB` : 'a higher --maxbytes'
   const canPurge = kept > 0 && added <= limit && 'purge' in kinds[plan.kind].flags
   const purge = canPurge ? '--purge or ' : ''
   const create = stream && !stream.create ? ' with --create' : ''
@@ -93,7 +108,10 @@ function suggestRoom(plan: BenchmarkPlan, info: StreamInfo): string {
   return `use ${purge}${size}${create}${isLowered ? ' if the account allows it' : ''}, or ${less}`
 }
 
-/** The messages of a run, and of all runs. Without a rate, a duration allows any number. */
+/**
+ * The messages of a run, and of all runs, at least. Without a rate, a run that is limited by time
+ * counts as one message, and the warm-up as none.
+ */
 function countMessages({messages, duration, rate, repeat, warmup = 0}: BenchmarkPlan) {
   const within = (ms: number) => Math.ceil(((rate ?? 0) * ms) / 1000)
   const perRun = Math.max(
@@ -107,26 +125,34 @@ function countMessages({messages, duration, rate, repeat, warmup = 0}: Benchmark
 function estimateBytes(plan: BenchmarkPlan, {config, state}: StreamInfo) {
   const {stream, bucket, subject, subjects} = plan
   const {perRun, total} = countMessages(plan)
+  // The plan of a key-value bucket always has a history.
   const isObject = bucket !== undefined && bucket.history === undefined
 
   // Each run writes the same keys, objects or subjects, and the stream may keep only the latest.
-  const names = Math.min(total, bucket ? (bucket.randomize ?? perRun) : (subjects ?? 1))
+  // `randomize` is the number of random keys, and `subjects` the number of subjects.
+  const writtenSubjects = Math.min(total, bucket ? (bucket.randomize ?? perRun) : (subjects ?? 1))
   const perSubject = isObject ? 1 : Number(config.max_msgs_per_subject)
   const history = perSubject > 0 ? perSubject : Infinity
-  const messages = Math.min(total, names * history)
+  const messages = Math.min(total, writtenSubjects * history)
 
   const token = subjects ? `.${'0'.repeat(subjectDigits(subjects))}` : ''
-  const stored = bucket ? `$KV.${bucket.name}.0` : subject + token
+  const storedSubject = bucket ? `$KV.${bucket.name}.0` : subject + token
   const headers = encodeHeaders(parseHeaders(plan.headers))?.length ?? 0
   const added =
-    messages * storedSize(config, stored, plan.size + headers + (stream?.dedup ? ID_BYTES : 0))
+    messages *
+    storedSize(config, storedSubject, plan.size + headers + (stream?.dedup ? ID_BYTES : 0))
 
   // An object has a subject for its chunks, and one for its metadata.
-  const oldNames = Number(state.num_subjects ?? 0) / (isObject ? 2 : 1)
-  const oldMessages = isObject ? oldNames : Number(state.messages)
+  const oldSubjects = Number(state.num_subjects ?? 0) / (isObject ? 2 : 1)
+  const oldMessages = isObject ? oldSubjects : Number(state.messages)
   if ((stream ?? bucket)?.purge || oldMessages === 0) return {added, kept: 0, messages}
 
-  const excess = Math.max(0, oldMessages / Math.max(1, oldNames) + messages / names - history)
-  const replaced = (Math.min(names, oldNames) * excess) / oldMessages
-  return {added, kept: Math.floor(Number(state.bytes) * Math.max(0, 1 - replaced)), messages}
+  // Assume that the runs write to as many of the present subjects as they can. On each of those,
+  // the old and new messages beyond the history push out old ones.
+  const excessPerSubject = Math.max(
+    0,
+    oldMessages / Math.max(1, oldSubjects) + messages / writtenSubjects - history,
+  )
+  const replacedShare = (Math.min(writtenSubjects, oldSubjects) * excessPerSubject) / oldMessages
+  return {added, kept: Math.floor(Number(state.bytes) * Math.max(0, 1 - replacedShare)), messages}
 }

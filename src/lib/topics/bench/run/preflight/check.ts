@@ -28,7 +28,9 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
     if (name === undefined || seen.has(name)) continue
 
     seen.add(name)
+    // This sends requests to JetStream, which benchmarks without a stream must not need.
     dryRun ??= await DryRun.begin(api)
+    // `info` is undefined if the stream does not exist, and `found` if it could not be looked up.
     const read = ifFound(streamInfo(api, name)).then((info) => ({info}))
     const found = await tryDryRunRequest(`Stream ${name}`, read, api.reporter)
     if (found) await checkBenchmark({api, dryRun, defaults, plan, info: found.info})
@@ -46,19 +48,31 @@ async function checkBenchmark(check: SetupCheck & {plan: BenchmarkPlan}): Promis
 
   const isPurged = plan.stream?.purge || plan.bucket?.purge
   if (isPurged) checkDeletable([info.config], 'deny_purge')
-  if (clients.role === 'publisher' || clients.role === 'putter') checkStored(plan, info, isPurged)
+  if (clients.role === 'publisher' || clients.role === 'putter') {
+    checkAcceptsMessages(plan, info, isPurged)
+  }
 }
 
-/** @throws CliError (9) if the stream would refuse messages */
-function checkStored(plan: BenchmarkPlan, {config, state}: StreamInfo, isPurged = false): void {
+/** @throws CliError (Partial) if the stream would refuse messages */
+function checkAcceptsMessages(
+  plan: BenchmarkPlan,
+  {config, state}: StreamInfo,
+  isPurged = false,
+): void {
   const fail = (reason: string) =>
     new CliError(`messages would fail: ${reason}`, {exitCode: ExitCode.Partial})
   if (config.sealed) throw fail(`stream ${config.name} is sealed`)
 
-  // Consumers make room in other streams.
-  const isFilled = config.discard === 'new' && (config.retention ?? 'limits') === 'limits'
+  // In work queues and interest streams, consumers make room. In a bucket, the number of puts is
+  // not the number of stored messages.
+  const refusesWhenFull = config.discard === 'new' && (config.retention ?? 'limits') === 'limits'
   const room = Number(config.max_msgs) - (isPurged ? 0 : Number(state.messages))
-  if (isFilled && !plan.bucket && Number(config.max_msgs) > 0 && (plan.messages ?? 0) > room) {
+  if (
+    refusesWhenFull &&
+    !plan.bucket &&
+    Number(config.max_msgs) > 0 &&
+    (plan.messages ?? 0) > room
+  ) {
     throw fail(`stream ${config.name} has room for only ${counted(Math.max(room, 0), 'message')}`)
   }
 }

@@ -1,3 +1,8 @@
+// Before benchmarks run, the user must learn which data they delete. Two cases are told apart:
+// - An own stream is meant for benchmarks (`isOwnStream`), by its description or its default name.
+//   Purging it is only reported.
+// - Any other stream is foreign. Its losses get a warning, and purging it needs a confirmation.
+
 import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   type Forecast,
@@ -10,109 +15,138 @@ import {type StreamInfo, streamInfo, streamNames} from '#core/jetstream/api/stre
 import {KV, OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import type {Routes} from '#core/jetstream/loss/routes.ts'
 import {counted} from '#core/output/human.ts'
-import {toWarning} from '#core/output/reporter.ts'
+import {type Notice, toWarning} from '#core/output/reporter.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {findFixedSetting, isCreatedByBenchmark, isOwnStream} from '../../setup/own-stream.ts'
 
 /** Maximum time to look up streams. It is short, because JetStream may not respond at all. */
 const MAX_WAIT_MS = 500
 
-/** The streams that store the subject of a benchmark. What the user may not see is undefined. */
-type Storing = {names?: string[]; routes?: Routes}
+/**
+ * The streams that store the subject of a benchmark. `names` is undefined if the benchmark
+ * publishes nothing, or the user may not list them. `routes` is undefined unless there are some,
+ * and the user may read them.
+ */
+type StoringStreams = {names?: string[]; routes?: Routes}
 
 /** Most benchmarks do not need this. */
 const loadEffects = () => import('./effects.ts')
 
+export type BenchmarkForecast = {
+  /** The losses to announce, and the question to ask. */
+  plan: LossPlan
+  hasForeignLoss: boolean
+  /** About streams that store the messages of a benchmark, although it does not name them. */
+  warnings: Notice[]
+  /** What is purged without a confirmation: `5 messages from stream benchstream`. */
+  ownPurges: string[]
+}
+
 /**
- * Finds out what benchmarks purge, push out, consume or overwrite. What earlier benchmarks have
- * stored needs no confirmation.
+ * Finds out what benchmarks purge, push out, consume or overwrite.
  *
- * @param isDryRun includes the streams of benchmarks that would be purged or created again, which
- *   a run reports itself
- * @returns also what is purged without one: `5 messages from stream benchstream`
+ * @param isDryRun also lists the own streams that would be purged or created again, which a real
+ *   run reports itself
  */
 export async function forecastBenchmarks(
   api: JetStreamApi,
   plans: BenchmarkPlan[],
   isDryRun = false,
-) {
+): Promise<BenchmarkForecast> {
   const streams = plans.flatMap((one) => findStreamName(one) ?? [])
-  const forecasts: Forecast[] = []
-  const emptied: Forecast[] = []
+  const workForecasts: Forecast[] = []
+  const ownForecasts: Forecast[] = []
+  // By a description such as `stream ORDERS`.
   const purged = new Map<string, StreamInfo>()
-  const writes: ReturnType<typeof listWrites> = []
+  const writes: ReturnType<typeof listUnintendedWrites> = []
   for (const plan of plans) {
     const name = findStreamName(plan)
+    // Undefined if the plan has no stream, the stream does not exist, or the user may not see it.
     const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
     const isPurged = plan.stream?.purge || plan.bucket?.purge
     if (info && (isPurged || (plan.findRate && isCreatedByBenchmark(info.config)))) {
       purged.set(describeStream(plan), info)
     }
     if (info && isCreatedByBenchmark(info.config) && findFixedSetting(plan, info.config)) {
-      emptied.push(describePurge(info))
+      ownForecasts.push(describePurge(info))
     }
 
-    const storing = await findStoring(api, plan)
+    const storing = await findStoringStreams(api, plan)
     const effects = await api.safetyCheck((api) => forecastWork(api, plan, info, storing))
-    forecasts.push(...(effects ?? [describeUnchecked(api, name)]))
-    writes.push(...listWrites(plan, plans, storing))
+    workForecasts.push(...(effects ?? [describeUnchecked(api, name)]))
+    writes.push(...listUnintendedWrites(plan, plans, storing))
   }
 
-  const foreign = [...purged].filter(([, {config}]) => !isOwnStream(config))
-  const own = [...purged].filter(([, {config, state}]) => isOwnStream(config) && state.messages > 0)
-  emptied.push(...own.map(([, info]) => describePurge(info)))
-  const isPurged = ({stream}: Forecast) => foreign.some(([, {config}]) => config.name === stream)
+  const foreignPurges = [...purged].filter(([, {config}]) => !isOwnStream(config))
+  const ownPurges = [...purged].filter(
+    ([, {config, state}]) => isOwnStream(config) && state.messages > 0,
+  )
+  ownForecasts.push(...ownPurges.map(([, info]) => describePurge(info)))
+  const isAboutPurgedStream = ({stream}: Forecast) =>
+    foreignPurges.some(([, {config}]) => config.name === stream)
   const losses = [
-    ...foreign.map(([, info]) => describePurge(info)),
-    ...distinct(forecasts).filter((forecast) => !isPurged(forecast)),
+    ...foreignPurges.map(([, info]) => describePurge(info)),
+    ...listDistinctLosses(workForecasts).filter((forecast) => !isAboutPurgedStream(forecast)),
   ]
-  const plan: LossPlan = {
+  const lossPlan: LossPlan = {
     effect: 'run the benchmark',
     streams,
-    forecasts: isDryRun ? [...losses, ...distinct(emptied)] : losses,
+    forecasts: isDryRun ? [...losses, ...listDistinctLosses(ownForecasts)] : losses,
   }
 
-  if (foreign.length > 0) {
-    plan.asks = 'required'
-    plan.question = `Purge ${foreign.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
+  if (foreignPurges.length > 0) {
+    lossPlan.asks = 'required'
+    lossPlan.question = `Purge ${foreignPurges.map(([what]) => what).join(' and ')}, which was not created by a benchmark?`
   } else if (writes.some(({isForeign}) => isForeign)) {
-    plan.asks = 'timed'
+    // Only a terminal asks, and the benchmark continues if nobody answers.
+    lossPlan.asks = 'timed'
   }
 
   return {
-    plan,
+    plan: lossPlan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
     warnings: writes.map(({warning}) => warning),
-    ownPurges: own.map(([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`),
+    ownPurges: ownPurges.map(
+      ([what, {state}]) => `${counted(state.messages, 'message')} from ${what}`,
+    ),
   }
 }
 
-async function findStoring(api: JetStreamApi, plan: BenchmarkPlan): Promise<Storing> {
+async function findStoringStreams(api: JetStreamApi, plan: BenchmarkPlan): Promise<StoringStreams> {
   if (!isPublishing(plan)) return {}
   const subject = findPublishedSubjects(plan)
-  const brief = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
-  const names = await brief.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
+  const impatientApi = api.with({timeout: Math.min(MAX_WAIT_MS, api.timeout)})
+  // An error or a timeout counts as no stream, because the server may have no JetStream.
+  const names = await impatientApi.safetyCheck((api) => streamNames(api, subject)).catch(() => [])
   if (!names?.length) return {names}
 
   const {readRoutes} = await import('#core/jetstream/loss/routes.ts')
   return {names, routes: await api.safetyCheck((api) => readRoutes(api, names))}
 }
 
-/** Describes the streams that store the messages of a benchmark, although it does not name them. */
-function listWrites(plan: BenchmarkPlan, all: BenchmarkPlan[], {names = [], routes}: Storing) {
+/**
+ * Warns of the streams that store the messages of a benchmark, although it does not name them.
+ *
+ * @param all the plans of the command, of which earlier ones can create such streams
+ */
+function listUnintendedWrites(
+  plan: BenchmarkPlan,
+  all: BenchmarkPlan[],
+  {names = [], routes}: StoringStreams,
+) {
   // The set-up refuses a subject that only other streams store.
   if (!isPublishing(plan) || (plan.stream && !names.includes(plan.stream.name))) return []
 
   const subject = findPublishedSubjects(plan)
-  const created = all
+  const createdEarlier = all
     .slice(0, all.indexOf(plan))
     .flatMap((one) =>
       one.stream?.create && findPublishedSubjects(one) === subject ? one.stream.name : [],
     )
-  const others = [...names, ...created].filter((name) => name !== plan.stream?.name)
+  const others = [...names, ...createdEarlier].filter((name) => name !== plan.stream?.name)
   return others.map((name) => {
     const isForeign =
-      !created.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
+      !createdEarlier.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
     const warning = isForeign
       ? toWarning(
           `Stream ${name} stores messages on ${subject}: the benchmark writes test messages into it, which its consumers receive; use another subject to avoid that`,
@@ -133,8 +167,8 @@ export function findStreamName({kind, stream, bucket}: BenchmarkPlan): string | 
 const describeStream = ({stream, bucket}: BenchmarkPlan): string =>
   bucket ? `bucket ${bucket.name}` : `stream ${stream?.name}`
 
-/** The jobs of a sweep have the same effects. */
-function distinct(forecasts: Forecast[]): Forecast[] {
+/** Drops forecasts without a loss, and repeated ones: the jobs of a sweep have the same effects. */
+function listDistinctLosses(forecasts: Forecast[]): Forecast[] {
   const losses = forecasts.filter(({loss}) => isLoss(loss) || loss.unchecked)
   return [...new Map(losses.map((one) => [[one.title, ...one.descriptions].join(), one])).values()]
 }
@@ -148,6 +182,8 @@ function describeUnchecked(api: JetStreamApi, stream = ''): Forecast {
 }
 
 /**
+ * What the clients of a benchmark delete by publishing, putting or consuming.
+ *
  * @param info the stream or bucket of the plan, if it exists
  * @returns undefined if the streams that store its subject are not known
  */
@@ -155,7 +191,7 @@ async function forecastWork(
   api: JetStreamApi,
   plan: BenchmarkPlan,
   info: StreamInfo | undefined,
-  {names, routes}: Storing,
+  {names, routes}: StoringStreams,
 ): Promise<Forecast[] | undefined> {
   if (routes) {
     return (await loadEffects()).forecastPublishing(routes, plan, findPublishedSubjects(plan))
@@ -176,6 +212,8 @@ async function forecastWork(
 }
 
 function findPublishedSubjects({subject, subjects, way}: BenchmarkPlan): string {
+  // `bench latency` adds a token for each client, unless it sends requests. --multisubject adds
+  // one.
   const hasClientToken = way === 'publish' || way === 'deliver'
   return [subject, hasClientToken && '*', subjects !== undefined && '*'].filter(Boolean).join('.')
 }

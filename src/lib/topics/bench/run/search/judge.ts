@@ -2,23 +2,23 @@
 
 import type {CliError} from '#core/base/errors.ts'
 import {
-  acceptsFailure,
-  checkResult,
-  isAboutEachStep,
+  appliesToEachStep,
+  checkAssertionsOf,
+  isAcceptedFailure,
   parseAssertion,
 } from '../../result/assertions.ts'
-import {countOnce, findClientLimit, isBehind} from '../../result/client-limit.ts'
-import {rate as formatRate} from '../../result/format.ts'
+import {countDistinctMessages, findClientLimit, isBehindRate} from '../../result/client-limit.ts'
+import {formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, RateLimit, RateStep, Run, Timeline} from '../../result/result.ts'
-import {PRECISION, round} from './search.ts'
+import {PRECISION, roundRate} from './search.ts'
 
 /** The rate of a step that has passed, or the one that its run reached if that is clearly lower. */
-export function limitToReached(wanted: number, run: Run): number {
-  const messages = countOnce(run)
+export function limitToReached(wantedRate: number, run: Run): number {
+  const messages = countDistinctMessages(run)
   const seconds = Math.min(run.seconds, estimateSteadySeconds(run.timeline))
   // A run can end just before its next message is due.
-  const isReached = PRECISION * (messages + 1) >= wanted * seconds
-  return isReached ? wanted : round(messages / seconds)
+  const isReached = PRECISION * (messages + 1) >= wantedRate * seconds
+  return isReached ? wantedRate : roundRate(messages / seconds)
 }
 
 /**
@@ -33,31 +33,34 @@ function estimateSteadySeconds({interval_ms: interval, messages}: Timeline): num
 
 export class StepJudge {
   private readonly assertions: ReturnType<typeof parseAssertion>[]
-  /** The lowest mean latency of a step without a backlog, in milliseconds. */
-  private responseTime: number | undefined
+  /**
+   * The lowest mean latency of a step that has passed, in milliseconds. Later steps need it to tell
+   * slow responses from a queue.
+   */
+  private quickestMeanLatency: number | undefined
 
   constructor(assertions: string[] = []) {
-    this.assertions = assertions.map(parseAssertion).filter(isAboutEachStep)
+    this.assertions = assertions.map(parseAssertion).filter(appliesToEachStep)
   }
 
-  judge(wanted: number, result: BenchmarkResult, failure?: CliError): RateStep {
+  judge(wantedRate: number, result: BenchmarkResult, failure?: CliError): RateStep {
     const [run] = result.runs
     const {p50, p99, mean} = run?.latency ?? {}
     const step = {
-      wanted_rate: wanted,
-      rate: run?.seconds ? countOnce(run) / run.seconds : 0,
+      wanted_rate: wantedRate,
+      rate: run?.seconds ? countDistinctMessages(run) / run.seconds : 0,
       seconds: run?.seconds ?? 0,
       p50,
       p99,
-      overloaded: run !== undefined && isBehind(run, wanted, this.responseTime),
+      overloaded: run !== undefined && isBehindRate(run, wantedRate, this.quickestMeanLatency),
     }
     const limit: RateLimit | undefined =
-      !failure || acceptsFailure(this.assertions, result, failure)
+      !failure || isAcceptedFailure(this.assertions, result, failure)
         ? this.findLimit(step, result)
         : {by: 'errors', reason: failure.message}
 
     if (!limit && mean !== undefined) {
-      this.responseTime = Math.min(this.responseTime ?? Infinity, mean / 1000)
+      this.quickestMeanLatency = Math.min(this.quickestMeanLatency ?? Infinity, mean / 1000)
     }
     return {...step, passed: !limit, limit}
   }
@@ -66,10 +69,13 @@ export class StepJudge {
     {rate, overloaded}: Pick<RateStep, 'rate' | 'overloaded'>,
     result: BenchmarkResult,
   ): RateLimit | undefined {
-    const client = overloaded && findClientLimit(result.plan, result.runs[0]!, this.responseTime)
-    if (client) return {by: 'client', reason: client}
+    // The client comes first: if it cannot keep up, it also causes the latencies that break an
+    // assertion. An assertion says more than a missed rate.
+    const clientLimit =
+      overloaded && findClientLimit(result.plan, result.runs[0]!, this.quickestMeanLatency)
+    if (clientLimit) return {by: 'client', reason: clientLimit}
 
-    const broken = checkResult(this.assertions, result).find(({held}) => !held)
+    const broken = checkAssertionsOf(this.assertions, result).find(({held}) => !held)
     if (broken) return {by: 'assertion', reason: broken.text}
     if (overloaded) return {by: 'system', reason: `reached only ${formatRate(rate)} msgs/sec`}
     return undefined

@@ -32,7 +32,7 @@ export type Found = {rate: number; limit: RateLimit; unsteady?: RateRange}
 type Try = {rate: number; length: number}
 type Tried = Try & {step: RateStep}
 
-export const round = (rate: number): number => Number(rate.toPrecision(3))
+export const roundRate = (rate: number): number => Number(rate.toPrecision(3))
 
 /**
  * Raises the rate until it fails, and narrows it down. The lowest rate that has failed must fail
@@ -42,7 +42,7 @@ export async function searchRate(
   runStep: RunStep,
   {first = FIRST_RATE, ceiling = Infinity} = {},
 ): Promise<Found> {
-  const search = new Search(round(first), ceiling)
+  const search = new Search(roundRate(first), ceiling)
   for (let next = search.choose(); next; next = search.choose()) {
     search.tried.push({...next, step: await runStep(next.rate, next.length)})
   }
@@ -90,7 +90,7 @@ class Search {
 
     const confirmation = lower.length < LONG ? {rate: lower.rate, length: LONG} : undefined
     if (this.isOutOfTime || lower.rate >= ceiling) return confirmation
-    if (!upper) return {rate: Math.min(round(lower.rate * FACTOR), ceiling), length: 1}
+    if (!upper) return {rate: Math.min(roundRate(lower.rate * FACTOR), ceiling), length: 1}
 
     const isNarrow = this.above(lower) >= upper.rate
     if (this.hasFailedAgain(upper)) return isNarrow ? confirmation : this.narrow(lower, upper)
@@ -106,7 +106,7 @@ class Search {
   }
 
   private above({rate}: Try): number {
-    return Math.max(rate * PRECISION, round(rate * PRECISION))
+    return Math.max(rate * PRECISION, roundRate(rate * PRECISION))
   }
 
   private listFailures(rate: number): Tried[] {
@@ -124,7 +124,7 @@ class Search {
     const middle = Math.sqrt(lower.rate * upper.rate)
     const reached = upper === this.tried.at(-1) ? readCapacity(upper) : undefined
     const rate = reached ? Math.max(reached, lower.rate * PRECISION) : middle
-    return {rate: round(rate), length: upper.length}
+    return {rate: roundRate(rate), length: upper.length}
   }
 
   /** No rate below the one that has failed is known to pass. */
@@ -138,7 +138,7 @@ class Search {
     const failures = this.tried.filter(({length, step}) => length === LONG && !step.passed)
     const factor = (upper.length === LONG && DESCENT[failures.length - 1]) || FACTOR
     const rate = Math.min(upper.rate / factor, readCapacity(upper) ?? Infinity)
-    return {rate: Math.max(round(rate), floor), length: upper.length}
+    return {rate: Math.max(roundRate(rate), floor), length: upper.length}
   }
 
   private failsAtAnyRate(upper: Tried): boolean {

@@ -1,4 +1,6 @@
-// Runs the steps of a search as ordinary benchmarks.
+// Runs the steps of --find-rate, each as an ordinary benchmark with its own rate and duration.
+// `searchRate` chooses the steps. Before each one, the benchmark's own stream is purged, and what a
+// failed step has left in queues is waited for.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minOfList} from '#core/base/integers.ts'
@@ -11,7 +13,7 @@ import {clock, sleep} from '../../measure/clock.ts'
 import {describeUnsteady} from '../../report/search.ts'
 import {parseAssertion} from '../../result/assertions.ts'
 import {getFigure} from '../../result/figures.ts'
-import {rate as formatRate} from '../../result/format.ts'
+import {formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, RateStep} from '../../result/result.ts'
 import {isCreatedByBenchmark} from '../../setup/own-stream.ts'
 import {readWords} from '../agent-arguments.ts'
@@ -33,7 +35,7 @@ const MICROSECONDS_PER_SECOND = 1e6
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
 const OVERHEAD_BYTES = 256
 /** These errors end the search if no step has passed yet, because a lower rate would not help. */
-const FATAL: number[] = [
+const FATAL_EXIT_CODES: number[] = [
   ExitCode.Auth,
   ExitCode.NoResponders,
   ExitCode.NotFound,
@@ -42,7 +44,7 @@ const FATAL: number[] = [
 /** How long the backlog of a step may take to be worked off, at least. */
 const MIN_DRAIN_MS = 60_000
 const RETRY_MS = 250
-/** At the usual first rate, a slow service would get minutes of work. */
+/** A sixteenth of the usual first rate, at which a slow service would get minutes of work. */
 const FIRST_REQUEST_RATE = 6.25
 
 /**
@@ -53,10 +55,10 @@ const FIRST_REQUEST_RATE = 6.25
  */
 export async function findRate(
   task: Task,
-  host: ConfirmedEnvironment,
+  env: ConfirmedEnvironment,
   schedule?: ScheduleRun,
 ): Promise<BenchmarkOutcome> {
-  const steps = new Steps(task, host, schedule)
+  const steps = new StepRunner(task, env, schedule)
   try {
     const found = await searchRate((rate, length) => steps.run(rate, length), {
       first: findFirstRate(task.plan),
@@ -71,110 +73,137 @@ export async function findRate(
     if (!steps.hasResult || !(error instanceof CliError)) throw error
 
     const {message, hint, exitCode} = describeError(error)
-    const by = host.signal.aborted ? 'interruption' : 'errors'
-    const result = steps.toResult({rate: steps.best, limit: {by, reason: message}})
+    const by = env.signal.aborted ? 'interruption' : 'errors'
+    const result = steps.toResult({rate: steps.highestPassedRate, limit: {by, reason: message}})
     result.incomplete = true
     return {result, failure: new CliError(message, {hint, exitCode, result})}
   }
 }
 
+/** Undefined for the usual first rate. */
 function findFirstRate({kind, way, batch = 1, clients, assertions = []}: BenchmarkPlan) {
   if (way === 'request' || kind === 'service request') return FIRST_REQUEST_RATE
 
   // At a low rate, the latency of a batch is the time that it takes to fill it.
-  const limits = assertions
+  const latencyLimits = assertions
     .map(parseAssertion)
     .filter(({name, value}) => getFigure(name).unit === 'latency' && value > 0)
-  if (!kinds[kind].fillsBatches || limits.length === 0) return undefined
+  if (!kinds[kind].fillsBatches || latencyLimits.length === 0) return undefined
   return (
-    (2 * batch * clients) / (minOfList(limits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
+    (2 * batch * clients) /
+    (minOfList(latencyLimits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
   )
 }
 
-class Steps {
+class StepRunner {
   private readonly task: Task
-  private readonly host: ConfirmedEnvironment
+  private readonly env: ConfirmedEnvironment
   private readonly judge: StepJudge
-  private schedule: ScheduleRun | undefined
+  /** Starts the first step together with the other jobs of a plan file. Undefined afterwards. */
+  private firstSchedule: ScheduleRun | undefined
   private readonly steps: RateStep[] = []
-  private latest: BenchmarkResult | undefined
+  /** The result of the last step; undefined until the first one has run. */
+  private latestResult: BenchmarkResult | undefined
   /** The result of the last step that has passed at each rate, unless the rate failed later. */
-  private readonly passed = new Map<number, BenchmarkResult>()
+  private readonly passedResults = new Map<number, BenchmarkResult>()
 
-  constructor(task: Task, host: ConfirmedEnvironment, schedule: ScheduleRun | undefined) {
+  constructor(task: Task, env: ConfirmedEnvironment, schedule: ScheduleRun | undefined) {
     this.task = task
     // Each step sets the stream up again.
-    this.host = {...host, reporter: host.reporter.withoutRepeats()}
+    this.env = {...env, reporter: env.reporter.withoutRepeats()}
     this.judge = new StepJudge(task.plan.assertions)
-    this.schedule = schedule
+    this.firstSchedule = schedule
   }
 
   get hasResult(): boolean {
-    return this.latest !== undefined
+    return this.latestResult !== undefined
   }
 
-  get best(): number {
-    return [...this.passed.keys()].reduce((best, rate) => Math.max(best, rate), 0)
+  get highestPassedRate(): number {
+    return [...this.passedResults.keys()].reduce((best, rate) => Math.max(best, rate), 0)
   }
 
+  /** @param length as a multiple of --duration */
   async run(rate: number, length: number): Promise<RateStep> {
-    const {task, host, steps} = this
+    const {task, env, steps} = this
     const {plan} = task
-    const last = steps.at(-1)
-    if (last?.passed === false) {
+    const previous = steps.at(-1)
+    if (previous?.passed === false) {
+      // If the step has failed with errors, it only counts against its rate now that `drain` has
+      // shown that the service is alive.
       await this.drain(rate)
-      this.passed.delete(last.wanted_rate)
+      this.passedResults.delete(previous.wanted_rate)
     }
 
     // Long enough for a message of each client.
-    const time = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
-    const space = await this.emptyStream()
-    const fitting = space / (plan.size + OVERHEAD_BYTES) - (rate * (plan.warmup ?? 0)) / 1000
-    const isShortened = fitting < (rate * time) / 1000
-    const words = [`--throughput=${rate}`, `--duration=${time}ms`]
-    if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fitting))}`)
+    const durationMs = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
+    const freeBytes = await this.purgeOwnStream()
+    const fittingMessages =
+      freeBytes / (plan.size + OVERHEAD_BYTES) - (rate * (plan.warmup ?? 0)) / 1000
+    const isShortened = fittingMessages < (rate * durationMs) / 1000
+    const words = [`--throughput=${rate}`, `--duration=${durationMs}ms`]
+    if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
 
-    const {result, failure} = await this.runWith(words, host)
-    if (failure && FATAL.includes(failure.exitCode) && this.passed.size === 0) throw failure
-    this.latest = result
-    host.signal.throwIfAborted()
+    const {result, failure} = await this.runWithFlags(words, env)
+    // The order matters: in the first step, there is no result yet, so `findRate` throws this
+    // error. The errors after the next line end the search with a result.
+    if (failure && FATAL_EXIT_CODES.includes(failure.exitCode) && this.passedResults.size === 0) {
+      throw failure
+    }
+    this.latestResult = result
+    env.signal.throwIfAborted()
     if (result.agents?.some(({lost}) => lost)) throw failure
-    // A stream that is not purged stays full at any rate.
-    if (failure && space === Infinity && hasFullStream(result.runs)) throw failure
+    // A stream that is not purged, or is full without a byte limit, stays full at any rate.
+    if (failure && freeBytes === Infinity && hasFullStream(result.runs)) throw failure
 
     const step = this.judge.judge(rate, result, failure)
     if (isShortened && step.seconds < plan.duration! / 1000) {
       result.warnings.push(
-        `The size limit of ${bytes(space)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
+        `The size limit of ${bytes(freeBytes)} shortened the run to ${duration(1000 * step.seconds)}; raise --maxbytes`,
       )
     }
-    // Errors count against a rate only when `drain` has shown that the service is alive.
-    if (step.passed) this.passed.set(rate, result)
-    else if (!failure) this.passed.delete(rate)
+    // After errors, an earlier result at this rate is kept until the next step has called `drain`.
+    if (step.passed) this.passedResults.set(rate, result)
+    else if (!failure) this.passedResults.delete(rate)
     steps.push(step)
-    host.observer?.stepped?.(step, steps.length)
+    env.observer?.stepEnded?.(step, steps.length)
     return step
   }
 
-  /** Runs the benchmark with other flags. Agents create the same plan from them. */
-  private async runWith(
-    own: string[],
-    host: ConfirmedEnvironment,
-    skipped = /^--(throughput|duration)=/,
+  /**
+   * Runs the benchmark with other flags. The flags are changed, and not the plan, because agents
+   * create their own plan from them.
+   *
+   * @param replacedFlags matches the flags of the user that are left out
+   */
+  private async runWithFlags(
+    stepFlags: string[],
+    env: ConfirmedEnvironment,
+    replacedFlags = /^--(throughput|duration)=/,
   ) {
-    const {plan: search, payload, words: given} = this.task
-    const end = given.indexOf('--')
-    const isKept = (word: string) => !skipped.test(word) && !(this.latest && /^--purge/.test(word))
-    const words = [...own, ...given.slice(0, end).filter(isKept), ...given.slice(end)]
-    const plan = createPlan(search.kind, await readWords(search.kind, words), payload?.length)
+    const {plan: searchPlan, payload, words: given} = this.task
+    const flagsEnd = given.indexOf('--')
+    const isKept = (word: string) =>
+      !replacedFlags.test(word) && !(this.latestResult && /^--purge/.test(word))
+    const words = [
+      ...stepFlags,
+      ...given.slice(0, flagsEnd).filter(isKept),
+      ...given.slice(flagsEnd),
+    ]
+    const plan = createPlan(
+      searchPlan.kind,
+      await readWords(searchPlan.kind, words),
+      payload?.length,
+    )
 
-    const {schedule} = this
-    this.schedule = undefined
-    return runBench({plan: {...plan, payload: search.payload}, payload, words}, host, schedule)
+    const schedule = this.firstSchedule
+    this.firstSchedule = undefined
+    return runBench({plan: {...plan, payload: searchPlan.payload}, payload, words}, env, schedule)
   }
 
   /**
-   * Waits for what an overloaded step has left in queues. A new message is answered after those.
+   * Waits for what a failed step has left in queues. It runs a benchmark with one message for each
+   * client until that succeeds, because a new message is answered after the old ones.
    *
    * @throws the last failure if that takes too long
    */
@@ -182,30 +211,35 @@ class Steps {
     const {plan} = this.task
     const start = clock()
     const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
-    const host = {...this.host, observer: undefined}
+    const env = {...this.env, observer: undefined}
     for (;;) {
-      await this.emptyStream()
-      const {result, failure} = await this.runWith(words, host, /^--(throughput|duration|warmup)=/)
-      host.signal.throwIfAborted()
+      await this.purgeOwnStream()
+      const {result, failure} = await this.runWithFlags(
+        words,
+        env,
+        /^--(throughput|duration|warmup)=/,
+      )
+      env.signal.throwIfAborted()
       if (!failure) return
 
       // An error that comes at once has another cause, which the next step shows.
-      const isLate = result.runs.some(({seconds}) => 1000 * seconds >= host.api.timeout / 2)
-      const isGone = FATAL.includes(failure.exitCode)
-      if (!isLate && !isGone) return
-      const limit = isGone ? host.api.timeout : Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
+      const hasTimedOut = result.runs.some(({seconds}) => 1000 * seconds >= env.api.timeout / 2)
+      const isUnavailable = FATAL_EXIT_CODES.includes(failure.exitCode)
+      if (!hasTimedOut && !isUnavailable) return
+      const limit = isUnavailable ? env.api.timeout : Math.max(MIN_DRAIN_MS, 10 * plan.duration!)
       if (clock() - start > limit) throw failure
-      await sleep(RETRY_MS, host.signal)
+      await sleep(RETRY_MS, env.signal)
     }
   }
 
   /**
    * Purges the stream if a benchmark has created it.
    *
-   * @returns the bytes that a step may then store
+   * @returns the bytes that a step may then store; Infinity without such a stream, or without a
+   *   limit
    */
-  private async emptyStream(): Promise<number> {
-    const {api, announcement} = this.host
+  private async purgeOwnStream(): Promise<number> {
+    const {api, announcement} = this.env
     const name = findStreamName(this.task.plan)
     const info = name ? await ifFound(streamInfo(api, name)) : undefined
     if (!info || !isCreatedByBenchmark(info.config)) return Infinity
@@ -217,7 +251,8 @@ class Steps {
 
   /** The run at the rate that was found, or else the last one. */
   toResult({rate, limit, unsteady}: Found): BenchmarkResult {
-    const result = this.passed.get(rate) ?? this.latest!
+    const result = this.passedResults.get(rate) ?? this.latestResult!
+    // The result of a step has the duplicate window that the server chose.
     const plan = {...this.task.plan, stream: result.plan.stream}
     const warnings = [...result.warnings, ...(unsteady ? [describeUnsteady(unsteady)] : [])]
     const highest = rate > 0 ? limitToReached(rate, result.runs[0]!) : 0
