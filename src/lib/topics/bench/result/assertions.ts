@@ -159,9 +159,10 @@ function allowsErrors(assertions: Assertion[], result: BenchmarkResult, first = 
   const errors = Math.max(1, readAssertableFigure(result, 'errors') ?? 0)
   return assertions
     .filter(({name}) => name === 'errors')
-    .some((one) =>
-      OPERATORS[one.operator](errors, compareWithThreshold(one, result, first).wanted ?? 0),
-    )
+    .some((assertion) => {
+      const {wanted: threshold = 0} = compareWithThreshold(assertion, result, first)
+      return OPERATORS[assertion.operator](errors, threshold)
+    })
 }
 
 /**
@@ -201,6 +202,10 @@ export function checkAssertionsOf(
     const omission = allowsErrors(assertions, one, first) ? undefined : describeOmission(one)
     return omission && `${omission}; to accept that, add an assertion such as 'errors < 100'`
   }
+  const findOmissionInFirst = () => {
+    const omission = findOmission(first)
+    return omission && `in the first result ${omission}`
+  }
 
   return assertions
     .filter(({relative}) => !relative || result !== first)
@@ -211,8 +216,7 @@ export function checkAssertionsOf(
       const text = describeAssertion(finding, name) + cause
       if (!finding.held || !isRateOrLatency(name)) return {...finding, text}
 
-      const ofFirst = relative && findOmission(first)
-      const omission = findOmission(result) ?? (ofFirst && `in the first result ${ofFirst}`)
+      const omission = findOmission(result) ?? (relative ? findOmissionInFirst() : undefined)
       if (!omission) return {...finding, text}
       return {...finding, held: false, text: `${text}, but ${omission}`}
     })

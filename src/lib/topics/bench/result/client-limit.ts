@@ -16,8 +16,9 @@ export const CPU_BOUND = 0.97
 const TARGET_SHARE = 0.99
 /** Share of the messages that can wait to be sent at the end, because of a pause. */
 const MAX_UNSENT = 0.1
-/** In seconds: how late a timer can be, and the last answer of a healthy run. */
+/** How late a timer can be. */
 const LATE_TIMER_S = 0.003
+/** How late the last answer of a healthy run can be. */
 const MAX_JITTER_S = 0.02
 /** A client that reaches this share of what its window allows is limited by it. */
 const WINDOW_SHARE = 0.75
@@ -42,23 +43,27 @@ export function countDistinctMessages({messages, clients}: Run): number {
  */
 export function isBehindRate(run: Run, rate: number, responseTime = 0): boolean {
   const {sent = 0, not_sent: unsent = 0} = run.publishers ?? run
+  // Even in a healthy run, each client can miss its last message.
   const wasHeldUp = unsent > MAX_UNSENT * (sent + unsent) + run.clients.length
-  if (run.backlog_grew !== false || wasHeldUp) return endsLate(run, rate)
+  const mayHaveBacklog = run.backlog_grew ?? true
+  if (mayHaveBacklog || wasHeldUp) return endsLate(run, run.seconds, rate)
 
-  const seconds = run.seconds - (SLOWEST_RESPONSE * responseTime) / 1000
-  return sent >= MIN_SAMPLES && endsLate({...run, seconds}, rate / 2)
+  const withoutSlowestResponse = run.seconds - (SLOWEST_RESPONSE * responseTime) / 1000
+  return sent >= MIN_SAMPLES && endsLate(run, withoutSlowestResponse, rate / 2)
 }
 
 /**
- * Whether a run took longer than its messages need at a rate. A run that keeps up still waits for
- * its last answer, and its time can end just before the next message is due.
+ * Whether `seconds` is longer than the messages of a run need at a rate. A run that keeps up still
+ * waits for its last answer.
  */
-function endsLate(run: Run, rate: number): boolean {
+function endsLate(run: Run, seconds: number, rate: number): boolean {
+  // One more message, because the time of a run can end just before the next one is due.
   const scheduledSeconds = (countDistinctMessages(run) + run.errors + 1) / rate
-  // The shortest latency, because the others grow if the run falls behind.
+  // The shortest latency, in microseconds, because the others grow if the run falls behind.
   const answerSeconds = (run.latency?.min ?? 0) / 1e6
+  // The full allowance would hide that a very short run is late.
   const jitterSeconds = Math.min(LATE_TIMER_S + scheduledSeconds, MAX_JITTER_S)
-  return run.seconds > scheduledSeconds / TARGET_SHARE + answerSeconds + jitterSeconds
+  return seconds > scheduledSeconds / TARGET_SHARE + answerSeconds + jitterSeconds
 }
 
 /**
@@ -75,31 +80,21 @@ export function findClientLimit(
   if (!rate || !isBehindRate(run, rate)) return undefined
 
   // A client spins while it waits for the exact time of its next message, so it looks busy even if
-  // it keeps up. It is idle only while it waits for the server.
+  // it keeps up. It is idle only while it waits for the server. If that time explains half of the
+  // missed rate or more, the server is the cause.
   const {utilization} = run.client_load
-  const missed = 1 - countDistinctMessages(run) / run.seconds / rate
-  if (utilization >= CPU_BOUND && 1 - utilization < missed / 2) {
+  const idleShare = 1 - utilization
+  const missedShare = 1 - countDistinctMessages(run) / run.seconds / rate
+  if (utilization >= CPU_BOUND && idleShare < missedShare / 2) {
     return `the client is CPU-bound (${Math.round(100 * utilization)} %); try more --clients or --agents`
   }
 
   const {clients, subscribers} = kinds[plan.kind]
+  const planAtRate = {...plan, rate}
   for (const group of subscribers ? [clients, subscribers] : [clients]) {
-    const paced = {...plan, rate}
-    const window = group.window?.(paced)
-    if (!window) continue
-
-    // If response times vary, the quickest one says little about a client that waits for each.
-    const waitsForEach = window.messages === 1 && plan.size <= SMALL_BYTES
-    const isAlone = waitsForEach && plan.clients === 1 && run.backlog_grew === true
-    const isFull = (client: ClientResult) => {
-      const roundTrip = Math.max(
-        estimateRoundTrip(paced, client, window),
-        (waitsForEach && responseTime) || 0,
-      )
-      return isAlone || (client.rate * roundTrip) / 1000 >= WINDOW_SHARE * window.messages
-    }
+    const window = group.window?.(planAtRate)
     const members = run.clients.filter(({role}) => role === group.role)
-    if (2 * members.filter(isFull).length < Math.max(1, members.length)) continue
+    if (!window || !areWindowsFull(planAtRate, run, members, window, responseTime)) continue
 
     const who = group === clients ? 'client' : group.role
     return `each ${who} has at most ${counted(window.messages, 'message')} in flight; raise ${window.flags}`
@@ -107,9 +102,34 @@ export function findClientLimit(
   return undefined
 }
 
+/** Whether at least half of these clients had about as many messages in flight as they may. */
+function areWindowsFull(
+  plan: BenchmarkPlan,
+  run: Run,
+  members: ClientResult[],
+  window: ClientWindow,
+  responseTime = 0,
+): boolean {
+  if (members.length === 0) return false
+
+  // With large messages, the time can also go into a full link.
+  const waitsForEachAnswer = window.messages === 1 && plan.size <= SMALL_BYTES
+  // The backlog of a single such client can only wait in that client, behind its window.
+  if (waitsForEachAnswer && plan.clients === 1 && run.backlog_grew) return true
+
+  // If response times vary, such a client is limited by their mean, and not by the quickest one.
+  const minRoundTripMs = waitsForEachAnswer ? responseTime : 0
+  const full = members.filter((client) => {
+    const roundTripMs = Math.max(estimateRoundTrip(plan, client, window), minRoundTripMs)
+    const inFlight = (client.rate * roundTripMs) / 1000
+    return inFlight >= WINDOW_SHARE * window.messages
+  })
+  return 2 * full.length >= members.length
+}
+
 /**
- * The milliseconds in which a client could get an answer: its shortest latency. The others include
- * queues, which more messages in flight would only make longer.
+ * The milliseconds in which a client could get an answer if no queue was in the way. More messages
+ * in flight would only make a queue longer, so its time must not count.
  */
 function estimateRoundTrip(
   plan: BenchmarkPlan,
@@ -117,18 +137,21 @@ function estimateRoundTrip(
   window: ClientWindow,
 ): number {
   const {size, clients, rate = 0} = plan
-  const minLatency = (client.latency?.min ?? 0) / 1000
-  const {rtt = minLatency, quickest_answer: quickestAnswer} = client
+  const minLatencyMs = (client.latency?.min ?? 0) / 1000
+  // `rtt` is that of a PING. It has no queue, but also none of the server's work on a message.
+  const {rtt = minLatencyMs, quickest_answer: quickestAnswerMs} = client
 
   // If much data precedes an answer, even the shortest latency can be that of a full link.
-  if (size * (window.perAnswer ?? 1) > SMALL_BYTES) return rtt
+  const bytesPerAnswer = size * (window.perAnswer ?? 1)
+  if (bytesPerAnswer > SMALL_BYTES) return rtt
   // A single message waits for no other.
-  if (clients * window.messages === 1) return minLatency
-  if (quickestAnswer !== undefined) return quickestAnswer
+  if (clients * window.messages === 1) return minLatencyMs
+  // Unlike a latency, this counts from when the message was sent, and not from when it was due.
+  if (quickestAnswerMs !== undefined) return quickestAnswerMs
 
-  // If the window fills at once, all latencies include a queue or code that is not compiled yet.
+  // The first messages meet no queue. But if the windows are full early in the cold start, these
+  // are the slow ones, so the shortest latency can include up to COLD_START_MS.
   const msToFillWindows = (1000 * window.messages * clients) / rate
-  return msToFillWindows < COLD_START_MS / 2
-    ? Math.max(rtt, minLatency - COLD_START_MS)
-    : minLatency
+  const fillsWhileCold = msToFillWindows < COLD_START_MS / 2
+  return fillsWhileCold ? Math.max(rtt, minLatencyMs - COLD_START_MS) : minLatencyMs
 }

@@ -150,6 +150,9 @@ export const FAILURES: FigureName[] = ['errors', 'lost', 'not_sent', 'unanswered
 
 export const getFigure = (name: FigureName): FigureDefinition => FIGURES[name]
 
+/** Whether a figure counts faults, such as errors or retries. */
+export const isFaultCount = (name: FigureName): boolean => getFigure(name).combine === 'sum'
+
 /** The value of a figure over all runs, and its value in each run that has one. */
 export type FigureSummary = {value: number; runs: number[]}
 

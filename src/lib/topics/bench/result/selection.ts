@@ -2,14 +2,14 @@
 // labels of several results.
 
 import type {Totals} from '../measure/tally.ts'
-import {type FigureName, getFigure} from './figures.ts'
+import {type FigureName, getFigure, isFaultCount} from './figures.ts'
 import type {BenchmarkResult, Run} from './result.ts'
 
 /** Selects the figures to show as columns: those that were measured, and faults that occurred. */
 export const selectColumns = (totals: Totals[], names: FigureName[]): FigureName[] =>
   names.filter((name) => {
-    const {read, combine} = getFigure(name)
-    return totals.map(read).some((value) => value !== undefined && (value > 0 || combine !== 'sum'))
+    const values = totals.map(getFigure(name).read).filter((value) => value !== undefined)
+    return isFaultCount(name) ? values.some((value) => value > 0) : values.length > 0
   })
 
 /** The figures about consumers that a table of these results shows, if they were measured. */

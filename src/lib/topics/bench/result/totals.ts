@@ -164,10 +164,12 @@ function checkBacklogGrowth(
   reports: GroupReport[],
 ): boolean | undefined {
   const {findRateAlternative, fillsBatches} = kinds[kind]
+  const supportsFindRate = findRateAlternative === undefined
   const parts = reports.map(({latencies}) => latencies)
-  if (!rate || findRateAlternative || !parts.every((part) => part !== undefined)) return undefined
+  if (!rate || !supportsFindRate || !parts.every((part) => part !== undefined)) return undefined
   // The last batch is shorter than the others, so a few batches say nothing.
-  return hasBacklogGrown(mergeIntervals(parts), fillsBatches ? 12 : 3)
+  const minLatencies = fillsBatches ? 12 : 3
+  return hasBacklogGrown(mergeIntervals(parts), minLatencies)
 }
 
 /** False if the kind cannot detect loss, or a run ended before it was known that there is none. */
@@ -364,9 +366,8 @@ export function findMessageShortage(
   {available = Infinity, where}: Pick<WorkloadSetup, 'available' | 'where'>,
   runs: Run[],
 ): EarlyEnd | undefined {
-  if (messages <= available || runs.every((run) => run.messages + run.errors < available)) {
-    return undefined
-  }
+  const hasUsedAll = runs.some((run) => run.messages + run.errors >= available)
+  if (messages <= available || !hasUsedAll) return undefined
 
   const error = new CliError(
     `only ${counted(available, 'message')} ${where}, not ${formatNumber(messages)}`,
