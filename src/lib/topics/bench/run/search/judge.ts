@@ -16,7 +16,7 @@ import {PRECISION, roundRate} from './search.ts'
 export function limitToReached(wantedRate: number, run: Run): number {
   const messages = countDistinctMessages(run)
   const seconds = Math.min(run.seconds, estimateSteadySeconds(run.timeline))
-  // A run can end just before its next message is due.
+  // A rate within PRECISION is enough, and a run can end just before its next message is due.
   const isReached = PRECISION * (messages + 1) >= wantedRate * seconds
   return isReached ? wantedRate : roundRate(messages / seconds)
 }
@@ -26,9 +26,11 @@ export function limitToReached(wantedRate: number, run: Run): number {
  * the first answer and for the slowest ones, which says nothing about the rate.
  */
 function estimateSteadySeconds({interval_ms: interval, messages}: Timeline): number {
+  // `messages` has the running total at the end of each interval.
   const findPoint = (share: number) =>
     messages.findIndex((count) => count >= share * messages.at(-1)!)
-  return ((findPoint(0.9) - findPoint(0.1)) * interval) / 800
+  const middleMs = (findPoint(0.9) - findPoint(0.1)) * interval
+  return middleMs / (0.8 * 1000)
 }
 
 export class StepJudge {

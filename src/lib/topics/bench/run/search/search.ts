@@ -1,23 +1,44 @@
-// The search for the highest rate. It knows nothing about benchmarks, so a simulation can test it.
+// The search of --find-rate. It runs steps, each at one rate, which pass or fail (judge.ts).
+// 1. Raise: start at 100 messages per second (steps.ts has exceptions), and multiply the rate by
+//    four until a step fails. If the first rate fails, descend instead until one passes.
+// 2. Narrow: try rates between the highest that has passed (`lower`) and the lowest that has failed
+//    (`upper`), until these are within 5%.
+// 3. Retry: a pause can fail any step, so `upper` must fail again after another step has passed.
+// 4. Confirm: `lower` must pass a step that is three times as long. If that step fails, the search
+//    descends from there and narrows again, with long steps only.
+// After 48 times the length of a step, the search stops raising, narrowing and retrying. No rate
+// passes if a long step fails at 1 message per second, or if an assertion fails without a backlog
+// at rates that differ by a factor of ten. If steps contradict each other, the result is unsteady.
+//
+// The phase is not stored: each step is chosen from the history of the earlier ones. This file
+// knows nothing about benchmarks, so test/support/random/queues.ts can simulate systems for it.
+
 import {maxOfList} from '#core/base/integers.ts'
 import type {RateLimit, RateRange, RateStep} from '../../result/result.ts'
+import {
+  type FinishedStep,
+  hasFailed,
+  hasOnlyBrokenAssertion,
+  type PlannedStep,
+  SearchHistory,
+} from './history.ts'
+import {findUnsteadyRange} from './unsteady.ts'
 
 const FIRST_RATE = 100
 const MIN_RATE = 1
-const FACTOR = 4
-/** The search is narrow enough if a rate this much higher has failed. */
+/** By this factor the rate is raised while no step has failed, or lowered while none has passed. */
+const COARSE_FACTOR = 4
+/** The search is narrow enough if a rate this many times as high has failed. */
 export const PRECISION = 1.05
-/** How many times longer than a step the run is that confirms the answer. */
+/** The lengths of a step. */
+const USUAL = 1
 const LONG = 3
-/** By how much the rate is lowered after the first failed confirmations, and then by FACTOR. */
-const DESCENT = [PRECISION, 1.25]
-/** Steps contradict each other if one has passed at this many times the rate at which one failed. */
-const CONTRADICTION = 1.15
-/** An assertion that fails at rates this far apart, without a backlog, fails at any rate. */
-const INDEPENDENT = 10
-const EQUAL_LATENCY = 1.25
-/** After this many lengths of a step, the search only confirms what it has. */
-const MAX_LENGTHS = 48
+/** After this many usual lengths, the search only confirms what it has. */
+const MAX_TOTAL_LENGTH = 48
+/** By how much the rate is lowered after the first and the second long step that fails. */
+const FINE_FACTORS = [PRECISION, 1.25]
+/** An assertion that fails at rates this many times apart, without a backlog, fails at any rate. */
+const ANY_RATE_FACTOR = 10
 
 /**
  * Runs one step.
@@ -29,174 +50,105 @@ export type RunStep = (rate: number, length: number) => Promise<RateStep>
 /** `rate` is 0 if none has passed. */
 export type Found = {rate: number; limit: RateLimit; unsteady?: RateRange}
 
-type Try = {rate: number; length: number}
-type Tried = Try & {step: RateStep}
-
 export const roundRate = (rate: number): number => Number(rate.toPrecision(3))
 
-/**
- * Raises the rate until it fails, and narrows it down. The lowest rate that has failed must fail
- * again after another one has passed, and the answer must pass a longer run.
- */
+/** Finds the highest rate that passes. No step has a higher rate than `ceiling`. */
 export async function searchRate(
   runStep: RunStep,
   {first = FIRST_RATE, ceiling = Infinity} = {},
 ): Promise<Found> {
-  const search = new Search(roundRate(first), ceiling)
-  for (let next = search.choose(); next; next = search.choose()) {
-    search.tried.push({...next, step: await runStep(next.rate, next.length)})
+  const history = new SearchHistory()
+  let next: PlannedStep | undefined = {rate: Math.min(roundRate(first), ceiling), length: USUAL}
+  while (next) {
+    const {rate, length} = next
+    history.steps.push({rate, length, outcome: await runStep(rate, length)})
+    next = chooseNextStep(history, ceiling)
   }
-  return search.conclude()
+  return conclude(history, ceiling)
 }
 
-class Search {
-  readonly tried: Tried[] = []
-  private readonly first: number
-  private readonly ceiling: number
+/** Needs at least one step, which is one of the bounds. Undefined ends the search. */
+function chooseNextStep(history: SearchHistory, ceiling: number): PlannedStep | undefined {
+  const {lower, upper} = history.findBounds()
+  if (!lower) return descend(history, upper!, Math.min(MIN_RATE, ceiling))
 
-  constructor(first: number, ceiling: number) {
-    this.first = first
-    this.ceiling = ceiling
+  const totalLength = history.steps.reduce((sum, {length}) => sum + length, 0)
+  if (totalLength >= MAX_TOTAL_LENGTH || lower.rate >= ceiling) return confirmOrEnd(lower)
+  if (!upper) return raise(lower, ceiling)
+
+  // Rates are rounded, so the next one above `lower` can be rounded up to `upper`.
+  const justAbove = lower.rate * PRECISION
+  const isNarrow = Math.max(justAbove, roundRate(justAbove)) >= upper.rate
+  if (history.hasFailedAgain(upper)) {
+    return isNarrow ? confirmOrEnd(lower) : narrow(history, lower, upper)
   }
 
-  /** The last try of each rate, the lowest rate first. */
-  private get latest(): Tried[] {
-    const byRate = new Map(this.tried.map((one) => [one.rate, one]))
-    return [...byRate.values()].sort((a, b) => a.rate - b.rate)
-  }
-
-  private get upper(): Tried | undefined {
-    return this.latest.find(({step}) => !step.passed)
-  }
-
-  /**
-   * The highest rate below `upper` that has passed. If `upper` failed in a long step, only long
-   * steps count: short ones can hide a backlog that grows slowly.
-   */
-  private get lower(): Tried | undefined {
-    const {rate = Infinity, length = 1} = this.upper ?? {}
-    return this.latest.findLast((one) => one.rate < rate && one.length >= length)
-  }
-
-  private get isOutOfTime(): boolean {
-    return this.tried.reduce((sum, {length}) => sum + length, 0) >= MAX_LENGTHS
-  }
-
-  /** Undefined at the end of the search. */
-  choose(): Try | undefined {
-    const {lower, upper, tried, ceiling} = this
-    if (!lower && !upper) return {rate: Math.min(this.first, ceiling), length: 1}
-    if (!lower) return this.descend(upper!)
-
-    const confirmation = lower.length < LONG ? {rate: lower.rate, length: LONG} : undefined
-    if (this.isOutOfTime || lower.rate >= ceiling) return confirmation
-    if (!upper) return {rate: Math.min(roundRate(lower.rate * FACTOR), ceiling), length: 1}
-
-    const isNarrow = this.above(lower) >= upper.rate
-    if (this.hasFailedAgain(upper)) return isNarrow ? confirmation : this.narrow(lower, upper)
-
-    // If a rate has failed and now passes, something has disturbed the system. The upper bound may
-    // have failed for the same reason, so try that again before narrowing down.
-    const last = tried.at(-1)!
-    const wasDisturbed = last.step.passed && this.listFailures(last.rate).length > 0
-    if (!isNarrow && !wasDisturbed) return this.narrow(lower, upper)
-
-    const hasPassedSince = tried.slice(tried.indexOf(upper)).some(({step}) => step.passed)
-    return hasPassedSince ? upper : lower
-  }
-
-  private above({rate}: Try): number {
-    return Math.max(rate * PRECISION, roundRate(rate * PRECISION))
-  }
-
-  private listFailures(rate: number): Tried[] {
-    return this.tried.filter((one) => one.rate === rate && !one.step.passed)
-  }
-
-  /** Whether a rate has failed before and after a step that passed. */
-  private hasFailedAgain(upper: Tried): boolean {
-    const [first] = this.listFailures(upper.rate)
-    const between = this.tried.slice(this.tried.indexOf(first!), this.tried.indexOf(upper))
-    return between.some(({step}) => step.passed)
-  }
-
-  private narrow(lower: Tried, upper: Tried): Try {
-    const middle = Math.sqrt(lower.rate * upper.rate)
-    const reached = upper === this.tried.at(-1) ? readCapacity(upper) : undefined
-    const rate = reached ? Math.max(reached, lower.rate * PRECISION) : middle
-    return {rate: roundRate(rate), length: upper.length}
-  }
-
-  /** No rate below the one that has failed is known to pass. */
-  private descend(upper: Tried): Try | undefined {
-    const floor = Math.min(MIN_RATE, this.ceiling)
-    if (upper.rate <= floor || this.failsAtAnyRate(upper)) {
-      // A short pause must not decide that, either.
-      return upper.length < LONG ? {rate: upper.rate, length: LONG} : undefined
-    }
-
-    const failures = this.tried.filter(({length, step}) => length === LONG && !step.passed)
-    const factor = (upper.length === LONG && DESCENT[failures.length - 1]) || FACTOR
-    const rate = Math.min(upper.rate / factor, readCapacity(upper) ?? Infinity)
-    return {rate: Math.max(roundRate(rate), floor), length: upper.length}
-  }
-
-  private failsAtAnyRate(upper: Tried): boolean {
-    const rates = this.latest.filter(isOnlySlow).map(({rate}) => rate)
-    return isOnlySlow(upper) && maxOfList(rates) >= INDEPENDENT * upper.rate
-  }
-
-  conclude(): Found {
-    const {lower, upper, ceiling} = this
-    const rate = lower?.rate ?? 0
-    const limit: RateLimit = upper
-      ? {...upper.step.limit!, wanted_rate: upper.rate}
-      : {
-          by: 'ceiling',
-          reason: rate < ceiling ? 'the search took too long' : 'raise --rate to try higher rates',
-        }
-    return {rate, limit, unsteady: lower && this.findRange(lower)}
-  }
-
-  /** Between which rates the steps have contradicted each other, or were not narrowed down in time. */
-  private findRange(lower: Tried): RateRange | undefined {
-    const {tried, upper} = this
-    const passed = tried.filter(({step}) => step.passed)
-    const rates = tried
-      .filter(({step}) => !step.passed)
-      .flatMap((failed) =>
-        passed
-          .filter(
-            ({rate, length}) => length >= failed.length && rate >= CONTRADICTION * failed.rate,
-          )
-          .flatMap(({rate}) => [failed.rate, rate]),
-      )
-    if (upper && upper.rate >= CONTRADICTION * lower.rate) rates.push(upper.rate)
-    // Buffers let short steps pass above the capacity, but hardly at twice that rate.
-    rates.push(...passed.map(({rate}) => rate).filter((rate) => rate >= 2 * lower.rate))
-    rates.push(...this.listEquallySlow(lower))
-    if (rates.length === 0) return undefined
-    return {min: Math.min(lower.rate, ...rates), max: Math.max(lower.rate, ...rates)}
-  }
-
-  /**
-   * Lists much higher rates whose latency was about the same as that of `upper`. If there are some,
-   * pauses of the system have broken the assertion, and not the rate.
-   */
-  private listEquallySlow(lower: Tried): number[] {
-    const {upper} = this
-    if (!upper || !isOnlySlow(upper)) return []
-    const isEqual = ({step}: Tried) =>
-      (step.p99 ?? Infinity) < EQUAL_LATENCY * (upper.step.p99 ?? 0)
-    return this.latest
-      .filter((one) => one.rate >= 2 * lower.rate && isOnlySlow(one) && isEqual(one))
-      .map(({rate}) => rate)
-  }
+  // If a rate has failed and now passes, something has disturbed the system. `upper` may have
+  // failed for the same reason, so it is tried again before any more narrowing.
+  if (isNarrow || history.hasJustRecovered()) return retry(history, lower, upper)
+  return narrow(history, lower, upper)
 }
 
-const isOnlySlow = ({step}: Tried): boolean => step.limit?.by === 'assertion' && !step.overloaded
+function raise(lower: FinishedStep, ceiling: number): PlannedStep {
+  return {rate: Math.min(roundRate(lower.rate * COARSE_FACTOR), ceiling), length: USUAL}
+}
 
-/** An overloaded system has worked as fast as it can, which is a good next rate to try. */
-function readCapacity({rate, step}: Tried): number | undefined {
-  return step.overloaded && step.rate > 0 && step.rate < rate / PRECISION ? step.rate : undefined
+/** Lowers the rate while none below `upper` is known to pass. Undefined if none will. */
+function descend(
+  history: SearchHistory,
+  upper: FinishedStep,
+  minRate: number,
+): PlannedStep | undefined {
+  // A short pause must not decide that no rate passes, so that needs a long step too.
+  if (upper.rate <= minRate || failsAtAnyRate(history, upper)) return confirmOrEnd(upper)
+
+  const rate = Math.min(upper.rate / chooseDescent(history, upper), readCapacity(upper) ?? Infinity)
+  return {rate: Math.max(roundRate(rate), minRate), length: upper.length}
+}
+
+/** A long step fails close to the answer, so the rate is lowered only a little at first. */
+function chooseDescent(history: SearchHistory, upper: FinishedStep): number {
+  if (upper.length !== LONG) return COARSE_FACTOR
+  const longFailures = history.steps.filter((step) => step.length === LONG && hasFailed(step))
+  return FINE_FACTORS[longFailures.length - 1] ?? COARSE_FACTOR
+}
+
+function failsAtAnyRate(history: SearchHistory, upper: FinishedStep): boolean {
+  const alike = history.listLatestByRate().filter(hasOnlyBrokenAssertion)
+  const highestRate = maxOfList(alike.map(({rate}) => rate))
+  return hasOnlyBrokenAssertion(upper) && highestRate >= ANY_RATE_FACTOR * upper.rate
+}
+
+function narrow(history: SearchHistory, lower: FinishedStep, upper: FinishedStep): PlannedStep {
+  // The capacity that a step has shown is tried only once, right after that step.
+  const capacity = upper === history.steps.at(-1) ? readCapacity(upper) : undefined
+  const middle = Math.sqrt(lower.rate * upper.rate)
+  const rate = capacity ? Math.max(capacity, lower.rate * PRECISION) : middle
+  return {rate: roundRate(rate), length: upper.length}
+}
+
+/** Repeats `upper`, but first `lower` if no step has passed since `upper` failed. */
+function retry(history: SearchHistory, lower: FinishedStep, upper: FinishedStep): PlannedStep {
+  return history.hasAnyPassedSince(upper) ? upper : lower
+}
+
+/** Repeats a step as a long one. Undefined if it was long already. */
+function confirmOrEnd({rate, length}: FinishedStep): PlannedStep | undefined {
+  return length < LONG ? {rate, length: LONG} : undefined
+}
+
+/** The rate that an overloaded step has reached. The system has then worked as fast as it can. */
+function readCapacity({rate, outcome}: FinishedStep): number | undefined {
+  const isClearlyLower = outcome.rate > 0 && outcome.rate < rate / PRECISION
+  return outcome.overloaded && isClearlyLower ? outcome.rate : undefined
+}
+
+function conclude(history: SearchHistory, ceiling: number): Found {
+  const {lower, upper} = history.findBounds()
+  const rate = lower?.rate ?? 0
+  const unsteady = findUnsteadyRange(history)
+  if (upper) return {rate, limit: {...upper.outcome.limit!, wanted_rate: upper.rate}, unsteady}
+
+  const reason = rate < ceiling ? 'the search took too long' : 'raise --rate to try higher rates'
+  return {rate, limit: {by: 'ceiling', reason}, unsteady}
 }

@@ -32,6 +32,9 @@ import {type Found, searchRate} from './search.ts'
 
 const MICROSECONDS_PER_SECOND = 1e6
 
+/** How many times a batch must be able to fill within a latency limit, at the first rate. */
+const BATCH_FILLS_PER_LIMIT = 2
+
 /** What a stream stores for a message besides its body, at most: subject, headers and record. */
 const OVERHEAD_BYTES = 256
 /** These errors end the search if no step has passed yet, because a lower rate would not help. */
@@ -89,10 +92,8 @@ function findFirstRate({kind, way, batch = 1, clients, assertions = []}: Benchma
     .map(parseAssertion)
     .filter(({name, value}) => getFigure(name).unit === 'latency' && value > 0)
   if (!kinds[kind].fillsBatches || latencyLimits.length === 0) return undefined
-  return (
-    (2 * batch * clients) /
-    (minOfList(latencyLimits.map(({value}) => value)) / MICROSECONDS_PER_SECOND)
-  )
+  const limitSeconds = minOfList(latencyLimits.map(({value}) => value)) / MICROSECONDS_PER_SECOND
+  return (BATCH_FILLS_PER_LIMIT * batch * clients) / limitSeconds
 }
 
 class StepRunner {
@@ -138,8 +139,8 @@ class StepRunner {
     // Long enough for a message of each client.
     const durationMs = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
     const freeBytes = await this.purgeOwnStream()
-    const fittingMessages =
-      freeBytes / (plan.size + OVERHEAD_BYTES) - (rate * (plan.warmup ?? 0)) / 1000
+    const warmupMessages = (rate * (plan.warmup ?? 0)) / 1000
+    const fittingMessages = freeBytes / (plan.size + OVERHEAD_BYTES) - warmupMessages
     const isShortened = fittingMessages < (rate * durationMs) / 1000
     const words = [`--throughput=${rate}`, `--duration=${durationMs}ms`]
     if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
@@ -183,8 +184,10 @@ class StepRunner {
   ) {
     const {plan: searchPlan, payload, words: given} = this.task
     const flagsEnd = given.indexOf('--')
-    const isKept = (word: string) =>
-      !replacedFlags.test(word) && !(this.latestResult && /^--purge/.test(word))
+    // Only the first step follows --purge. Later ones purge only a stream that a benchmark created.
+    const isRepeatedPurge = (word: string) => this.hasResult && /^--purge/.test(word)
+    const isKept = (word: string) => !replacedFlags.test(word) && !isRepeatedPurge(word)
+
     const words = [
       ...stepFlags,
       ...given.slice(0, flagsEnd).filter(isKept),
@@ -210,6 +213,7 @@ class StepRunner {
   private async drain(rate: number): Promise<void> {
     const {plan} = this.task
     const start = clock()
+    // At 10 messages per second for each client, the probe is sent within 100 ms.
     const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
     const env = {...this.env, observer: undefined}
     for (;;) {
