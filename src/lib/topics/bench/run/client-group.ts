@@ -113,6 +113,7 @@ export async function startAll<C extends ClientGroup>(starting: Promise<C>[]): P
 
 /** What the latencies of a client measure. */
 function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
+  // `nats latency` receives its messages on another server, so they make no round trip.
   if (way === 'deliver') return 'delivery'
   const {clients, subscribers} = kinds[kind]
   return (role === subscribers?.role ? subscribers : clients).latencyOf ?? ''
@@ -152,7 +153,8 @@ export class LocalGroup implements ClientGroup {
   /** The server of client 0, if this group has that client, and the command has another server. */
   private server: BenchServerFacts | undefined
   private cancel = new AbortController()
-  reportPublished: (published: Map<number, number>) => void = () => {}
+  /** Resolves when all publishers have finished the current run. */
+  private published = deferred<Map<number, number>>()
 
   private constructor(options: GroupOptions, events: GroupEvents) {
     this.options = options
@@ -194,8 +196,8 @@ export class LocalGroup implements ClientGroup {
     const cancelled = this.cancel.signal
     // Each client listens to it.
     setMaxListeners(0, cancelled)
-    const published = deferred<Map<number, number>>()
-    this.reportPublished = published.resolve
+    this.published = deferred()
+    const {published} = this
 
     const counters = new Float64Array(this.options.counters)
     const preparing = this.clients.map(({member, client, workload}) => {
@@ -244,7 +246,8 @@ export class LocalGroup implements ClientGroup {
     const sample = () => {
       for (const latencies of clientLatencies) latencies.flush()
       const now = clock()
-      recorder.sample((previous + now) / 2 - start, now - previous)
+      const middleSinceStart = (previous + now) / 2 - start
+      recorder.sample(middleSinceStart, now - previous)
       previous = now
     }
     const timer = setInterval(sample, INTERVAL_MS).unref()
@@ -282,7 +285,9 @@ export class LocalGroup implements ClientGroup {
     }
 
     const sends = splitsMessages(plan, member.role)
-    const unsent = run.finish(!client.isConnected || (sends && Boolean(plan.sleep)))
+    // The time after the last message counts if the client was waiting to reconnect, or sleeping.
+    const wasWaiting = !client.isConnected || (sends && Boolean(plan.sleep))
+    const unsent = run.finish(wasWaiting)
     if (member.role === 'publisher') this.events.published(member.client, tally.messages)
     const reconnects = client.reconnects - reconnectsBefore
     const latencyOf = describeLatency(plan, member.role)
@@ -295,6 +300,10 @@ export class LocalGroup implements ClientGroup {
       quickest_answer: tally.quickestAnswer,
       failure,
     })
+  }
+
+  reportPublished(published: Map<number, number>): void {
+    this.published.resolve(published)
   }
 
   stop(): void {

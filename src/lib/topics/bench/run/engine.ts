@@ -155,6 +155,8 @@ export async function runBench(
     await bench.connectClients(server)
     const runs = await bench.runAll()
     const {earlyEnd, agents} = bench
+    // Each group is a thread of this process, or an agent.
+    const localThreads = bench.groups.length - agents.length
 
     const result: BenchmarkResult = {
       format: 'nats-bench/1',
@@ -162,7 +164,7 @@ export async function runBench(
       started,
       command,
       plan: withDedupWindow(plan, setup),
-      environment: describeEnvironment(version, bench.groups.length - agents.length),
+      environment: describeEnvironment(version, localThreads),
       server: bench.firstClientServer ?? server,
       receiver,
       timed: kinds[plan.kind].timingDescription,
@@ -326,12 +328,15 @@ class RunningBenchmark {
     const stored = shouldReadStored
       ? await this.setup.readStored?.(storedRun, env.signal)
       : undefined
-    const readingBacklog = this.setup.readBacklog?.()
-    const backlog = await (readingBacklog && this.earlyEnd
-      ? waitAtMost(STOPPED_BACKLOG_WAIT_MS, readingBacklog)
-      : readingBacklog)
+    const backlog = await this.readBacklog()
     const combined = combineRun(plan, reports, this.agents, stored)
     return {started, ...combined, backlog, timeline, interrupted}
+  }
+
+  /** After an early end, the server may not respond, so the wait is short then. */
+  private readBacklog(): Promise<number | undefined> | undefined {
+    const reading = this.setup.readBacklog?.()
+    return reading && this.earlyEnd ? waitAtMost(STOPPED_BACKLOG_WAIT_MS, reading) : reading
   }
 
   /**
@@ -354,7 +359,8 @@ class RunningBenchmark {
     // A fraction is the progress of an unfinished message. It counts as activity, but not as done.
     const countDone = () => sum(measured.map(({client}) => Math.floor(counters[client]!)))
     const repairing = this.repairWhenStalled(measured, finished.signal)
-    let activity = -1
+    // The sum of all messages and errors when it last changed, and that time.
+    let lastActivity: number | undefined
     let activeAt = Math.max(start, clock())
 
     while (!finished.signal.aborted) {
@@ -365,9 +371,13 @@ class RunningBenchmark {
         observer?.progress?.(done, now - start)
       }
 
-      const current = counters.reduce((total, count) => total + count, 0)
-      if (current !== activity) [activity, activeAt] = [current, Math.max(start, now)]
-      else this.stopIfIdle(now - activeAt, current > 0)
+      const activity = counters.reduce((total, count) => total + count, 0)
+      if (activity === lastActivity) {
+        this.stopIfIdle(now - activeAt, activity > 0)
+      } else {
+        lastActivity = activity
+        activeAt = Math.max(start, now)
+      }
 
       await sleep(CHECK_INTERVAL_MS, finished.signal)
     }

@@ -106,18 +106,15 @@ export class Agents {
     groupOptions: GroupOptions,
     events: AgentEvents,
   ): Promise<ClientGroup[]> {
-    const {connection, signal, distributedClients: clients} = this
+    const {connection, signal, distributedClients: offset} = this
     const {members} = groupOptions
     const agents = await this.find()
     this.distributedClients += members.length
 
-    const parts = agents.map((agent, at) => ({
-      agent,
-      part: {
-        ...groupOptions,
-        members: members.filter((_, i) => (clients + i) % agents.length === at),
-      },
-    }))
+    const parts = agents.map((agent, agentIndex) => {
+      const agentMembers = members.filter((_, i) => (offset + i) % agents.length === agentIndex)
+      return {agent, part: {...groupOptions, members: agentMembers}}
+    })
 
     const agentsWithClients = parts.filter(({part}) => part.members.length > 0)
     return startAll(
@@ -183,12 +180,11 @@ export class Agents {
     const free = sorted.filter(this.isFree).map(({host}) => host)
     const hasSameProtocol = ({job_protocol: protocol}: FoundAgent) => protocol === PROTOCOL
 
-    const others = sorted
-      .filter((agent) => !this.isFree(agent))
-      .map(
-        (agent) =>
-          `${agent.host} ${hasSameProtocol(agent) ? 'is busy' : `has ${describeAgentRelease(agent)}, not ${formatRelease(version, PROTOCOL)}`}`,
-      )
+    const describeUnavailable = (agent: FoundAgent) =>
+      hasSameProtocol(agent)
+        ? `${agent.host} is busy`
+        : `${agent.host} has ${describeAgentRelease(agent)}, not ${formatRelease(version, PROTOCOL)}`
+    const others = sorted.filter((agent) => !this.isFree(agent)).map(describeUnavailable)
 
     const found = [free.join(', ') || 'none', ...others].join('; ')
     const wanted =

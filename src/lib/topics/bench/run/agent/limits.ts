@@ -66,8 +66,8 @@ function describeForbiddenSubject(
   subjects: string[],
   {subjects: allowed}: AgentLimits,
 ): string | undefined {
-  const outside =
-    allowed && subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
+  if (!allowed) return undefined
+  const outside = subjects.find((subject) => !allowed.some((pattern) => covers(pattern, subject)))
   return outside && `its --subjects ${allowed.join(', ')} do not include ${outside}`
 }
 
@@ -76,10 +76,13 @@ function describeForbiddenSubject(
  * (checkStreamSubjects).
  */
 function listUsedSubjects(plan: BenchmarkPlan): string[] {
-  const {kind, subject, subjects, way, stream} = plan
-  if (subject === undefined) return stream ? [] : [kinds[kind].storedSubjects?.(plan) ?? '>']
+  const {kind, subject, subjects: subjectCount, way, stream} = plan
+  if (subject === undefined && stream) return []
+  // A kind that does not name the subjects of its bucket might use any.
+  if (subject === undefined) return [kinds[kind].storedSubjects?.(plan) ?? '>']
+  // `bench latency` adds a token for each client, and --multisubject adds one.
   if (way === 'publish') return [`${subject}.>`]
-  return [subjects === undefined ? subject : `${subject}.*`]
+  return [subjectCount === undefined ? subject : `${subject}.*`]
 }
 
 /**

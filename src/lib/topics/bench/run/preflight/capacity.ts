@@ -104,8 +104,10 @@ function suggestRoom(plan: BenchmarkPlan, info: StreamInfo): string {
   const canPurge = kept > 0 && added <= limit && 'purge' in kinds[plan.kind].flags
   const purge = canPurge ? '--purge or ' : ''
   const create = stream && !stream.create ? ' with --create' : ''
-  const isLowered = stream?.maxBytes === GIB && limit < GIB
-  return `use ${purge}${size}${create}${isLowered ? ' if the account allows it' : ''}, or ${less}`
+  const wasReduced = stream?.maxBytes === GIB && limit < GIB
+  const condition = wasReduced ? ' if the account allows it' : ''
+  // For example: use --purge or --maxbytes 1500MB with --create, or send fewer or smaller messages
+  return `use ${purge}${size}${create}${condition}, or ${less}`
 }
 
 /**
@@ -149,10 +151,9 @@ function estimateBytes(plan: BenchmarkPlan, {config, state}: StreamInfo) {
 
   // Assume that the runs write to as many of the present subjects as they can. On each of those,
   // the old and new messages beyond the history push out old ones.
-  const excessPerSubject = Math.max(
-    0,
-    oldMessages / Math.max(1, oldSubjects) + messages / writtenSubjects - history,
-  )
+  const oldPerSubject = oldMessages / Math.max(1, oldSubjects)
+  const newPerSubject = messages / writtenSubjects
+  const excessPerSubject = Math.max(0, oldPerSubject + newPerSubject - history)
   const replacedShare = (Math.min(writtenSubjects, oldSubjects) * excessPerSubject) / oldMessages
   return {added, kept: Math.floor(Number(state.bytes) * Math.max(0, 1 - replacedShare)), messages}
 }

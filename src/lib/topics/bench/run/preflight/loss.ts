@@ -64,12 +64,14 @@ export async function forecastBenchmarks(
     // Undefined if the plan has no stream, the stream does not exist, or the user may not see it.
     const info = name ? await api.ifPermitted((api) => ifFound(streamInfo(api, name))) : undefined
     const isPurged = plan.stream?.purge || plan.bucket?.purge
-    if (info && (isPurged || (plan.findRate && isCreatedByBenchmark(info.config)))) {
+    const isFromBenchmark = info && isCreatedByBenchmark(info.config)
+    // --find-rate purges the stream before each step.
+    if (info && (isPurged || (plan.findRate && isFromBenchmark))) {
       purged.set(describeStream(plan), info)
     }
-    if (info && isCreatedByBenchmark(info.config) && findFixedSetting(plan, info.config)) {
-      ownForecasts.push(describePurge(info))
-    }
+    // A setting that the server cannot change, such as the storage, needs a new stream.
+    const isCreatedAgain = isFromBenchmark && findFixedSetting(plan, info.config) !== undefined
+    if (isCreatedAgain) ownForecasts.push(describePurge(info))
 
     const storing = await findStoringStreams(api, plan)
     const effects = await api.safetyCheck((api) => forecastWork(api, plan, info, storing))
@@ -145,6 +147,7 @@ function listUnintendedWrites(
     )
   const others = [...names, ...createdEarlier].filter((name) => name !== plan.stream?.name)
   return others.map((name) => {
+    // If only the name of the stream is known, that decides.
     const isForeign =
       !createdEarlier.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
     const warning = isForeign
@@ -197,7 +200,8 @@ async function forecastWork(
     return (await loadEffects()).forecastPublishing(routes, plan, findPublishedSubjects(plan))
   }
   if (isPublishing(plan)) {
-    const mayBeStored = names ? names.length > 0 : api.connection.info?.jetstream || info
+    const hasJetStream = Boolean(api.connection.info?.jetstream) || info !== undefined
+    const mayBeStored = names ? names.length > 0 : hasJetStream
     return mayBeStored ? undefined : []
   }
 
