@@ -1,3 +1,7 @@
+// Runs the stages of a plan file. The jobs of a stage are set up one after the other, and then meet
+// at a Rendezvous before each run, so that their runs start together. An endless job, such as a
+// responder, is stopped when the other jobs are done. If a job fails, all others are stopped.
+
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {maxOfList} from '#core/base/integers.ts'
 import {formatNumber} from '#core/output/human.ts'
@@ -23,15 +27,16 @@ export async function runStages(
 ) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
-  const stepped: BenchmarkObserver['stepEnded'] = (step, count) =>
+  const stepEnded: BenchmarkObserver['stepEnded'] = (step, count) =>
     reporter.notice(renderStep(step, count))
   for (const [i, stage] of stages.entries()) {
     reporter.notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
     )
     // One bar cannot show several jobs.
-    const observer = {...(stage.jobs.length === 1 && env.observer), stepped}
-    const outcomes = await runStage(stage, {...env, observer})
+    const progressBar = stage.jobs.length === 1 ? env.observer : undefined
+    const observer = {...progressBar, stepEnded}
+    const outcomes = await new RunningStage(stage, {...env, observer}).run()
     const stageResults = outcomes.flatMap(({result}) => result ?? [])
     for (const {name, rate, highest_rate: highest} of stageResults) {
       reporter.notice(`${name}: ${formatNumber(Math.round(highest ?? rate.median))} msgs/sec`)
@@ -48,11 +53,14 @@ export async function runStages(
   }
 }
 
-/** A search judges only its own messages, not the workers that consume them. */
+/**
+ * A job with `find-rate` judges only its own messages. This adds a warning to its result if the
+ * workers, the jobs that consume those messages, have not kept up.
+ */
 function warnOfSlowWorkers(results: BenchmarkResult[]): void {
   for (const {name, plan, runs} of results) {
     const {backlog = 0, rate = 0} = runs.at(-1) ?? {}
-    // More than the jobs in progress, and a second of work.
+    // A message in progress for each client, and a second of work, are a normal backlog.
     if (backlog <= plan.clients + rate) continue
     for (const search of results.filter((result) => result.plan.findRate)) {
       search.warnings.push(
@@ -72,73 +80,105 @@ function combineFailures(failures: CliError[], result: BenchmarkResult[]): CliEr
   return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
 }
 
-/** The reasons for stopping a job: another job of its stage has failed, or all others are done. */
+/**
+ * The reasons for stopping a job. Users see the same text, and the code compares their identity.
+ */
 const OTHER_JOB_FAILED = new CliError('stopped with the other jobs of the stage')
 const OTHER_JOBS_DONE = new CliError(OTHER_JOB_FAILED.message)
 const ENDED_EARLY =
   'It ended before the rate search of its stage, so the later steps ran without it'
 
-/** Connects the jobs of a stage one after the other, and starts their runs together. */
-async function runStage(
-  stage: PlanStage,
-  env: ConfirmedEnvironment,
-): Promise<Partial<BenchmarkOutcome>[]> {
-  const rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
-  const stop = new AbortController()
-  const signal = AbortSignal.any([env.signal, stop.signal])
-  const searching = new Set(stage.jobs.filter(({plan}) => plan.findRate))
-  let unfinished = stage.jobs.filter((job) => !isEndless(job)).length
+/** A job that fails before its first run has no result. */
+type JobOutcome = Partial<BenchmarkOutcome>
 
-  const run = async (job: PlanJob, ready: () => void): Promise<Partial<BenchmarkOutcome>> => {
-    const name = `${stage.name}: ${job.name}`
-    const {repeat, warmup} = job.plan
+class RunningStage {
+  private readonly stage: PlanStage
+  private readonly env: ConfirmedEnvironment
+  private readonly rendezvous: Rendezvous
+  private readonly stop = new AbortController()
+  /** Aborted by `stop`, or when the command is interrupted. */
+  private readonly signal: AbortSignal
+  /** The jobs that have not ended, including those that have not begun. */
+  private readonly unfinished: Set<PlanJob>
 
-    let runs = isEndless(job) ? 1 : repeat + (warmup ? 1 : 0)
-    const leave = () => {
-      if (runs >= 0) rendezvous.leave()
-      runs = -1
+  constructor(stage: PlanStage, env: ConfirmedEnvironment) {
+    this.stage = stage
+    this.env = env
+    this.rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
+    this.signal = AbortSignal.any([env.signal, this.stop.signal])
+    this.unfinished = new Set(stage.jobs)
+  }
+
+  async run(): Promise<JobOutcome[]> {
+    const outcomes: Promise<JobOutcome>[] = []
+    for (const job of this.stage.jobs) {
+      // A job can use the stream that the previous one created, so it waits for that set-up.
+      if (this.signal.aborted) this.rendezvous.leave()
+      else await new Promise<void>((onSetUp) => outcomes.push(this.runJob(job, onSetUp)))
     }
+    return Promise.all(outcomes)
+  }
 
-    const schedule = async (lead: number) => {
-      ready()
-      const start = await rendezvous.meet(lead)
-      // Other jobs can have more runs.
-      if (--runs === 0) leave()
-      return start
+  /**
+   * @param onSetUp called as soon as the job is ready for its first run, or has ended without one
+   */
+  private async runJob(job: PlanJob, onSetUp: () => void): Promise<JobOutcome> {
+    const {env, signal, stop, unfinished} = this
+    const name = `${this.stage.name}: ${job.name}`
+    const participant = joinRuns(this.rendezvous, countCommonStarts(job))
+    const schedule = (lead: number) => {
+      onSetUp()
+      return participant.waitForStart(lead)
     }
 
     try {
-      const {result, failure} = await runAndAssert(
-        {...job, payload: job.readPayload()},
-        {...env, signal},
-        schedule,
-      )
+      const task = {...job, payload: job.readPayload()}
+      const {result, failure} = await runAndAssert(task, {...env, signal}, schedule)
 
-      const isStopped = result.runs.at(-1)?.interrupted && !env.signal.aborted
-      if (isStopped) return await concludeStopped(job, {...result, name}, signal.reason)
+      const wasStoppedByStage = result.runs.at(-1)?.interrupted && !env.signal.aborted
+      if (wasStoppedByStage) return await concludeStopped(job, {...result, name}, signal.reason)
 
+      const isOtherSearching = [...unfinished].some((other) => other !== job && other.plan.findRate)
       if (result.incomplete) stop.abort(OTHER_JOB_FAILED)
-      else if ([...searching].some((other) => other !== job)) result.warnings.push(ENDED_EARLY)
+      else if (isOtherSearching) result.warnings.push(ENDED_EARLY)
       return {result: {...result, name}, failure: failure && withJobName(name, failure)}
     } catch (error) {
       stop.abort(OTHER_JOB_FAILED)
       return {failure: withJobName(name, error)}
     } finally {
-      leave()
-      ready()
-      searching.delete(job)
-      if (!isEndless(job) && --unfinished === 0) stop.abort(OTHER_JOBS_DONE)
+      participant.leave()
+      onSetUp()
+      unfinished.delete(job)
+      if (!isEndless(job) && [...unfinished].every(isEndless)) stop.abort(OTHER_JOBS_DONE)
     }
   }
+}
 
-  const outcomes: Promise<Partial<BenchmarkOutcome>>[] = []
-  for (const job of stage.jobs) {
-    // A job can use the stream that the previous one created.
-    if (signal.aborted) rendezvous.leave()
-    else await new Promise<void>((ready) => outcomes.push(run(job, ready)))
+/** An endless job stays in its first run, so the other jobs must not wait for it a second time. */
+function countCommonStarts(job: PlanJob): number {
+  const {repeat, warmup} = job.plan
+  if (isEndless(job)) return 1
+  return warmup ? repeat + 1 : repeat
+}
+
+/**
+ * The part of one job in a rendezvous. It leaves after its last start: others can have more runs.
+ */
+function joinRuns(rendezvous: Rendezvous, starts: number) {
+  let startsLeft = starts
+  let hasLeft = false
+  const leave = () => {
+    if (!hasLeft) rendezvous.leave()
+    hasLeft = true
   }
 
-  return Promise.all(outcomes)
+  const waitForStart = async (lead: number) => {
+    const start = await rendezvous.meet(lead)
+    startsLeft--
+    if (startsLeft === 0) leave()
+    return start
+  }
+  return {waitForStart, leave}
 }
 
 /** The assertions of a stopped job count only if it was stopped because the others were done. */
@@ -146,7 +186,7 @@ async function concludeStopped(
   job: PlanJob,
   result: BenchmarkResult & {name: string},
   reason: unknown,
-): Promise<Partial<BenchmarkOutcome>> {
+): Promise<JobOutcome> {
   const stopped = {result: isEndless(job) ? markCompleted(result) : result}
   if (reason !== OTHER_JOBS_DONE) return stopped
 
@@ -154,6 +194,7 @@ async function concludeStopped(
   return {...judged, failure: judged.failure && withJobName(result.name, judged.failure)}
 }
 
+/** Being stopped is the normal end of an endless job. */
 const markCompleted = (result: BenchmarkResult): BenchmarkResult => ({
   ...result,
   incomplete: undefined,
@@ -169,6 +210,7 @@ function withJobName(name: string, error: unknown): CliError {
   return new CliError(`${name}: ${message}`, {hint, exitCode, cause: error})
 }
 
+/** Lets jobs wait for each other, and gives them the same start time. */
 export class Rendezvous {
   private present: number
   private waiting: {lead: number; start(time: number): void}[] = []
