@@ -155,7 +155,11 @@ export function translateOldForm(
   const jobs = createJobs(subject, given)
   const used = new Set(GENERAL_FLAGS)
   for (const job of jobs) addFields(job, given, used)
-  const sizeNotes = jobs.flatMap(raiseSize)
+  const sizeNotes: string[] = []
+  for (const job of jobs) {
+    const wasRaised = raiseSizeForStamp(job)
+    if (wasRaised) sizeNotes.push(`--size is ${STAMP_BYTES}: each message contains its number`)
+  }
 
   const isPlan = jobs.length > 1
   if (isPlan && given.has('csv')) {
@@ -257,7 +261,9 @@ function checkCombination(subject: string, given: GivenFlags): void {
   if (is('js') || is('kv')) {
     throw new UsageError('--request and --reply cannot be combined with --js or --kv')
   }
-  if ((is('request') && is('reply')) || (is('request') ? sub : pub)) {
+  const hasRequesters = is('request') || pub
+  const hasResponders = is('reply') || sub
+  if (hasRequesters && hasResponders) {
     throw new UsageError(
       'requesters and responders need separate commands',
       `${shellLine`nats bench service serve ${subject}`} and ${shellLine`nats bench service request ${subject}`}`,
@@ -279,28 +285,33 @@ function addFields({kind, fields}: Job, given: GivenFlags, used: Set<string>): v
   const supported = SUPPORTED_FLAGS[kind]!
   const createsStorage = kind === 'kv put' || fields.some(([name]) => name === 'create')
   for (const [name, value] of given) {
-    // The publisher purges the stream for both.
-    const isPurgedByPublisher =
-      READERS.includes(kind) && name === 'purge' && given.has('pub') && used.has('purge')
     const newName = supported[name]
-    if (newName === undefined || isPurgedByPublisher || (name in STORING && !createsStorage)) {
-      continue
-    }
+    if (newName === undefined || (name in STORING && !createsStorage)) continue
+    // The publisher is the first job. If it has taken --purge, the reader must not purge again.
+    const isPurgedByPublisher =
+      name === 'purge' && READERS.includes(kind) && given.has('pub') && used.has('purge')
+    if (isPurgedByPublisher) continue
+
     used.add(name)
     if (newName !== '') fields.push([newName, value || true])
   }
 
-  if (supported.ack === '' && given.has('ack')) {
+  // The switch --ack has become a value of --acks.
+  if ('ack' in supported && given.has('ack')) {
     fields.push(['acks', given.get('ack') ? 'explicit' : 'none'])
   }
 }
 
-/** Increases --size for `pubsub`, whose messages contain their number. Returns a notice. */
-function raiseSize({kind, fields}: Job): string[] {
-  const size = kind === 'pubsub' && fields.find(([name]) => name === 'size')
-  if (!size || Number(parseBytes(String(size[1])) ?? STAMP_BYTES) >= STAMP_BYTES) return []
-  size[1] = String(STAMP_BYTES)
-  return [`--size is ${STAMP_BYTES}: each message contains its number`]
+/** Raises a --size that is too small for the stamp of `pubsub`. Returns whether it did. */
+function raiseSizeForStamp({kind, fields}: Job): boolean {
+  const sizeField = fields.find(([name]) => name === 'size')
+  if (kind !== 'pubsub' || !sizeField) return false
+
+  // An invalid size is left for the command to refuse.
+  const size = parseBytes(String(sizeField[1]))
+  if (size === undefined || size >= STAMP_BYTES) return false
+  sizeField[1] = String(STAMP_BYTES)
+  return true
 }
 
 const toCommandWords = ({kind, subject, fields}: Job): string[] => [

@@ -146,7 +146,8 @@ async function readJobValues(
     // Without a `--no-…` flag, the command line cannot express `false`, which is the default.
     if (value === undefined || (flag && value === false && !flag.allowNo)) continue
     options[name] = value
-    given.push(...readGivenValues(document, field, flag && name, value))
+    const flagName = flag ? name : undefined
+    given.push(...readGivenValues(document, field, flagName, value))
   }
 
   return {options, given, isValid}
