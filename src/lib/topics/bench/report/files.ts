@@ -61,6 +61,7 @@ export type Reports = {
 /** Reports are readable for all users that the umask allows. */
 const MODE = 0o666
 const STDOUT = '-'
+const STDOUT_DESCRIPTOR = 1
 
 /**
  * Checks that reports can be written, before a benchmark runs. Existing files are not changed yet.
@@ -131,7 +132,7 @@ function checkTarget(flag: string, path: string): string {
 
   const absolute = resolve(path)
   try {
-    if (findPipeOrDevice(path) === 1) return STDOUT
+    if (findPipeOrDevice(path) === STDOUT_DESCRIPTOR) return STDOUT
     if (path.endsWith('/') || statIfExists(path)?.isDirectory()) throw cannot('it is a folder')
     const target = followLink(absolute)
     const folder = dirname(target)
@@ -157,15 +158,25 @@ function checkTarget(flag: string, path: string): string {
 const isRegularOrMissing = (path: string): boolean =>
   lstatSync(path, {throwIfNoEntry: false})?.isFile() ?? true
 
-const COLUMNS = [
-  '#RunID',
-  'ClientID',
-  'MsgCount',
-  'MsgBytes',
-  'MsgsPerSec',
-  'BytesPerSec',
-  'DurationSecs',
+type CsvRow = {
+  result: BenchmarkResult
+  runId: string
+  client: string
+  totals: Totals
+  backlog?: number
+}
+type CsvColumn = [head: string, cell: (row: CsvRow) => string | number]
+
+const BASIC_COLUMNS: CsvColumn[] = [
+  ['#RunID', ({runId}) => runId],
+  ['ClientID', ({client}) => client],
+  ['MsgCount', ({totals}) => totals.messages],
+  ['MsgBytes', ({totals}) => totals.bytes],
+  ['MsgsPerSec', ({totals}) => Math.round(totals.rate)],
+  ['BytesPerSec', ({totals}) => totals.byte_rate.toFixed(6)],
+  ['DurationSecs', ({totals}) => totals.seconds.toFixed(6)],
 ]
+
 const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 'count'>} = {
   Min: 'min',
   Avg: 'mean',
@@ -176,6 +187,17 @@ const LATENCIES: {[head: string]: keyof Omit<LatencyStats, 'of' | 'histogram' | 
   'P99.9': 'p999',
   StdDev: 'stddev',
 }
+const LATENCY_COLUMNS = Object.entries(LATENCIES).map(
+  ([head, name]): CsvColumn => [
+    `${head}LatencyMicroSecs`,
+    ({totals}) => totals.latency?.[name]?.toFixed(6) ?? '',
+  ],
+)
+const FAULT_COLUMNS: CsvColumn[] = [
+  ['Errors', ({totals}) => totals.errors],
+  ['NotSent', ({totals}) => totals.not_sent ?? ''],
+  ['Unanswered', ({totals}) => totals.unanswered ?? ''],
+]
 const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 
 /**
@@ -185,69 +207,45 @@ const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
  * there are any. Scripts for the Go client add up all rows, so they get no totals and no text.
  */
 export function toCsv(results: BenchmarkResult[]): string {
-  const hasLatency = results.some(({runs}) =>
-    runs.some((run) => [run, ...run.clients].some(({latency}) => latency)),
-  )
-  const hasFaults = results.some(({runs}) =>
-    runs.some((run) => run.clients.some((client) => listFaults(client).some(Boolean))),
-  )
-  const hasBacklog = results.some(({runs}) => runs.some(({backlog}) => backlog !== undefined))
+  const runs = results.flatMap((result) => result.runs)
+  const clients = runs.flatMap((run) => run.clients)
+  const hasLatency = [...runs, ...clients].some(({latency}) => latency)
+  const hasFaults = clients.some((client) => client.errors || client.not_sent || client.unanswered)
+  const hasBacklog = runs.some(({backlog}) => backlog !== undefined)
   const unmeasured = followsGoClient() ? '' : NOT_MEASURED
-  const row = (
-    id: string,
-    client: string,
-    {messages, bytes, rate, byte_rate, seconds, latency}: Totals,
-  ) => [
-    id,
-    client,
-    messages,
-    bytes,
-    Math.round(rate),
-    byte_rate.toFixed(6),
-    seconds.toFixed(6),
-    ...(hasLatency
-      ? Object.values(LATENCIES).map((name) => latency?.[name]?.toFixed(6) ?? '')
-      : []),
-  ]
+
+  const columns = [...BASIC_COLUMNS]
+  if (hasLatency) columns.push(...LATENCY_COLUMNS)
+  columns.push([
+    'Lost',
+    ({result, totals}) => (isUnmeasuredLoss(result, 'lost') ? unmeasured : totals.lost),
+  ])
+  if (hasFaults) columns.push(...FAULT_COLUMNS)
+  if (hasBacklog) columns.push(['Backlog', ({backlog}) => backlog ?? ''])
 
   const rows = results.flatMap((result) =>
-    result.runs.flatMap((run, i) => {
-      const {id, name, runs} = result
-      const runId = [
-        id,
-        ...(name === undefined ? [] : [name]),
-        ...(runs.length > 1 ? [i + 1] : []),
-      ].join('-')
-      return listRows(run).map(([client, totals]) => [
-        ...row(runId, client, totals),
-        isUnmeasuredLoss(result, 'lost') ? unmeasured : totals.lost,
-        ...(hasFaults ? listFaults(totals).map((count) => count ?? '') : []),
-        ...(hasBacklog ? [(totals === run ? run.backlog : undefined) ?? ''] : []),
-      ])
-    }),
+    result.runs.flatMap((run, i) => listRows(result, run, i)),
   )
-
-  const heads = Object.keys(LATENCIES).map((name) => `${name}LatencyMicroSecs`)
-  const faults = hasFaults ? ['Errors', 'NotSent', 'Unanswered'] : []
-  if (hasBacklog) faults.push('Backlog')
-  return renderCsv([...COLUMNS, ...(hasLatency ? heads : []), 'Lost', ...faults], rows)
+  return renderCsv(
+    columns.map(([head]) => head),
+    rows.map((row) => columns.map(([, cell]) => cell(row))),
+  )
 }
 
-const listFaults = (totals: Totals) => [totals.errors, totals.not_sent, totals.unanswered]
-
-function listRows(run: Run): [client: string, totals: Totals][] {
+function listRows(result: BenchmarkResult, run: Run, runIndex: number): CsvRow[] {
+  const runNumber = result.runs.length > 1 ? runIndex + 1 : undefined
+  const runId = [result.id, result.name, runNumber].filter((part) => part !== undefined).join('-')
   const count = {P: 0, S: 0}
-  const clients = run.clients.map((client): [string, Totals] => {
-    const letter = SENDING.includes(client.role) ? 'P' : 'S'
-    return [`${letter}${count[letter]++}`, client]
+  const rows = run.clients.map((totals): CsvRow => {
+    const letter = SENDING.includes(totals.role) ? 'P' : 'S'
+    const client = `${letter}${count[letter]}`
+    count[letter]++
+    return {result, runId, client, totals}
   })
-  if (followsGoClient()) return clients
+  if (followsGoClient()) return rows
 
-  return [
-    ...clients,
-    ...(run.publishers ? [['publishers', run.publishers] as [string, Totals]] : []),
-    ['total', run],
-  ]
+  if (run.publishers) rows.push({result, runId, client: 'publishers', totals: run.publishers})
+  return [...rows, {result, runId, client: 'total', totals: run, backlog: run.backlog}]
 }
 
 /** Lines per halved distance to 100 %: the default of the HdrHistogram tools. */

@@ -20,8 +20,11 @@ export type Sweep = {stage: string; rows: SweepRow[]}
 /** `results` has one for each file, or undefined if that lacks the row. */
 export type SweepRow = {values: Map<string, string>; results: (BenchmarkResult | undefined)[]}
 
-/** `sizing replicas=3 size=1KiB: js pub async` */
+/** The stage, the values of the sweep and the job: `sizing replicas=3 size=1KiB: js pub async`. */
 const SWEPT_NAME = /^(.+?)( [\w.-]+=.+): (.+)$/
+/** One value. It can have spaces, and ends before the next field. */
+const FIELD_AND_VALUE = / ([\w.-]+)=(.+?)(?= [\w.-]+=|$)/g
+
 const JOB = 'job'
 
 export const isSwept = ({name = ''}: BenchmarkResult): boolean => SWEPT_NAME.test(name)
@@ -31,21 +34,29 @@ export function listSweeps(files: BenchmarkResult[][]): Sweep[] {
   const stages = new Map<string, Map<string, SweepRow>>()
   for (const [i, results] of files.entries()) {
     const swept = results.filter(isSwept)
-    const jobs = new Set(swept.map(({name}) => SWEPT_NAME.exec(name!)![3]!))
+    const jobs = new Set(swept.map(({name}) => parseSweptName(name!).job))
     for (const result of swept) {
-      // A field can begin with the name of its job, which can have spaces.
+      // The sweep of a job has fields such as `js pub async.size`, but FIELD_AND_VALUE allows no
+      // spaces in a field. So that one becomes `js-pub-async.size`.
       let name = result.name!
       for (const job of jobs) name = name.replaceAll(` ${job}.`, ` ${job.replaceAll(' ', '-')}.`)
-      const [, stage = '', label = '', job = ''] = SWEPT_NAME.exec(name)!
-      const fields = [...label.matchAll(/ ([\w.-]+)=(.+?)(?= [\w.-]+=|$)/g)]
-      const values = new Map(fields.map(([, field, value]) => [field!, value!])).set(JOB, job)
+      const {stage, values, job} = parseSweptName(name)
+      values.set(JOB, job)
+
       const rows = stages.get(stage) ?? new Map<string, SweepRow>()
       const row = rows.get(name) ?? {values, results: files.map(() => undefined)}
       row.results[i] = result
-      stages.set(stage, rows.set(name, row))
+      rows.set(name, row)
+      stages.set(stage, rows)
     }
   }
   return [...stages].map(([stage, rows]) => ({stage, rows: [...rows.values()]}))
+}
+
+function parseSweptName(name: string) {
+  const [, stage = '', label = '', job = ''] = SWEPT_NAME.exec(name)!
+  const fields = [...label.matchAll(FIELD_AND_VALUE)]
+  return {stage, values: new Map(fields.map(([, field, value]) => [field!, value!])), job}
 }
 
 /**
@@ -128,8 +139,11 @@ export function toSweepTable(sweep: Sweep, compared?: {files: string[]; compare:
 
 function listComparedColumns(files: string[], compare: Compare, figures: FigureName[]): Column[] {
   const rates = files.flatMap((file, i): Column[] => {
-    const ratio = ({0: first, [i]: other}: SweepRow['results']) =>
-      first && other ? compare(first, other) : ''
+    const ratio = (results: SweepRow['results']) => {
+      const first = results[0]
+      const other = results[i]
+      return first && other ? compare(first, other) : ''
+    }
     const rate: Column = [file, (results) => markDoubt(results[i]) + formatRate(results[i])]
     return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
   })

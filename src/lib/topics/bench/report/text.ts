@@ -16,11 +16,11 @@ import {
   NOT_MEASURED,
 } from '../result/figures.ts'
 import {
+  formatLatency,
   formatLatencyTick,
   formatMicroseconds,
   formatRate,
   formatRates,
-  formatLatency as latencyText,
 } from '../result/format.ts'
 import type {BenchmarkResult, BenchServerFacts, ClientResult, Run} from '../result/result.ts'
 import {medianRun, selectColumns} from '../result/selection.ts'
@@ -249,9 +249,9 @@ function renderLatencyBetweenServers({
     ['Not Sent', unlessZero(notSent)],
     ['Unanswered', unlessZero(unanswered)],
     ['Lost', unlessZero(lost)],
-    ['Minimum Latency', latency && latencyText(latency.min)],
-    ['Median Latency', latency && latencyText(latency.p50)],
-    ['Maximum Latency', latency && latencyText(latency.max)],
+    ['Minimum Latency', latency && formatLatency(latency.min)],
+    ['Median Latency', latency && formatLatency(latency.p50)],
+    ['Maximum Latency', latency && formatLatency(latency.max)],
   ]
 
   const record = renderRecord(`Latency from ${labelServer(server)} to ${labelServer(receiver)}`, [
@@ -279,7 +279,7 @@ export function renderDistribution(latency: LatencyStats): Span {
     string,
     number,
   ][]
-  const bars = values.map(([name, value]): Bar => ({name, value, text: latencyText(value)}))
-  const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${latencyText(mean)}, standard deviation ${latencyText(stddev)}`
+  const bars = values.map(([name, value]): Bar => ({name, value, text: formatLatency(value)}))
+  const title = `Latency of ${of}: ${counted(count, 'sample')}, mean ${formatLatency(mean)}, standard deviation ${formatLatency(stddev)}`
   return styled`${title}\n\n${renderLogBars(bars, formatLatencyTick)}`
 }

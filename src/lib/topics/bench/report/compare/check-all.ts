@@ -10,12 +10,13 @@ import type {FileResult} from './read.ts'
 const readStage = ({result: {name = ''}}: FileResult): string =>
   name.slice(0, name.lastIndexOf(': ') + 1)
 
-/** Whether a job may lack a figure because another one has it. A search speaks only for its stage. */
-const isCoveredBy = (other: FileResult, job: FileResult, assertion: Assertion): boolean =>
-  other.file === job.file &&
-  planHasFigure(assertion, other.result.plan) &&
-  (assertion.name !== 'highest_rate' ||
-    (readStage(job) !== '' && readStage(job) === readStage(other)))
+/** Whether `job` may lack the figure of an assertion, because `other` has it. */
+function isCoveredBy(other: FileResult, job: FileResult, assertion: Assertion): boolean {
+  if (other.file !== job.file || !planHasFigure(assertion, other.result.plan)) return false
+  // Each stage needs its own job with `find-rate`.
+  if (assertion.name !== 'highest_rate') return true
+  return readStage(job) !== '' && readStage(job) === readStage(other)
+}
 
 /** Checks the assertions for all results. The findings of a group are ordered by assertion. */
 export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {

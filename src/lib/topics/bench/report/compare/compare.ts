@@ -14,6 +14,7 @@ import {
   type FigureSummary,
   formatAmount,
   getFigure,
+  isFaultCount,
   isUnmeasuredLoss,
   NOT_MEASURED,
   summarizeFigure,
@@ -273,14 +274,14 @@ const isOnlyLowerBound = ({limit, incomplete}: BenchmarkResult): boolean =>
  * must not overlap.
  */
 function decideVerdict(name: FigureName, before: FigureSummary, after: FigureSummary): Verdict {
-  const {combine, higherIs} = getFigure(name)
+  const {higherIs} = getFigure(name)
   const runsBefore = before.runs
   const runsAfter = after.runs
 
   if (name === 'highest_rate') {
     const values = [before.value, after.value]
     if (maxOfList(values) <= SEARCH_NOISE * minOfList(values)) return 'same'
-  } else if (combine !== 'sum') {
+  } else if (!isFaultCount(name)) {
     if (Math.min(runsBefore.length, runsAfter.length) < MIN_RUNS) return 'unknown'
     if (
       maxOfList(runsBefore) >= minOfList(runsAfter) &&
@@ -292,7 +293,8 @@ function decideVerdict(name: FigureName, before: FigureSummary, after: FigureSum
 
   if (before.value === after.value) return 'same'
   if (!higherIs) return 'different'
-  return after.value > before.value === (higherIs === 'better') ? 'better' : 'worse'
+  if (after.value > before.value) return higherIs
+  return higherIs === 'better' ? 'worse' : 'better'
 }
 
 /**
@@ -387,10 +389,13 @@ export function renderGroup({title, entries}: ResultGroup): Text {
     entries.some(({result}) => summarizeFigure(result, name)?.value),
   )
   const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
-  const cell = (name: FigureName, {result}: Entry) =>
-    isUnmeasuredLoss(result, name) || (faults.includes(name) && !summarizeFigure(result, name))
-      ? NOT_MEASURED
-      : formatAmount(name, summarizeFigure(result, name)?.value)
+  const cell = (name: FigureName, {result}: Entry) => {
+    const summary = summarizeFigure(result, name)
+    // An empty cell for a fault could be read as 0.
+    const isMissingFault = faults.includes(name) && !summary
+    if (isUnmeasuredLoss(result, name) || isMissingFault) return NOT_MEASURED
+    return formatAmount(name, summary?.value)
+  }
 
   const rows = [...figures, ...faults].map((name) => [
     name === 'rate' ? 'Rate' : getFigure(name).head,

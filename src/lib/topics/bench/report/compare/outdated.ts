@@ -35,7 +35,11 @@ function hasChangedToTimer(plan: BenchmarkResult['plan']): boolean {
   if (!SYNCHRONOUS_KINDS.includes(kind) && !hasWindowOfOne) return false
   // A search begins with low rates.
   if (findRate) return true
-  return rate !== undefined && (1000 * clients) / rate >= MIN_TIMER_INTERVAL_MS
+  if (rate === undefined) return false
+
+  // With less time between its messages, a client is still busy waiting.
+  const clientIntervalMs = (1000 * clients) / rate
+  return clientIntervalMs >= MIN_TIMER_INTERVAL_MS
 }
 
 /** Several changes can affect a plan. The newest one decides, so they are tested in that order. */

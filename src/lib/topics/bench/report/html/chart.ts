@@ -50,6 +50,11 @@ type Size = {width: number; height: number}
 const MARGIN = {top: 14, right: 18, bottom: 30, left: 58}
 const TIP_WIDTH = 190
 const TIP_LINE = 17
+/** Half the width of a character in a label, roughly, and the least space between two labels. */
+const HALF_CHARACTER = 3.6
+const LABEL_GAP = 8
+/** The relative error of floating-point numbers that must not add or remove a mark. */
+const EPSILON = 1e-9
 
 /** With more lines, the colours repeat with dashes. */
 export const COLORS = 8
@@ -84,18 +89,23 @@ export function renderAxisMarks(
   bottom: number,
   right: number,
 ): Markup[] {
+  const marks: Markup[] = []
   let previousEnd = -Infinity
-  return ticks.flatMap(({value, label}) => {
+  for (const {value, label} of ticks) {
     const at = toX(value)
-    const halfWidth = label.length * 3.6
-    const [anchor, labelStart] =
-      at + halfWidth > right + MARGIN.right
-        ? ['end', at - 2 * halfWidth]
-        : ['middle', at - halfWidth]
-    if (labelStart < previousEnd + 8) return []
+    const halfWidth = label.length * HALF_CHARACTER
+    // A label is centred on its mark, unless it would then leave the chart.
+    const wouldOverflow = at + halfWidth > right + MARGIN.right
+    const anchor = wouldOverflow ? 'end' : 'middle'
+    const labelStart = wouldOverflow ? at - 2 * halfWidth : at - halfWidth
+    if (labelStart < previousEnd + LABEL_GAP) continue
+
     previousEnd = labelStart + 2 * halfWidth
-    return html`<line class="mark" x1="${px(at)}" x2="${px(at)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(at)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`
-  })
+    marks.push(
+      html`<line class="mark" x1="${px(at)}" x2="${px(at)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(at)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`,
+    )
+  }
+  return marks
 }
 
 function drawLine(
@@ -160,7 +170,11 @@ function drawTip(
   })
 
   const dots = values.map(({color, y}) => dot(color, middle, toY(y)))
-  return html`<g class="spot"><rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/><g class="tip"><line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>${dots}<rect class="box" x="${px(boxLeft)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/><text class="head" x="${px(boxLeft + 10)}" y="${MARGIN.top + 18}">${title}</text>${rows}</g></g>`
+  const hoverArea = html`<rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/>`
+  const cursor = html`<line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>`
+  const box = html`<rect class="box" x="${px(boxLeft)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/>`
+  const head = html`<text class="head" x="${px(boxLeft + 10)}" y="${MARGIN.top + 18}">${title}</text>`
+  return html`<g class="spot">${hoverArea}<g class="tip">${cursor}${dots}${box}${head}${rows}</g></g>`
 }
 
 /** An axis: its marks, and the position of each value from 0 to 1. */
@@ -175,9 +189,9 @@ export function linearAxis(
   const span = largest > 0 ? largest : 1
   const rough = span / count
   const power = 10 ** Math.floor(Math.log10(rough))
-  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= rough * (1 - 1e-9)) ?? 10
+  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= rough * (1 - EPSILON)) ?? 10
   const step = factor * power
-  const marks = Math.max(1, Math.ceil(span / step - 1e-9))
+  const marks = Math.max(1, Math.ceil(span / step - EPSILON))
   return {
     ticks: Array.from({length: marks + 1}, (_, i) => ({value: i * step, label: format(i * step)})),
     at: (value) => value / (marks * step),
@@ -188,7 +202,7 @@ export function linearAxis(
 export function timeAxis(seconds: number, count: number): ChartAxis {
   const {ticks} = linearAxis(seconds, count, (value) => `${Number(value.toPrecision(6))} s`)
   return {
-    ticks: ticks.filter(({value}) => value <= seconds * (1 + 1e-9)),
+    ticks: ticks.filter(({value}) => value <= seconds * (1 + EPSILON)),
     at: (value) => value / (seconds || 1),
   }
 }
@@ -210,9 +224,10 @@ export function logAxis(
       (_, i) => 10 ** (from + i),
     )
     const values = powers.flatMap((power) => digits.map((digit) => digit * power))
-    const first = values.findLastIndex((value) => value <= smallest * (1 + 1e-9))
-    const last = values.findIndex((value) => value >= largest * (1 - 1e-9))
-    return values.slice(Math.max(0, first), last + 1 || undefined)
+    // From the last mark at or below the smallest value to the first at or above the largest.
+    const first = values.findLastIndex((value) => value <= smallest * (1 + EPSILON))
+    const last = values.findIndex((value) => value >= largest * (1 - EPSILON))
+    return values.slice(Math.max(0, first), last < 0 ? values.length : last + 1)
   }
 
   const fine = listTickValues([1, 2, 5])
@@ -227,16 +242,17 @@ export function logAxis(
   }
 }
 
-const PERCENTILES = [
-  '0%',
-  '50%',
-  '90%',
-  '99%',
-  '99.9%',
-  '99.99%',
-  '99.999%',
-  '99.9999%',
-  '99.99999%',
+/** The value of a percentile p is 1/(1 - p). */
+const PERCENTILE_TICKS = [
+  {value: 1, label: '0%'},
+  {value: 2, label: '50%'},
+  {value: 10, label: '90%'},
+  {value: 100, label: '99%'},
+  {value: 1e3, label: '99.9%'},
+  {value: 1e4, label: '99.99%'},
+  {value: 1e5, label: '99.999%'},
+  {value: 1e6, label: '99.9999%'},
+  {value: 1e7, label: '99.99999%'},
 ]
 
 /**
@@ -246,9 +262,8 @@ const PERCENTILES = [
  */
 export function percentileAxis(largest: number): ChartAxis {
   const end = Math.max(10, largest)
-  const ticks = PERCENTILES.map((label, i) => ({value: i < 2 ? i + 1 : 10 ** (i - 1), label}))
   return {
-    ticks: ticks.filter(({value}) => value <= end),
+    ticks: PERCENTILE_TICKS.filter(({value}) => value <= end),
     at: (value) => Math.log(value) / Math.log(end),
   }
 }

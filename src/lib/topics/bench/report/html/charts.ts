@@ -32,6 +32,10 @@ const WIDE = {width: 960, height: 320}
 const NARROW = {width: 340, height: 260}
 const MAX_TIP_VALUES = 12
 const TIP_AREAS = 80
+/** The axis of rates ends at least this much above the highest one. */
+const HEADROOM = 1.02
+/** The points of a latency curve for each further nine of the percentile. */
+const POINTS_PER_NINE = 24
 
 /** A line with what its tips need. `valueAt` is undefined where the line has no value. */
 type Curve = ChartLine & {label: string; valueAt: (x: number) => number | undefined}
@@ -129,7 +133,7 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
   const seconds = maxOfList(listXValues(curves))
   const [only] = shown.length === 1 ? shown : []
   const target = only?.result.runs[0]?.wanted_rate ?? only?.result.plan.rate
-  const max = 1.02 * maxOfList(listYValues(curves), target)
+  const max = HEADROOM * maxOfList(listYValues(curves), target)
   return drawWithTips({
     id: 'rate',
     title: 'Messages per second over time',
@@ -156,9 +160,11 @@ export function listRates({timeline, seconds}: Run): Point[] {
   const interval = timeline.interval_ms / 1000
   const lastProgress = messages.indexOf(messages.at(-1) ?? 0)
 
-  // A client that waits for its first message is timed from then on.
-  const first =
-    lastProgress * interval - interval > seconds ? Math.max(0, messages.lastIndexOf(0)) : 0
+  // A client that waits for its first message is timed from then on. Its timeline is then longer
+  // than the run, and the zeros at its start are skipped.
+  const isLongerThanRun = lastProgress * interval - interval > seconds
+  const first = isLongerThanRun ? Math.max(0, messages.lastIndexOf(0)) : 0
+
   // The line continues to the end of the run, even if no message was done there.
   const last = Math.max(
     lastProgress,
@@ -255,7 +261,8 @@ export function stepChart(shown: ShownResult[]): Markup | undefined {
       })
 
       // Of the steps with the same rate, the line takes the last one.
-      const points = [...new Map(markers.map(({point}) => point))].sort(([a], [b]) => a - b)
+      const latencyByRate = new Map(markers.map(({point: [rate, latency]}) => [rate, latency]))
+      const points = [...latencyByRate].sort(([a], [b]) => a - b)
       return {points, color, dotted, markers}
     }),
   )
@@ -326,7 +333,7 @@ function percentilePoints(measured: LatencyStats): Point[] {
   // A single sample is drawn as a level line over the shortest axis, from 0% to 90%.
   if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
 
-  const steps = Math.ceil(Math.log10(count) * 24)
+  const steps = Math.ceil(Math.log10(count) * POINTS_PER_NINE)
   return Array.from({length: steps + 1}, (_, i): Point => {
     const oneIn = count ** (i / steps)
     return [oneIn, positive(i === steps ? max : at(100 * (1 - 1 / oneIn)))]

@@ -71,7 +71,7 @@ ${shown.map((entry) => detailCards(entry, onlyResult ? undefined : sharedSetting
 function resultsCard(shown: ShownResult[]): Markup {
   // Each result is compared with its base, which is the first result of its group.
   const bases = new Set(shown.map(({base}) => base))
-  const commonBase = bases.size === 1 && shown.find(({result}) => bases.has(result))
+  const commonBase = bases.size === 1 ? shown.find(({result}) => bases.has(result)) : undefined
   const ratios = commonBase
     ? `Ratios compare with ${commonBase.label}.`
     : 'Ratios compare with the first result of the same name or kind.'
@@ -127,8 +127,15 @@ function chartCards(shown: ShownResult[]): Markup {
   const runs = shown.flatMap(({result}) => result.runs)
   const isShort = runs.every(({timeline}) => timeline.messages.length <= FEW_INTERVALS)
   const latencyKinds = [...new Set(runs.flatMap(({latency}) => latency?.of ?? []))]
+  const intervalMs = shown[0]!.result.runs[0]?.timeline.interval_ms
+  const advice = isShort
+    ? ' The runs were too short for a meaningful chart; try --duration 10s.'
+    : ''
+  const rateNote = rates
+    ? `Mean rate per ${intervalMs} ms.${advice}`
+    : 'The runs were too short for a chart.'
   return html`<section class="card"><h2>Messages per second over time</h2>
-<p>${rates ? `Mean rate per ${shown[0]!.result.runs[0]?.timeline.interval_ms} ms.${isShort ? ' The runs were too short for a meaningful chart; try --duration 10s.' : ''}` : 'The runs were too short for a chart.'}</p>${rates && legend(shown)}${rates}</section>
+<p>${rateNote}</p>${rates && legend(shown)}${rates}</section>
 ${latencyTimeCard(shown)}
 ${latencies && html`<section class="card"><h2>Latency by percentile</h2><p>Latency of ${latencyKinds.join(' and ')}, on a logarithmic percentile axis.</p>${legend(shown)}${latencies}${percentileTable(shown)}</section>`}`
 }
@@ -160,8 +167,11 @@ const percentileLegend = (shown: ShownResult[], more?: Markup) =>
  */
 function detailCards({result, label}: ShownResult, sharedSettings?: Settings): Markup {
   const clients = clientTable(result)
-  const runSection = result.runs.length > 1 && html`<h2>Runs</h2>${runTable(result)}`
-  const clientSection = html`${clients && html`<h2>Clients</h2>${result.runs.length > 1 && html`<p>From the run with the median rate.</p>`}${clients}`}`
+  const hasRuns = result.runs.length > 1
+  const runSection = hasRuns && html`<h2>Runs</h2>${runTable(result)}`
+  const medianNote = hasRuns && html`<p>From the run with the median rate.</p>`
+  const clientSection = clients && html`<h2>Clients</h2>${medianNote}${clients}`
+
   if (sharedSettings) {
     const ownSettings = [...listSettings(result)].filter(([name]) => !sharedSettings.has(name))
     return html`<section class="card"><h2>${label}</h2><p>${kinds[result.plan.kind].title}</p>${settingsList(new Map(ownSettings))}<details><summary>Runs, clients, server and machine</summary>${runSection}${clientSection}${environmentDetails(result)}</details></section>`

@@ -15,6 +15,7 @@ import {formatLatency, formatRate} from '../../result/format.ts'
 import type {BenchmarkResult, Environment, Run} from '../../result/result.ts'
 import {medianRun, selectColumns} from '../../result/selection.ts'
 import {listGroups} from '../text.ts'
+import {COLORS} from './chart.ts'
 import {describeOutcome, type ShownResult} from './charts.ts'
 import {html, type Markup} from './markup.ts'
 
@@ -210,32 +211,31 @@ export function headlineTiles(result: BenchmarkResult): Markup {
 
     // A tile shows the unit in a smaller font.
     const [, amount = '', unit = ''] = /^([\d.,]+)(.*)$/.exec(formatLatency(measured.value)) ?? []
-    return tile(
-      title,
-      amount,
-      unit,
-      `${run?.latency?.of ?? ''}${runs.length > 1 ? `, median of ${runs.length} runs` : ''}`,
-    )
+    const ofRuns = runs.length > 1 ? `, median of ${runs.length} runs` : ''
+    return tile({title, amount, unit, note: `${run?.latency?.of ?? ''}${ofRuns}`})
   }
 
   const backlog = summarizeFigure(result, 'backlog')
   const [size = '', unit = ''] = bytes(summarizeFigure(result, 'byte_rate')?.value ?? 0).split(' ')
   return html`<section class="tiles" aria-label="Headline figures">
-${tile('Messages per second', formatRate(rates.median), '', rateNote && rateNote + target, 'main')}
-${tile('Bytes per second', size, unit, 'including headers')}
-${latencyTile('p50', 'P50 latency')}${latencyTile('p99', 'P99 latency')}${backlog && tile('Backlog', formatNumber(backlog.value), '', 'at the end')}${faultTile(result)}
+${tile({title: 'Messages per second', amount: formatRate(rates.median), note: rateNote && rateNote + target, tileClass: 'main'})}
+${tile({title: 'Bytes per second', amount: size, unit, note: 'including headers'})}
+${latencyTile('p50', 'P50 latency')}${latencyTile('p99', 'P99 latency')}${backlog && tile({title: 'Backlog', amount: formatNumber(backlog.value), note: 'at the end'})}${faultTile(result)}
 </section>`
 }
 
-const tile = (
-  name: string,
-  amount: string,
-  unit: string,
-  more: string | undefined,
-  kind = '',
-  color = '',
-) =>
-  html`<div class="tile ${kind}"><div class="name">${name}</div><div class="number ${color}">${amount}<small>${unit}</small></div><div class="more">${more}</div></div>`
+/** A large number. The classes are those of the style sheet. */
+type Tile = {
+  title: string
+  amount: string
+  unit?: string
+  note: string | undefined
+  tileClass?: 'main'
+  amountClass?: 'bad'
+}
+
+const tile = ({title, amount, unit, note, tileClass, amountClass}: Tile) =>
+  html`<div class="tile ${tileClass}"><div class="name">${title}</div><div class="number ${amountClass}">${amount}<small>${unit}</small></div><div class="more">${note}</div></div>`
 
 function faultTile(result: BenchmarkResult): Markup {
   const faults = FAULTS_BY_SEVERITY.map((name) => ({
@@ -247,12 +247,13 @@ function faultTile(result: BenchmarkResult): Markup {
   const title = hasLoss ? 'Errors and losses' : 'Errors'
   const describe = (details: string[]) =>
     [...details, ...(hasLoss ? [] : [`loss ${NOT_MEASURED}`])].join(', ')
-  if (!first) return tile(title, 'none', '', describe(['no retries or reconnects']))
+  if (!first) return tile({title, amount: 'none', note: describe(['no retries or reconnects'])})
 
-  const more = describe(
+  const note = describe(
     others.map(({name, count}) => `${formatNumber(count)} ${name.replaceAll('_', ' ')}`),
   )
-  return tile(title, formatNumber(first.count), first.name.replaceAll('_', ' '), more, '', 'bad')
+  const unit = first.name.replaceAll('_', ' ')
+  return tile({title, amount: formatNumber(first.count), unit, note, amountClass: 'bad'})
 }
 
 /** A row. The first cell is its head. */
@@ -277,7 +278,7 @@ export function resultTable(shown: ShownResult[]): Markup {
   // `lost` is always shown, to tell a loss of 0 from one that was not measured.
   const columns = COLUMNS.filter((name) => name === 'lost' || measured.includes(name))
   const rows = shown.map(({result, label, color, base: baseResult}) => [
-    html`<span class="c${color % 8}"><span class="key"></span></span>${label}`,
+    html`<span class="c${color % COLORS}"><span class="key"></span></span>${label}`,
     ...columns.map((name) => {
       if (isUnmeasuredLoss(result, name)) return NOT_MEASURED
 
