@@ -27,6 +27,7 @@ import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
 import {clock, sleep} from '../measure/clock.ts'
 import {sharedCounters} from '../measure/tally.ts'
 import type {GroupMember} from '../plan/plan.ts'
+import {type EarlyEnd, findFailure, findMessageShortage, isIncomplete} from '../result/failure.ts'
 import {
   type AgentFacts,
   type BenchmarkResult,
@@ -36,18 +37,9 @@ import {
   type Run,
   serverFacts,
 } from '../result/result.ts'
-import {
-  combineRun,
-  type EarlyEnd,
-  findFailure,
-  findMessageShortage,
-  isIncomplete,
-  isLossMeasured,
-  listWarnings,
-  sum,
-  TimelineRecorder,
-  toSpread,
-} from '../result/totals.ts'
+import {TimelineRecorder} from '../result/timeline.ts'
+import {combineRun, isLossMeasured, sum, toSpread} from '../result/totals.ts'
+import {listWarnings} from '../result/warnings.ts'
 import {runNumber} from '../workload/messages.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {Agents} from './agent/agents.ts'

@@ -5,7 +5,8 @@ import {describeError} from '#core/base/errors.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
 import {alignClock, machineClock} from '../measure/clock.ts'
 import type {RunTime} from '../plan/plan.ts'
-import {forwardEvents, type GroupMessage, type GroupOptions, LocalGroup} from './client-group.ts'
+import {type GroupOptions, LocalGroup} from './client-group.ts'
+import {forwardEvents, type GroupMessage} from './remote-group.ts'
 
 export type ThreadOrder =
   | {say: 'clock'}

@@ -12,9 +12,9 @@ import {
   type GroupEvents,
   type GroupOptions,
   LocalGroup,
-  RemoteGroup,
   startAll,
 } from './client-group.ts'
+import {RemoteGroup} from './remote-group.ts'
 import type {ThreadOrder} from './thread.ts'
 
 const CLOSE_MS = 10_000

@@ -6,9 +6,9 @@ import {toCsv} from '#topics/bench/report/files.ts'
 import {toHtml} from '#topics/bench/report/html/page.ts'
 import {renderResult} from '#topics/bench/report/text.ts'
 import {compareWithThreshold, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {findFailure} from '#topics/bench/result/failure.ts'
 import type {BenchmarkResult} from '#topics/bench/result/result.ts'
 import {labelResults} from '#topics/bench/result/selection.ts'
-import {findFailure} from '#topics/bench/result/totals.ts'
 
 function createPub(notSent: number, unanswered: number): BenchmarkResult {
   const parts = {sent: 1000 + unanswered, not_sent: notSent, unanswered}

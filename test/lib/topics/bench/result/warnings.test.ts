@@ -2,7 +2,7 @@ import {describe, expect, test} from 'vitest'
 import {createLatency, createResult, createRun} from '#support/fixtures/bench-results.ts'
 import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import type {AgentFacts, ClientResult, Run} from '#topics/bench/result/result.ts'
-import {listWarnings} from '#topics/bench/result/totals.ts'
+import {listWarnings} from '#topics/bench/result/warnings.ts'
 
 const warnings = (plan: Partial<BenchmarkPlan>, runs: Run[], agents?: AgentFacts[]) =>
   listWarnings(createResult('pub', runs, {plan}).plan, runs, agents)

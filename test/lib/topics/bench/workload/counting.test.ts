@@ -2,16 +2,11 @@ import {describe, expect, test} from 'vitest'
 import {CliError} from '#core/base/errors.ts'
 import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import {Latencies, mergeLatencies, sharedCounters, Tally} from '#topics/bench/measure/tally.ts'
+import {findFailure, isIncomplete} from '#topics/bench/result/failure.ts'
 import type {Run} from '#topics/bench/result/result.ts'
-import {
-  combineRun,
-  findFailure,
-  isIncomplete,
-  sumReports,
-  TimelineRecorder,
-  toSpread,
-} from '#topics/bench/result/totals.ts'
 import {InFlightMessages} from '#topics/bench/workload/in-flight.ts'
+import {TimelineRecorder} from '#topics/bench/result/timeline.ts'
+import {combineRun, sumReports, toSpread} from '#topics/bench/result/totals.ts'
 import {
   isStamp,
   ReceivedNumbers,

@@ -13,12 +13,8 @@ import {machineClock} from '../../measure/clock.ts'
 import type {RunTime} from '../../plan/plan.ts'
 import type {AgentFacts, Environment} from '../../result/result.ts'
 import type {GroupReport} from '../../result/totals.ts'
-import {
-  type ClientGroup,
-  type GroupEvents,
-  type GroupOptions,
-  RemoteGroup,
-} from '../client-group.ts'
+import type {ClientGroup, GroupEvents, GroupOptions} from '../client-group.ts'
+import {RemoteGroup} from '../remote-group.ts'
 import {Channel, type FromAgent, jobSubjects, type ToAgent} from './channel.ts'
 
 const ROUND_TRIPS = 10

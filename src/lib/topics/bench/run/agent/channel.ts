@@ -4,7 +4,7 @@ import {parseJson, toJson} from '#core/base/json.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {GroupReport} from '../../result/totals.ts'
 import type {WorkloadFacts} from '../../workload/workload.ts'
-import type {EventMessage} from '../client-group.ts'
+import type {EventMessage} from '../remote-group.ts'
 
 const BEAT_MS = 500
 /**
