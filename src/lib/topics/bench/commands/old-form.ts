@@ -293,7 +293,7 @@ function addFields({kind, fields}: Job, given: GivenFlags, used: Set<string>): v
     if (isPurgedByPublisher) continue
 
     used.add(name)
-    if (newName !== '') fields.push([newName, value || true])
+    if (newName !== '') fields.push([newName, typeof value === 'string' ? value : true])
   }
 
   // The switch --ack has become a value of --acks.

@@ -81,6 +81,11 @@ describe('the old form of bench', () => {
     ['foo --pub 1 --no-js --purge --no-purge', 'pub foo --clients 1'],
     // Values stay as typed, also invalid ones.
     ['foo --pub many --msgs=-1', 'pub foo --clients many --msgs=-1'],
+    ["foo --js --pub 1 --stream '' --purge", "js pub async foo --clients 1 --stream '' --purge"],
+    [
+      "foo --js --pub 1 --sub 1 --stream ''",
+      `run '{stages: [{name: foo, jobs: [{kind: js pub async, subject: foo, clients: 1, stream: ""}, {kind: js ordered, clients: 1, filter: foo, stream: ""}]}]}'`,
+    ],
     ["'a b' --pub 1", "pub 'a b' --clients 1"],
   ])('%s', (old, line) => {
     const {argv, notes} = translate(old)
