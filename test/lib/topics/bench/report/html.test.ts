@@ -205,6 +205,13 @@ test('failed messages come first, with those of publishers and of all runs', () 
   expect(toText(findCard(render(measured(), failed), 'Failed messages'))).toBe(`result 2: ${text}`)
 })
 
+test('the publishers and the subscribers each have a row that is marked as a total', () => {
+  const run = createRun([{role: 'publisher'}, {role: 'subscriber'}], {publishers: totals()})
+  const page = render(createResult('pubsub', [run]))
+  const rows = page.matchAll(/<tr class="total"><th scope="row">All<\/th><td>(\w+)/g)
+  expect([...rows].map(([, role]) => role)).toEqual(['publishers', 'subscribers'])
+})
+
 describe('the latency over time', () => {
   test('has a gap where nothing was answered', () => {
     expect(splitAtGaps([null, 5, 6, null, 7, null], 2)).toEqual([

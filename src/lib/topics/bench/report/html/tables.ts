@@ -125,7 +125,7 @@ export function clientTable(result: BenchmarkResult): Markup | undefined {
     row('All', `${role}s`, '', totals),
   )
   const more = run.clients.length - MAX_CLIENTS
-  return html`${table('Clients', head, [...rows, ...totals], true)}${more > 0 && html`<p>${formatNumber(more)} more clients are listed in the JSON result.</p>`}`
+  return html`${table('Clients', head, [...rows, ...totals], totals.length)}${more > 0 && html`<p>${formatNumber(more)} more clients are listed in the JSON result.</p>`}`
 }
 
 const definitionList = (entries: Record<string, string | number | undefined>): Markup =>
@@ -262,12 +262,12 @@ type Cells = (Markup | string | number | undefined)[]
 /**
  * A table that scrolls if it is wider than the page.
  *
- * @param hasTotal whether the last row is a total
+ * @param totalRows how many rows at the end are totals
  */
-export const table = (caption: string, head: string[], rows: Cells[], hasTotal = false): Markup =>
+export const table = (caption: string, head: string[], rows: Cells[], totalRows = 0): Markup =>
   html`<div class="scroll" tabindex="0" role="region" aria-label="${caption}"><table><thead><tr>${head.map((cell) => html`<th scope="col">${cell}</th>`)}</tr></thead><tbody>${rows.map(
     ([first, ...rest], i) =>
-      html`<tr class="${hasTotal && i === rows.length - 1 ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,
+      html`<tr class="${i >= rows.length - totalRows ? 'total' : ''}"><th scope="row">${first}</th>${rest.map((cell) => html`<td>${cell}</td>`)}</tr>`,
   )}</tbody></table></div>`
 
 const listHeads = (columns: FigureName[]) => columns.map((name) => getFigure(name).head)
@@ -311,6 +311,6 @@ export function runTable(result: BenchmarkResult): Markup {
     'Runs',
     ['Run', 'Seconds', ...listHeads(columns)],
     [...rows, ['All', '', ...cells(result)]],
-    true,
+    1,
   )
 }
