@@ -170,13 +170,13 @@ export class LocalGroup implements ClientGroup {
     try {
       for (const member of options.members) {
         const client = await BenchClient.open(options.settings, reporter, member.client)
-        const workload = await kinds[options.plan.kind].workload({
-          ...options,
-          member,
-          client,
-          pool,
-          reporter,
-        })
+        const workload = await kinds[options.plan.kind]
+          .workload({...options, member, client, pool, reporter})
+          .catch(async (error) => {
+            // The group does not have this client yet, so it would not close it.
+            await client.close()
+            throw error
+          })
         group.clients.push({member, client, workload})
         if (member.client === 0) group.server = await describeServerIfOther(client, options)
       }
