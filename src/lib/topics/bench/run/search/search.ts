@@ -1,11 +1,13 @@
 // The search of --find-rate. It runs steps, each at one rate, which pass or fail (judge.ts).
-// 1. Raise: start at 100 messages per second (steps.ts has exceptions), and multiply the rate by
-//    four until a step fails. If the first rate fails, descend instead until one passes.
+// 1. Raise: start at 100 messages per second, or 6.25 for requests (steps.ts), and multiply the
+//    rate by four until a step fails. If the first rate fails, descend instead until one passes.
 // 2. Narrow: try rates between the highest that has passed (`lower`) and the lowest that has failed
 //    (`upper`), until these are within 5%.
 // 3. Retry: a pause can fail any step, so `upper` must fail again after another step has passed.
 // 4. Confirm: `lower` must pass a step that is three times as long. If that step fails, the search
 //    descends from there and narrows again, with long steps only.
+// The answer is `lower`. If its responses arrived more slowly, steps.ts reports their rate instead.
+//
 // After 48 times the length of a step, the search stops raising, narrowing and retrying. No rate
 // passes if a long step fails at 1 message per second, or if an assertion fails without a backlog
 // at rates that differ by a factor of ten. If steps contradict each other, the result is unsteady.
