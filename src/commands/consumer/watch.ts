@@ -41,12 +41,13 @@ In a terminal, a busy consumer gets one line a second, and single lines only for
     const printer = this.choosePrinter(output)
     const watcher = new ConsumerWatcher(api, info, {output, printer, reporter})
 
-    const timeUp = new AbortController()
-    const cancel = flags.duration && after(flags.duration, () => timeUp.abort())
-    const watching = watcher.run(AbortSignal.any([this.interrupt, timeUp.signal]))
+    const stopWatch = new AbortController()
+    const cancelTimer = flags.duration && after(flags.duration, () => stopWatch.abort())
+    const watching = watcher.run(AbortSignal.any([this.interrupt, stopWatch.signal]))
+    // `watching` is still running if the reader of stdout has exited first. The abort ends it.
     const observation = await output.whileRead(watching).finally(() => {
-      timeUp.abort()
-      if (cancel) cancel()
+      stopWatch.abort()
+      if (cancelTimer) cancelTimer()
     })
 
     const summary = summarize(observation, sameConnection(flags))

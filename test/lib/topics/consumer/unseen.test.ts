@@ -20,7 +20,7 @@ function hasMissed(events: (object | number)[], {isFirst = false, hasOverdue = f
     unseen.addSnapshot({info, requested: time, received: time}, isFirst, hasOverdue)
     time += 2000
   }
-  return unseen.exist
+  return unseen.isCertain
 }
 
 test.each([

@@ -1,3 +1,8 @@
+// A watcher sees the answers of workers (ack, nak, term, progress) and regular snapshots of the
+// consumer's state, but not the deliveries. However, each delivery takes the next consumer
+// sequence, so a snapshot or an answer with a sequence proves that all deliveries up to it have
+// been made. The time of a delivery is therefore known only within bounds, and the bound that
+// favours the workers is used. Sequences are consumer sequences, and times are `performance.now()`.
 import {type Integer, maxOfList, minOfList, minus, plus} from '#core/base/integers.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {countRedeliveries} from '#core/jetstream/health/consumer.ts'
@@ -7,18 +12,25 @@ import {ROUTE_MS, type Snapshot, UnseenAnswers} from './unseen.ts'
 /** Limits the memory. Beyond it, the older half of the open deliveries is forgotten. */
 const MAX_OPEN = 100_000
 
-/** An answer after the ack wait. Both are in milliseconds; `after` is a lower bound. */
-export type Lateness = {after: number; wait: number; isFromBefore: boolean}
+/** An answer after the ack wait. */
+export type Lateness = {
+  /** A lower bound of the time (ms) from the delivery to its answer. */
+  after: number
+  /** The ack wait (ms) of this delivery. */
+  wait: number
+  /** Whether the delivery was made before the baseline, so that it may have taken much longer. */
+  isFromBefore: boolean
+}
 
 /** A delivery without an answer, other than progress reports. */
 type OpenDelivery = {
-  /** Its wait began between these two times. */
-  earliest: number
-  latest: number
-  /** The sequence of its message, if the snapshots show it. */
-  message?: Integer
-  /** Known after a progress report. */
-  deliveries?: number
+  /** Its ack wait began between these two times. An unknown bound is -Infinity or Infinity. */
+  earliestStart: number
+  latestStart: number
+  /** Of its message, if the snapshots or a progress report show it. */
+  streamSequence?: Integer
+  /** 1 for the first delivery of a message. Known only after a progress report. */
+  attempt?: number
   /** Set if a progress report was late. */
   late?: Lateness
   /**
@@ -28,83 +40,86 @@ type OpenDelivery = {
   state: 'waiting' | 'overdue' | 'settled'
 }
 
-/** The deliveries that were made before we could see all answers. */
-type Earlier = {floor: number; last: number; time: number}
+/**
+ * The snapshot from which deliveries are tracked one by one. Those after `ackFloor` and up to
+ * `highestSequence` were made earlier, and their ack wait began no later than `latestStart`.
+ */
+type Baseline = {ackFloor: number; highestSequence: number; latestStart: number}
 
 /** The ack waits of the first, second and further deliveries of a message, in milliseconds. */
-export const listWaits = ({backoff, ack_wait: wait = 0}: ConsumerConfig): number[] =>
+export const listAckWaits = ({backoff, ack_wait: wait = 0}: ConsumerConfig): number[] =>
   (backoff?.length ? backoff : [wait]).map((nanoseconds) => Number(nanoseconds) / 1e6)
 
 export const needsAnswers = ({ack_policy: policy}: ConsumerConfig): boolean =>
   policy === 'explicit' || policy === 'all'
 
-/**
- * Matches the answers of workers with the deliveries of a consumer.
- *
- * Deliveries cannot be seen, but each one takes the next consumer sequence. So a snapshot or an
- * answer with a sequence proves that all deliveries up to it have been made. Times are bounds that
- * favour the workers: what is called late or overdue certainly is.
- */
+/** Matches the answers of workers with the deliveries of a consumer. */
 export class Deliveries {
+  /** The deliveries since the first snapshot, and earlier ones for which an answer has arrived. */
   count = 0
   /** The longest time (ms) that an answer has taken, at least. */
-  slowest = 0
+  slowestAnswerMs = 0
   /** The time (ms) in which workers had unacknowledged messages, and the most of these. */
   readonly load = {time: 0, peak: 0}
   /** Whether there were answers to deliveries that this consumer has not made. */
   hasForeignAnswers = false
-  /** By consumer sequence, in ascending order. */
+  /** By sequence, ascending, except for those from before the baseline that reported progress. */
   private readonly open = new Map<number, OpenDelivery>()
-  /** The highest consumer sequence that was delivered. */
-  private last = 0
-  /** With the ack policy `all`: the highest consumer sequence that was acknowledged. */
-  private covered = 0
-  /** Undefined until the first snapshot, and after `forget`. */
-  private earlier: Earlier | undefined
+  /** The highest sequence that a snapshot or an answer has shown. */
+  private highestSequence = 0
+  /** With the ack policy `all`: the highest sequence that was acknowledged. */
+  private acknowledgedUpTo = 0
+  /** Undefined until the first snapshot, and from `forget` until the next one. */
+  private baseline: Baseline | undefined
   private snapshot: Snapshot
-  private lastAtSnapshot = 0
-  private waits: number[]
-  /** The highest consumer sequence at the first snapshot. */
-  private first: number | undefined
-  private hasOverflowed = false
+  /** `highestSequence` when the latest snapshot arrived. */
+  private highestAtSnapshot = 0
+  private ackWaits: number[]
+  /** `highestSequence` at the first baseline of the watch; undefined until then. */
+  private highestAtStart: number | undefined
+  /** Whether deliveries were left out of `open`, because it was full or they need no answer. */
+  private hasUntrackedDeliveries = false
   private readonly unseen = new UnseenAnswers()
 
-  constructor(first: Snapshot) {
-    this.snapshot = first
-    this.waits = listWaits(first.info.config)
+  constructor(initial: Snapshot) {
+    this.snapshot = initial
+    this.ackWaits = listAckWaits(initial.info.config)
   }
 
   /**
-   * The time before which no further answer was sent. The present would be wrong if this process
-   * was suspended or is behind.
+   * When the latest snapshot was requested. Answers that were sent before that have arrived ahead
+   * of its response. Ages are measured up to this time and not up to now, so that workers are not
+   * blamed if this process was suspended or is behind.
    */
-  private get clock(): number {
+  private get caughtUpAt(): number {
     return this.snapshot.requested
   }
 
   /** To be called when answers may have been missed, or deliveries lost. */
   forget(): void {
     this.open.clear()
-    this.earlier = undefined
+    this.baseline = undefined
   }
 
-  /** @returns `isRepeated` if its delivery was answered before, and how late it is */
+  /** @returns `isRepeated` if its delivery was answered before, and `late` if it is late */
   addAnswer(answer: Answer, now: number): {isRepeated: boolean; late?: Lateness} {
     const {type, consumer_sequence: sequence, deliveries} = answer
     this.unseen.addAnswer(now)
     this.addDeliveries(sequence, now)
 
-    const own = this.open.get(sequence) ?? this.findEarlier(sequence)
-    if (!own) return {isRepeated: !this.hasOverflowed}
+    const delivery = this.open.get(sequence) ?? this.countEarlierDelivery(sequence)
+    // A delivery that is not open was answered before, unless it was never tracked.
+    if (!delivery) return {isRepeated: !this.hasUntrackedDeliveries}
 
-    const late = this.judge(own, deliveries)
+    const late = this.measureLateness(delivery, deliveries)
     if (type === 'progress') {
-      const earliest = this.clock
+      // A progress report restarts the ack wait.
+      const earliestStart = this.caughtUpAt
       this.open.set(sequence, {
-        earliest,
-        latest: now,
-        message: answer.sequence,
-        deliveries,
+        earliestStart,
+        latestStart: now,
+        streamSequence: answer.sequence,
+        attempt: deliveries,
         late,
         state: 'waiting',
       })
@@ -113,7 +128,7 @@ export class Deliveries {
 
     this.open.delete(sequence)
     const coversOthers = type !== 'nak' && this.snapshot.info.config.ack_policy === 'all'
-    const lateForOthers = coversOthers ? this.cover(sequence) : undefined
+    const lateForOthers = coversOthers ? this.closeDeliveriesBefore(sequence) : undefined
     return {isRepeated: false, late: late ?? lateForOthers}
   }
 
@@ -121,48 +136,56 @@ export class Deliveries {
   addSnapshot(snapshot: Snapshot): number {
     const previous = this.snapshot
     const {config, delivered, ack_floor: floor} = snapshot.info
-    const last = Number(delivered?.consumer_seq ?? 0)
-    const isReset = last < this.lastAtSnapshot
+    const reportedSequence = Number(delivered?.consumer_seq ?? 0)
+    // The consumer reports fewer deliveries than were known before we asked. If its own count has
+    // not gone back, the higher sequence came from the answer for another consumer.
+    const isBelowKnown = reportedSequence < this.highestAtSnapshot
     // The state of a replicated consumer can be a moment behind its deliveries.
-    const isCurrent = this.earlier !== undefined && !snapshot.info.cluster?.replicas
-    const hasGoneBack = last < Number(previous.info.delivered?.consumer_seq ?? 0)
-    this.hasForeignAnswers ||= isReset && isCurrent && !hasGoneBack
-    if (isReset) {
+    const isSnapshotExact = this.baseline !== undefined && !snapshot.info.cluster?.replicas
+    const hasGoneBack = reportedSequence < Number(previous.info.delivered?.consumer_seq ?? 0)
+    this.hasForeignAnswers ||= isBelowKnown && isSnapshotExact && !hasGoneBack
+    if (isBelowKnown) {
       this.forget()
-      this.last = last
+      this.highestSequence = reportedSequence
     }
 
-    const isFirst = !this.earlier
-    this.addDeliveries(last, snapshot.received)
-    if (isFirst && !isReset) {
-      this.first ??= this.last
-      this.covered = Number(floor?.consumer_seq ?? 0)
-      // No wait began after the last activity, which progress reports renew, too.
-      const idle = Date.parse(snapshot.info.ts ?? '') - Date.parse(delivered?.last_active ?? '')
-      const time = snapshot.received - (idle > 0 && last === this.last ? idle : 0)
-      this.earlier = {floor: this.covered, last: this.last, time}
+    const lacksBaseline = !this.baseline
+    this.addDeliveries(reportedSequence, snapshot.received)
+    if (lacksBaseline && !isBelowKnown) {
+      this.highestAtStart ??= this.highestSequence
+      this.acknowledgedUpTo = Number(floor?.consumer_seq ?? 0)
+      // No ack wait began after `last_active`, which progress reports renew, too. If the server
+      // omits one of the times, `idleMs` is NaN, and is not used.
+      const idleMs = Date.parse(snapshot.info.ts ?? '') - Date.parse(delivered?.last_active ?? '')
+      const latestStart =
+        snapshot.received - (idleMs > 0 && reportedSequence === this.highestSequence ? idleMs : 0)
+      this.baseline = {
+        ackFloor: this.acknowledgedUpTo,
+        highestSequence: this.highestSequence,
+        latestStart,
+      }
     }
 
-    this.nameMessages(previous, snapshot)
+    this.deriveStreamSequences(previous, snapshot)
     const pending = Number(snapshot.info.num_ack_pending ?? 0)
     this.load.peak = Math.max(this.load.peak, pending)
     if (pending > 0) this.load.time += snapshot.received - previous.received
 
     this.snapshot = snapshot
-    this.lastAtSnapshot = this.last
-    this.waits = listWaits(config)
+    this.highestAtSnapshot = this.highestSequence
+    this.ackWaits = listAckWaits(config)
     if (this.open.size >= MAX_OPEN) this.forgetOlderHalf()
 
     // The answers from before the previous snapshot have had time to arrive.
     const overdue = this.markEnded(previous) + this.markOverdue()
     const [oldest] = this.open.values()
-    const age = this.clock - (oldest?.latest ?? Infinity)
-    this.unseen.addSnapshot(snapshot, isFirst, age > maxOfList(this.waits) + ROUTE_MS)
+    const age = this.caughtUpAt - (oldest?.latestStart ?? Infinity)
+    this.unseen.addSnapshot(snapshot, lacksBaseline, age > maxOfList(this.ackWaits) + ROUTE_MS)
     return overdue
   }
 
   /** If each delivery between two snapshots took the next message, their sequences are known. */
-  private nameMessages(
+  private deriveStreamSequences(
     {info: {delivered: from}}: Snapshot,
     {info: {delivered: to}}: Snapshot,
   ): void {
@@ -171,130 +194,166 @@ export class Deliveries {
     if (count !== minus(to?.stream_seq ?? 0, from?.stream_seq ?? 0)) return
     for (let i = 1; i <= Math.min(count, MAX_OPEN); i++) {
       const delivery = this.open.get(first + i)
-      if (delivery) delivery.message = plus(from?.stream_seq ?? 0, i)
+      if (delivery) delivery.streamSequence = plus(from?.stream_seq ?? 0, i)
     }
   }
 
   /**
-   * The known messages of overdue deliveries, the age (ms) of the oldest, and whether the ack floor
-   * is still before the start of the watch.
+   * The known stream sequences of overdue deliveries, the age (ms) of the first of them, and
+   * whether the ack floor is still before the start of the watch.
    */
   describeOverdue(): {messages: Integer[]; age: number; hasEarlier: boolean} {
     const overdue = [...this.open.values()].filter(({state}) => state === 'overdue')
-    const messages = overdue.flatMap(({message}) => message ?? [])
-    const hasEarlier = (this.snapshot.info.ack_floor?.consumer_seq ?? 0) < (this.first ?? 0)
-    return {messages, hasEarlier, age: this.clock - (overdue[0]?.latest ?? this.clock)}
+    const messages = overdue.flatMap(({streamSequence}) => streamSequence ?? [])
+    const hasEarlier =
+      (this.snapshot.info.ack_floor?.consumer_seq ?? 0) < (this.highestAtStart ?? 0)
+    return {
+      messages,
+      hasEarlier,
+      age: this.caughtUpAt - (overdue[0]?.latestStart ?? this.caughtUpAt),
+    }
   }
 
-  /** Whether the server has processed answers that we have certainly missed. */
-  get hasMissedAnswers(): boolean {
-    return this.unseen.exist
+  /** Whether the snapshots prove that the server has processed answers that we did not see. */
+  get hasProofOfUnseenAnswers(): boolean {
+    return this.unseen.isCertain
   }
 
   /**
    * Counts the open deliveries. A slow worker may still answer those that are overdue, so they are
    * only `unanswered` if some are much older than the slowest answer.
+   *
+   * `hasUnseenAnswers` extends `hasProofOfUnseenAnswers` by a weaker sign: the server has settled a
+   * delivery long ago, and its answer has still not arrived here.
    */
   countOpen(): {open: number; overdue: number; unanswered: number; hasUnseenAnswers: boolean} {
     const all = [...this.open.values()]
     const overdue = all.filter(({state}) => state === 'overdue')
-    const isOld = ({latest}: OpenDelivery) => this.clock - latest > 2 * this.slowest
-    const isMissed = (one: OpenDelivery) =>
-      one.state === 'settled' && isOld(one) && this.clock - one.latest > ROUTE_MS
+    const isBeyondSlowestAnswer = ({latestStart}: OpenDelivery) =>
+      this.caughtUpAt - latestStart > 2 * this.slowestAnswerMs
+    const isSettledWithoutAnswer = (delivery: OpenDelivery) =>
+      delivery.state === 'settled' &&
+      isBeyondSlowestAnswer(delivery) &&
+      this.caughtUpAt - delivery.latestStart > ROUTE_MS
 
-    // A late acknowledgement also settles the redelivery of its message.
-    const hasLateAnswers = this.slowest > minOfList(this.waits)
+    // A late acknowledgement also settles the redelivery of its message, which then gets no answer
+    // of its own. So with late answers, a settled delivery is no sign of an unseen answer.
+    const hasLateAnswers = this.slowestAnswerMs > minOfList(this.ackWaits)
     return {
       open: all.length,
       overdue: overdue.length,
-      unanswered: overdue.some(isOld) ? overdue.length : 0,
-      hasUnseenAnswers: this.hasMissedAnswers || (!hasLateAnswers && all.some(isMissed)),
+      unanswered: overdue.some(isBeyondSlowestAnswer) ? overdue.length : 0,
+      hasUnseenAnswers:
+        this.hasProofOfUnseenAnswers || (!hasLateAnswers && all.some(isSettledWithoutAnswer)),
     }
   }
 
-  /** Notes that the deliveries up to this consumer sequence have been made. */
-  private addDeliveries(last: number, now: number): void {
-    const previous = this.last
-    this.last = Math.max(previous, last)
-    if (this.first !== undefined) this.count += this.last - previous
-    if (!this.earlier) return
+  /** Notes that the deliveries up to this sequence have been made, and opens the new ones. */
+  private addDeliveries(upTo: number, now: number): void {
+    const previous = this.highestSequence
+    this.highestSequence = Math.max(previous, upTo)
+    if (this.highestAtStart !== undefined) this.count += this.highestSequence - previous
+    if (!this.baseline) return
 
     const room = needsAnswers(this.snapshot.info.config) ? MAX_OPEN - this.open.size : 0
-    this.hasOverflowed ||= last - previous > room
-    for (let sequence = Math.max(previous, last - room) + 1; sequence <= last; sequence++) {
-      this.open.set(sequence, {earliest: this.clock, latest: now, state: 'waiting'})
+    this.hasUntrackedDeliveries ||= upTo - previous > room
+    for (let sequence = Math.max(previous, upTo - room) + 1; sequence <= upTo; sequence++) {
+      this.open.set(sequence, {earliestStart: this.caughtUpAt, latestStart: now, state: 'waiting'})
     }
   }
 
-  private findEarlier(sequence: number): OpenDelivery | undefined {
-    const {earlier} = this
-    if (earlier && sequence > earlier.last) return undefined
+  /**
+   * For an answer whose delivery is not open: counts that delivery if it is from before the watch,
+   * and returns the bounds of its start. Undefined if the delivery was made after the baseline.
+   */
+  private countEarlierDelivery(sequence: number): OpenDelivery | undefined {
+    const {baseline} = this
+    if (baseline && sequence > baseline.highestSequence) return undefined
 
-    // A delivery from before the first snapshot is counted when its first answer arrives.
-    if (sequence <= (this.first ?? Infinity)) this.count++
-    const isKnown = earlier && sequence > earlier.floor
-    return {earliest: -Infinity, latest: isKnown ? earlier.time : Infinity, state: 'waiting'}
+    if (sequence <= (this.highestAtStart ?? Infinity)) this.count++
+    // Without an upper bound of its start, a delivery is never late.
+    const hasUpperBound = baseline && sequence > baseline.ackFloor
+    return {
+      earliestStart: -Infinity,
+      latestStart: hasUpperBound ? baseline.latestStart : Infinity,
+      state: 'waiting',
+    }
   }
 
-  private judge(delivery: OpenDelivery, deliveries: number | undefined): Lateness | undefined {
-    const after = this.clock - delivery.latest
-    const wait = this.findWait(deliveries)
-    this.slowest = Math.max(this.slowest, after)
-    const isFromBefore = delivery.earliest === -Infinity
+  /** Also updates `slowestAnswerMs`. A delivery stays late once a progress report was late. */
+  private measureLateness(
+    delivery: OpenDelivery,
+    attempt: number | undefined,
+  ): Lateness | undefined {
+    const after = this.caughtUpAt - delivery.latestStart
+    const wait = this.findAckWait(attempt)
+    this.slowestAnswerMs = Math.max(this.slowestAnswerMs, after)
+    const isFromBefore = delivery.earliestStart === -Infinity
     return delivery.late ?? (after > wait ? {after, wait, isFromBefore} : undefined)
   }
 
-  /** @param deliveries of the message; if that is unknown, the result is the longest wait */
-  private findWait(deliveries: number | undefined): number {
-    if (deliveries === undefined) return maxOfList(this.waits)
-    return this.waits[Math.min(deliveries, this.waits.length) - 1]!
+  /** The ack wait (ms) of an attempt. If the attempt is unknown, it is the longest wait. */
+  private findAckWait(attempt: number | undefined): number {
+    if (attempt === undefined) return maxOfList(this.ackWaits)
+    return this.ackWaits[Math.min(attempt, this.ackWaits.length) - 1]!
   }
 
-  /** With the ack policy `all`, an acknowledgement also answers the deliveries before it. */
-  private cover(last: number): Lateness | undefined {
+  /**
+   * With the ack policy `all`, an acknowledgement also answers the deliveries before it.
+   *
+   * @returns the lateness of the first of them that is late
+   */
+  private closeDeliveriesBefore(upTo: number): Lateness | undefined {
     let late: Lateness | undefined
-    for (let sequence = Math.max(this.covered, last - MAX_OPEN) + 1; sequence < last; sequence++) {
+    for (
+      let sequence = Math.max(this.acknowledgedUpTo, upTo - MAX_OPEN) + 1;
+      sequence < upTo;
+      sequence++
+    ) {
       const delivery = this.open.get(sequence)
-      if (delivery) late ??= this.judge(delivery, delivery.deliveries)
+      if (delivery) late ??= this.measureLateness(delivery, delivery.attempt)
       this.open.delete(sequence)
     }
-    this.covered = Math.max(this.covered, last)
+    this.acknowledgedUpTo = Math.max(this.acknowledgedUpTo, upTo)
     return late
   }
 
   /**
    * Finds the deliveries for which the server no longer waited at a snapshot: those up to its ack
-   * floor, and the oldest ones beyond its number of pending acknowledgements.
+   * floor, and the oldest ones beyond its number of pending acknowledgements. Deliveries with a
+   * progress report are left to `markOverdue`.
    *
    * @returns how many of them are overdue
    */
   private markEnded({info, received}: Snapshot): number {
-    const last = Number(info.delivered?.consumer_seq ?? 0)
+    const reportedSequence = Number(info.delivered?.consumer_seq ?? 0)
     const floor = Number(info.ack_floor?.consumer_seq ?? 0)
     const waiting = [...this.open].filter(
-      ([sequence, {state, deliveries}]) =>
-        sequence <= last && state === 'waiting' && deliveries === undefined,
+      ([sequence, {state, attempt}]) =>
+        sequence <= reportedSequence && state === 'waiting' && attempt === undefined,
     )
     const excess = waiting.length - Number(info.num_ack_pending ?? 0)
-    const shortestWait = minOfList(this.waits)
+    const shortestWait = minOfList(this.ackWaits)
 
     let overdue = 0
     for (const [i, [sequence, delivery]] of waiting.entries()) {
       if (sequence > floor && i >= excess) break
-      delivery.state = received - delivery.earliest < shortestWait ? 'settled' : 'overdue'
+      // If it ended before any ack wait could expire, an answer must have ended it.
+      delivery.state = received - delivery.earliestStart < shortestWait ? 'settled' : 'overdue'
       if (delivery.state === 'overdue') overdue++
     }
     return overdue
   }
 
+  /** Marks the deliveries that have outlasted their ack wait, and returns their number. */
   private markOverdue(): number {
     const areFirstDeliveries = countRedeliveries(this.snapshot.info) === 0
-    const usualWait = this.findWait(areFirstDeliveries ? 1 : undefined)
+    const usualWait = this.findAckWait(areFirstDeliveries ? 1 : undefined)
 
     let overdue = 0
     for (const delivery of this.open.values()) {
-      const wait = delivery.deliveries ? this.findWait(delivery.deliveries) : usualWait
-      if (delivery.state !== 'waiting' || this.clock - delivery.latest <= wait) continue
+      const wait = delivery.attempt ? this.findAckWait(delivery.attempt) : usualWait
+      if (delivery.state !== 'waiting' || this.caughtUpAt - delivery.latestStart <= wait) continue
       delivery.state = 'overdue'
       overdue++
     }
@@ -302,7 +361,7 @@ export class Deliveries {
   }
 
   private forgetOlderHalf(): void {
-    this.hasOverflowed = true
+    this.hasUntrackedDeliveries = true
     for (const sequence of this.open.keys()) {
       if (this.open.size <= MAX_OPEN / 2) return
       this.open.delete(sequence)

@@ -8,7 +8,7 @@ import {counted, formatNumber, goDuration} from '#core/output/human.ts'
 import {breakLines} from '#core/output/paragraph.ts'
 import {toWarning} from '#core/output/reporter.ts'
 import type {Answer} from './answer.ts'
-import {type Deliveries, type Lateness, listWaits, needsAnswers} from './deliveries.ts'
+import {type Deliveries, type Lateness, listAckWaits, needsAnswers} from './deliveries.ts'
 import {countDeliveries, formatLowerBound, toNanoseconds} from './events.ts'
 
 type Cause = 'late' | 'rejected' | 'unanswered' | 'repeated'
@@ -45,36 +45,41 @@ export type WatchSummary = {
 
 /** The number of messages that the summary names. */
 const MAX_SEQUENCES = 5
-const MAX_REMEMBERED = 100_000
+const MAX_REMEMBERED_DELIVERIES = 100_000
 
 /** Counts the answers that end a delivery. */
 export class AnswerCounts {
+  /** Of each type: all answers, and those after the ack wait. */
   readonly all = {ack: 0, nak: 0, term: 0}
   readonly late = {ack: 0, nak: 0, term: 0}
-  /** The latest messages that were rejected. */
-  readonly rejected = new Set<Integer>()
+  /** The stream sequences of the latest messages that were rejected. */
+  readonly rejectedSequences = new Set<Integer>()
   /** The late answer that has taken longest. */
   slowest: Lateness | undefined
+  /** Answers to a second or later delivery of a message. */
   redelivered = 0
   /** The highest delivery number, also of progress reports. */
-  mostDeliveries = 0
+  highestAttempt = 0
   /** Deliveries with several acknowledgements. */
   repeated = 0
   /** The number of acknowledgements of the latest deliveries, by consumer sequence. */
-  readonly acknowledged = new Map<number, number>()
+  readonly acksByDelivery = new Map<number, number>()
 
-  /** Counts an acknowledgement, and returns whether its delivery had one already. */
-  isSecondAck({type, consumer_sequence: sequence}: Answer): boolean {
+  /**
+   * Notes an acknowledgement, and returns whether its delivery had one already. A delivery counts
+   * once in `repeated`, however many more it gets. Other types of answers return false.
+   */
+  noteAckAndCheckRepeat({type, consumer_sequence: sequence}: Answer): boolean {
     if (type !== 'ack') return false
-    if (this.acknowledged.size === MAX_REMEMBERED) this.acknowledged.clear()
-    const earlier = this.acknowledged.get(sequence) ?? 0
-    this.acknowledged.set(sequence, earlier + 1)
-    if (earlier === 1) this.repeated++
-    return earlier > 0
+    if (this.acksByDelivery.size === MAX_REMEMBERED_DELIVERIES) this.acksByDelivery.clear()
+    const earlierAcks = this.acksByDelivery.get(sequence) ?? 0
+    this.acksByDelivery.set(sequence, earlierAcks + 1)
+    if (earlierAcks === 1) this.repeated++
+    return earlierAcks > 0
   }
 
   add({type, sequence, deliveries}: Answer, late: Lateness | undefined): void {
-    this.mostDeliveries = Math.max(this.mostDeliveries, deliveries)
+    this.highestAttempt = Math.max(this.highestAttempt, deliveries)
     if (type === 'progress') return
 
     this.all[type]++
@@ -84,37 +89,44 @@ export class AnswerCounts {
       if (late.after > (this.slowest?.after ?? 0)) this.slowest = late
     }
     if (type === 'nak') {
-      this.rejected.add(sequence)
-      const [oldest] = this.rejected
-      if (this.rejected.size > MAX_SEQUENCES) this.rejected.delete(oldest!)
+      this.rejectedSequences.add(sequence)
+      const [oldest] = this.rejectedSequences
+      if (this.rejectedSequences.size > MAX_SEQUENCES) this.rejectedSequences.delete(oldest!)
     }
   }
 }
 
+/** What a watch has seen by its end. */
 export type Observation = {
+  /** From the last snapshot. */
   info: ConsumerInfo
   /** In milliseconds. */
   elapsed: number
   deliveries: number
   answers: AnswerCounts
   hasSeenAnswer: boolean
+  /** Whether answers for another consumer of the same name are mixed in. */
   hasForeignAnswers: boolean
   load: Deliveries['load']
-  waiting: ReturnType<Deliveries['describeOverdue']>
+  overdueDetails: ReturnType<Deliveries['describeOverdue']>
+  /** Deliveries without an answer so far. */
   open: number
+  /** The open deliveries beyond their ack wait; 0 if answers may be invisible. */
   overdue: number
+  /** Like `overdue`, but also 0 if slow workers may still answer all of them. */
   unanswered: number
+  /** Why answers may be missing; undefined if there is no sign of that. */
   notVisible: string | undefined
   isDeleted: boolean
 }
 
-/** Workers that request nothing for this long (ms) are absent, if the watch is short. */
+/** In a short watch, workers count as absent after half of its time, but not before this (ms). */
 const MIN_SILENCE_MS = 500
 
 const total = ({ack, nak, term}: AnswerCounts['all']) => ack + nak + term
 
-/** @param connection the flags with which advised commands reach the same servers */
-export function summarize(observation: Observation, connection: string[]): WatchSummary {
+/** @param connectionFlags the flags with which advised commands reach the same servers */
+export function summarize(observation: Observation, connectionFlags: string[]): WatchSummary {
   const {info, elapsed, deliveries, answers, open, unanswered, notVisible, isDeleted} = observation
   const late = total(answers.late)
   // Only one worker gets a pulled message, and it does no harm by acknowledging twice.
@@ -126,11 +138,11 @@ export function summarize(observation: Observation, connection: string[]): Watch
 
   const advice = causes.map((cause) => {
     const {evidence, advice} = EXPLANATIONS[cause](observation)
-    const command = advice.commands && formatCommand(advice.commands[0]!, connection)
+    const command = advice.commands && formatCommand(advice.commands[0]!, connectionFlags)
     return {cause, evidence, action: command ? `${advice.text}: ${command}` : advice.text, command}
   })
 
-  const silence = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
+  const absentAfterMs = Math.min(SILENCE_MS, Math.max(MIN_SILENCE_MS, elapsed / 2))
   return {
     type: 'summary',
     stream: info.stream_name,
@@ -148,7 +160,7 @@ export function summarize(observation: Observation, connection: string[]): Watch
     advice,
     unexplained: causes.length === 0 ? describeUnexplained(observation) : undefined,
     not_visible: notVisible,
-    problems: isDeleted ? [] : consumerProblems(info, silence),
+    problems: isDeleted ? [] : consumerProblems(info, absentAfterMs),
   }
 }
 
@@ -156,15 +168,16 @@ export function summarize(observation: Observation, connection: string[]): Watch
 const MANY_HELD = 10
 
 /** The connection flags come last, but before `--`. */
-function formatCommand(words: string[], connection: string[]): string {
+function formatCommand(words: string[], connectionFlags: string[]): string {
   const end = words.includes('--') ? words.indexOf('--') : words.length
-  return shellLine`nats ${words.toSpliced(end, 0, ...connection)}`
+  return shellLine`nats ${words.toSpliced(end, 0, ...connectionFlags)}`
 }
 
 const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advice: Advice}> = {
   late({info, answers, load}) {
     const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
-    // With only a few late answers, the workers are not at the limit of their speed.
+    // The workers are at the limit of their speed only if late answers and redeliveries make up a
+    // quarter of all answers. Then the advice needs their `rate`, in answers per millisecond.
     const isBusy =
       load.peak >= MANY_HELD &&
       4 * (total(answers.late) + answers.redelivered) >= total(answers.all)
@@ -176,7 +189,7 @@ const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advi
     }
   },
   rejected({info, answers}) {
-    const sequences = [...answers.rejected]
+    const sequences = [...answers.rejectedSequences]
     return {
       evidence: `Workers reject messages, most recently #${sequences.join(', #')}.`,
       advice: advise("Read the workers' log, and show such a message", [
@@ -191,9 +204,9 @@ const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advi
     const {unanswered, hasSeenAnswer} = observation
     const doubt = hasSeenAnswer ? '' : ' Workers in another account may answer unseen.'
     return {
-      evidence: `${countDeliveries(unanswered)} got no answer.${nameWaiting(observation)}${doubt}`,
+      evidence: `${countDeliveries(unanswered)} got no answer.${nameUnansweredMessages(observation)}${doubt}`,
       advice: advise(
-        `A worker may still be working, or have them in its buffer. ${adviseDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
+        `A worker may still be working, or have them in its buffer. ${adviseWatchDuration(observation)} If no answer comes, check whether a worker crashes, forgets to acknowledge, or lacks permission`,
       ),
     }
   },
@@ -205,8 +218,9 @@ const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advi
   }),
 }
 
-function nameWaiting({info, waiting}: Observation): string {
-  const messages = [...new Set(waiting.messages)].slice(0, MAX_SEQUENCES)
+/** A sentence with a leading space that names the unanswered messages; empty if there are none. */
+function nameUnansweredMessages({info, overdueDetails}: Observation): string {
+  const messages = [...new Set(overdueDetails.messages)].slice(0, MAX_SEQUENCES)
   if (messages.length > 0) return ` This affects #${messages.join(', #')}.`
   if (!info.num_ack_pending) return ''
 
@@ -214,20 +228,21 @@ function nameWaiting({info, waiting}: Observation): string {
   return ` The unacknowledged messages are among #${first} to #${info.delivered?.stream_seq}.`
 }
 
-function adviseDuration({info, waiting}: Observation): string {
-  const [wait = 0] = listWaits(info.config)
-  const minutes = Math.ceil((3 * Math.max(wait, waiting.age)) / 60_000)
+/** Advises three times the ack wait or the age of an overdue delivery, whichever is longer. */
+function adviseWatchDuration({info, overdueDetails}: Observation): string {
+  const [wait = 0] = listAckWaits(info.config)
+  const minutes = Math.ceil((3 * Math.max(wait, overdueDetails.age)) / 60_000)
   return `Watch for ${minutes}m, and for longer than your slowest job.`
 }
 
 function describeUnexplained(observation: Observation): string | undefined {
   const {info, answers, hasForeignAnswers} = observation
-  const isSeen = answers.mostDeliveries > 1 && !hasForeignAnswers
-  if (!isSeen && countRedeliveries(info) === 0) return undefined
+  const hasSeenRedelivery = answers.highestAttempt > 1 && !hasForeignAnswers
+  if (!hasSeenRedelivery && countRedeliveries(info) === 0) return undefined
 
-  const [wait = 0] = listWaits(info.config)
-  const count = isSeen ? ` (up to delivery ${answers.mostDeliveries})` : ''
-  return `Messages are redelivered${count}, but the cause is unknown: the watch has not seen their earlier deliveries fail. The ack wait is ${goDuration(wait)}. Likely causes are a worker that buffers more than it finishes in that time, slow jobs, rejections and crashes. ${adviseDuration(observation)}`
+  const [wait = 0] = listAckWaits(info.config)
+  const count = hasSeenRedelivery ? ` (up to delivery ${answers.highestAttempt})` : ''
+  return `Messages are redelivered${count}, but the cause is unknown: the watch has not seen their earlier deliveries fail. The ack wait is ${goDuration(wait)}. Likely causes are a worker that buffers more than it finishes in that time, slow jobs, rejections and crashes. ${adviseWatchDuration(observation)}`
 }
 
 const COLUMNS = 80
@@ -237,6 +252,7 @@ export function renderSummary(summary: WatchSummary, observation: Observation): 
   const {stream, consumer, advice, unexplained, problems, not_visible: notVisible} = summary
   const lines = [wrap(describeCounts(observation))]
   for (const {evidence, action, command = ''} of advice) {
+    // In JSON, `action` ends with the command. Here the command gets its own, unwrapped line.
     lines.push(wrap(evidence), wrap(`  → ${action.replace(command, '').trimEnd()}`, 4))
     if (command) lines.push(`    ${command}`)
   }
@@ -276,13 +292,13 @@ function describeNoCause(observation: Observation): string {
   }
 
   const pending = info.num_ack_pending ?? 0
-  const working = `${nameWaiting(observation)} A worker may still be working. ${adviseDuration(observation)}`
+  const working = `${nameUnansweredMessages(observation)} A worker may still be working. ${adviseWatchDuration(observation)}`
   if (overdue > 0) return `Some deliveries are overdue.${working}`
   if (deliveries === 0 && pending > 0) {
     const messages = counted(pending, 'message')
     return `No worker has answered or received anything. Unacknowledged from before: ${messages}.${working}`
   }
-  if (pending > 0 && observation.waiting.hasEarlier) {
+  if (pending > 0 && observation.overdueDetails.hasEarlier) {
     return `Messages from before the watch are still unacknowledged.${working}`
   }
   if (deliveries === 0) return 'Nothing was delivered.'

@@ -1,6 +1,6 @@
 import {type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
 
-/** The state of a consumer at some time between the request and its response. */
+/** The state of a consumer at some time between `requested` and `received`. */
 export type Snapshot = {info: ConsumerInfo; requested: number; received: number}
 
 /** In a cluster, an answer can reach the consumer this much (ms) earlier or later than us. */
@@ -26,10 +26,11 @@ export class UnseenAnswers {
   private latest: Snapshot | undefined
   private beforeLatest: Snapshot | undefined
   private lastAnswerAt: number | undefined
+  /** When the snapshot arrived that raised the suspicion; undefined without a suspicion. */
   private suspectedAt: number | undefined
 
-  /** Whether some have certainly been missed. */
-  get exist(): boolean {
+  /** Whether answers have certainly been missed. */
+  get isCertain(): boolean {
     const {latest, suspectedAt} = this
     if (!latest || suspectedAt === undefined) return false
     return latest.requested - suspectedAt > ROUTE_MS
@@ -42,16 +43,17 @@ export class UnseenAnswers {
   }
 
   /**
-   * @param isFirst whether earlier snapshots say nothing about this one, as after an election
+   * @param startsAnew whether both stored snapshots are to be discarded, as after an election
    * @param hasOverdue whether a delivery has outlasted its wait by ROUTE_MS
    */
-  addSnapshot(snapshot: Snapshot, isFirst: boolean, hasOverdue: boolean): void {
-    if (isFirst) this.latest = undefined
+  addSnapshot(snapshot: Snapshot, startsAnew: boolean, hasOverdue: boolean): void {
+    if (startsAnew) this.latest = undefined
     if (this.showsUnseenAnswer(snapshot, hasOverdue)) this.suspectedAt ??= snapshot.received
     this.beforeLatest = this.latest
     this.latest = snapshot
   }
 
+  /** @param snapshot is not stored yet, so `latest` is the one before it */
   private showsUnseenAnswer(snapshot: Snapshot, hasOverdue: boolean): boolean {
     const {latest, beforeLatest, lastAnswerAt} = this
     if (!latest) return false
@@ -59,19 +61,25 @@ export class UnseenAnswers {
     // A recent answer explains any change.
     const hasSeenAnswer = lastAnswerAt !== undefined
     if (hasSeenAnswer && lastAnswerAt > latest.requested - ROUTE_MS) return false
+    // The server has noted an acknowledgement since the previous snapshot.
     if (hasAdvanced('ack_floor', latest, snapshot)) return true
 
-    // Progress reports and delayed rejections renew the time of the last delivery. Replicas renew
-    // it too, a moment after a delivery, so there must have been none for two snapshots.
-    const isQuiet = beforeLatest !== undefined && hasSameCounts(snapshot, beforeLatest)
-    if (isQuiet && hasAdvanced('delivered', latest, snapshot)) return true
+    // If the time of the last delivery advances without a delivery, a progress report or a delayed
+    // rejection has renewed it. Replicas also renew that time a moment after a delivery, so there
+    // must have been no delivery for two snapshots.
+    const hadNoDelivery = beforeLatest !== undefined && hasSameCounts(snapshot, beforeLatest)
+    if (hadNoDelivery && hasAdvanced('delivered', latest, snapshot)) return true
 
-    // Only an answer can have postponed the redelivery.
+    // The server has not redelivered an overdue message although it could. So an answer must have
+    // postponed the redelivery.
     return hasOverdue && !hasSeenAnswer && couldRedeliver(snapshot)
   }
 }
 
-/** Whether a worker is ready for pending messages, and yet none of them was redelivered. */
+/**
+ * Whether a worker is ready for pending messages, and yet none of them was redelivered. With
+ * priority groups, a waiting pull request does not prove that the server may serve it.
+ */
 function couldRedeliver({info}: Snapshot): boolean {
   const {config, num_waiting: pulls = 0, num_ack_pending: pending = 0} = info
   const hasWorker = isPush(config) ? info.push_bound === true : pulls > 0

@@ -10,9 +10,9 @@ import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {userInfo} from '#core/system-api/user-info.ts'
 import type {Frame} from '#core/wire/scanner.ts'
-import {Reception, type Recipient} from '#topics/subscribe/reception.ts'
+import {type Hooks, Reception, type Recipient} from '#topics/subscribe/reception.ts'
 import {type Answer, listAnswerSubjects, readAnswer, readOwner} from './answer.ts'
-import {Deliveries, listWaits} from './deliveries.ts'
+import {Deliveries, listAckWaits} from './deliveries.ts'
 import type {EventPrinter} from './events.ts'
 import {AnswerCounts, type Observation} from './summary.ts'
 
@@ -55,7 +55,7 @@ export class ConsumerWatcher implements Recipient {
   private readonly warned = new Set<string>()
   private info: ConsumerInfo
   /** The hash of our account. It is requested for the first answer that names one. */
-  private account: Promise<string | undefined> | undefined
+  private accountHash: Promise<string | undefined> | undefined
   private hasSeenAnswer = false
   private wasInterrupted = false
   private isDeleted = false
@@ -82,37 +82,44 @@ export class ConsumerWatcher implements Recipient {
     const ended = new AbortController()
     const stop = AbortSignal.any([signal, ended.signal])
 
-    let failure: unknown
-    const hooks = {
+    // `Reception` does not await `ready`, so an error of the snapshots is kept until the end.
+    let snapshotFailure: unknown
+    const hooks: Hooks = {
       reporter,
       refused: (error: unknown) => {
         this.refusals.push(describeError(error).message)
+        // Continue as long as one of the subscriptions is left.
         return isDenied(error) && this.refusals.length < subjects.length
       },
       ready: () =>
         this.takeSnapshots(stop, () => reporter.notice(`Watching ${stream} > ${name}`))
           .catch((error) => {
-            if (!stop.aborted) failure = error
+            if (!stop.aborted) snapshotFailure = error
           })
           .finally(() => ended.abort()),
     }
 
-    const stopWatching = watchConnection(connection, {lost: () => this.interrupt()})
+    const stopWatchingConnection = watchConnection(connection, {
+      lost: () => this.noteInterruption(),
+    })
     const timer = setInterval(() => {
       printer.tick?.()
       output.commit()
     }, 1000)
     try {
+      // `count: 0` is no limit.
       await new Reception({subjects, ignore: [], count: 0}, this, hooks).run(connection, stop)
     } finally {
       ended.abort()
       clearInterval(timer)
-      stopWatching()
+      stopWatchingConnection()
     }
-    if (failure) throw failure
+    if (snapshotFailure) throw snapshotFailure
     return this.observe()
   }
 
+  // As the `Recipient` of a `Reception`, the watcher gets `message` for each answer, `chunk` after
+  // each read of the socket, and `end` after the last answer. Reading pauses while it is `busy`.
   message(frame: Frame): void {
     const answer = readAnswer(frame)
     if (!answer) return
@@ -122,17 +129,20 @@ export class ConsumerWatcher implements Recipient {
     else this.add(answer)
   }
 
+  /** Drops an answer whose subject shows that it is for a consumer in another domain or account. */
   private async addIfOwn(answer: Answer, owner: {domain: string; account: string}): Promise<void> {
     const {api} = this
     const isLocal = !api.isForeign && api.connection.info?.jetstream
+    // The domain of the watched consumer: `_` for none, and undefined if it is unknown.
     const domain = isLocal ? (getOwnDomain(api) ?? '_') : readDomain(api.prefix)
     let isOwn = domain === undefined || domain === owner.domain
-    // In another domain, our account can have another name.
+    // A local consumer is in our account, and one behind an imported API is in another account. In
+    // another domain, our account can have another name, so accounts are not compared there.
     if (isOwn && (isLocal || (api.isForeign && !domain)) && !api.isMinimal) {
-      this.account ??= userInfo(api.connection).then(
+      this.accountHash ??= userInfo(api.connection).then(
         ({account}) => account && toServerHash(account),
       )
-      const account = await this.account
+      const account = await this.accountHash
       if (account) isOwn = isLocal ? account === owner.account : account !== owner.account
     }
 
@@ -144,7 +154,9 @@ export class ConsumerWatcher implements Recipient {
   private add(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
-    if (!this.answers.isSecondAck(answer) && !isRepeated) this.answers.add(answer, late)
+    // `isRepeated` knows only the tracked deliveries, but covers all types of answers. A second
+    // acknowledgement is also noticed for other deliveries.
+    if (!this.answers.noteAckAndCheckRepeat(answer) && !isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
   }
 
@@ -161,12 +173,12 @@ export class ConsumerWatcher implements Recipient {
     return this.options.output.end()
   }
 
-  /** @param begun called after the first snapshot: later deliveries are watched from their start */
-  private async takeSnapshots(stop: AbortSignal, begun: () => void): Promise<void> {
+  /** @param onFirstSnapshot from then on, deliveries are watched from their start */
+  private async takeSnapshots(stop: AbortSignal, onFirstSnapshot: () => void): Promise<void> {
     await this.takeSnapshot(stop)
-    begun()
+    onFirstSnapshot()
     while (!this.isDeleted) {
-      const tenth = minOfList(listWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
+      const tenth = minOfList(listAckWaits(this.info.config)) / 10 || MAX_INTERVAL_MS
       await delay(Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, tenth)), stop)
       await this.takeSnapshot(stop)
     }
@@ -184,7 +196,7 @@ export class ConsumerWatcher implements Recipient {
     } catch (error) {
       if (stop.aborted || isDenied(error)) throw error
       this.isDeleted = isNotFound(error)
-      if (!this.isDeleted) this.interrupt(error)
+      if (!this.isDeleted) this.noteInterruption(error)
       return
     }
 
@@ -192,13 +204,13 @@ export class ConsumerWatcher implements Recipient {
     if (this.isDeleted) return
 
     // An election can lose deliveries and answers.
-    if (info.cluster?.leader !== before.cluster?.leader) this.interrupt()
+    if (info.cluster?.leader !== before.cluster?.leader) this.noteInterruption()
     // After a reset, the consumer uses its sequences again.
     const isReset = (info.delivered?.consumer_seq ?? 0) < (before.delivered?.consumer_seq ?? 0)
-    if (isReset) this.answers.acknowledged.clear()
+    if (isReset) this.answers.acksByDelivery.clear()
     this.info = info
     const overdue = this.deliveries.addSnapshot({info, requested, received: performance.now()})
-    if (this.deliveries.hasMissedAnswers) this.warnOnce(NOT_VISIBLE.unseen)
+    if (this.deliveries.hasProofOfUnseenAnswers) this.warnOnce(NOT_VISIBLE.unseen)
     if (overdue > 0 && !this.deliveries.countOpen().hasUnseenAnswers && !this.describeDoubt()) {
       this.options.printer.overdue(overdue)
       this.options.output.commit()
@@ -206,7 +218,7 @@ export class ConsumerWatcher implements Recipient {
   }
 
   /** The connection or the leader is lost, or the state of the consumer cannot be read. */
-  private interrupt(error?: unknown): void {
+  private noteInterruption(error?: unknown): void {
     this.deliveries.forget()
     this.wasInterrupted = true
     if (error instanceof CliError) this.warnOnce(`Cannot read the consumer: ${error.message}`)
@@ -217,7 +229,7 @@ export class ConsumerWatcher implements Recipient {
     this.warned.add(text)
   }
 
-  /** Why answers may not reach us at all. The first one that does removes the doubt. */
+  /** Why the visible answers may not be those of the workers; undefined if there is no doubt. */
   private describeDoubt(): string | undefined {
     if (this.deliveries.hasForeignAnswers) return NOT_VISIBLE.foreign
     if (this.hasSeenAnswer || this.deliveries.count === 0) return undefined
@@ -228,7 +240,7 @@ export class ConsumerWatcher implements Recipient {
 
   private observe(): Observation {
     const {open, overdue, unanswered, hasUnseenAnswers} = this.deliveries.countOpen()
-    const reason = this.describeDoubt() ?? (hasUnseenAnswers ? NOT_VISIBLE.unseen : undefined)
+    const doubt = this.describeDoubt() ?? (hasUnseenAnswers ? NOT_VISIBLE.unseen : undefined)
     return {
       info: this.info,
       elapsed: performance.now() - this.started,
@@ -237,12 +249,12 @@ export class ConsumerWatcher implements Recipient {
       hasSeenAnswer: this.hasSeenAnswer,
       hasForeignAnswers: this.deliveries.hasForeignAnswers,
       load: this.deliveries.load,
-      waiting: this.deliveries.describeOverdue(),
+      overdueDetails: this.deliveries.describeOverdue(),
       open,
-      overdue: reason ? 0 : overdue,
-      // The deliveries from before an interruption are forgotten, and later ones can be judged.
-      unanswered: reason ? 0 : unanswered,
-      notVisible: reason ?? (this.wasInterrupted ? NOT_VISIBLE.interrupted : undefined),
+      overdue: doubt ? 0 : overdue,
+      unanswered: doubt ? 0 : unanswered,
+      // An interruption does not void the counts: the deliveries from before it are forgotten.
+      notVisible: doubt ?? (this.wasInterrupted ? NOT_VISIBLE.interrupted : undefined),
       isDeleted: this.isDeleted,
     }
   }
