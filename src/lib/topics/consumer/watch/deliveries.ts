@@ -53,6 +53,9 @@ export const listAckWaits = ({backoff, ack_wait: wait = 0}: ConsumerConfig): num
 export const needsAnswers = ({ack_policy: policy}: ConsumerConfig): boolean =>
   policy === 'explicit' || policy === 'all'
 
+/** The number of deliveries that a consumer has made, which is its highest sequence. */
+const countDelivered = ({info}: Snapshot): number => Number(info.delivered?.consumer_seq ?? 0)
+
 /** Matches the answers of workers with the deliveries of a consumer. */
 export class Deliveries {
   /** The deliveries since the first snapshot, and earlier ones for which an answer has arrived. */
@@ -135,14 +138,13 @@ export class Deliveries {
   /** Returns the number of deliveries that have become overdue. */
   addSnapshot(snapshot: Snapshot): number {
     const previous = this.snapshot
-    const {config, delivered, ack_floor: floor} = snapshot.info
-    const reportedSequence = Number(delivered?.consumer_seq ?? 0)
+    const reportedSequence = countDelivered(snapshot)
     // The consumer reports fewer deliveries than were known before we asked. If its own count has
     // not gone back, the higher sequence came from the answer for another consumer.
     const isBelowKnown = reportedSequence < this.highestAtSnapshot
     // The state of a replicated consumer can be a moment behind its deliveries.
     const isSnapshotExact = this.baseline !== undefined && !snapshot.info.cluster?.replicas
-    const hasGoneBack = reportedSequence < Number(previous.info.delivered?.consumer_seq ?? 0)
+    const hasGoneBack = reportedSequence < countDelivered(previous)
     this.hasForeignAnswers ||= isBelowKnown && isSnapshotExact && !hasGoneBack
     if (isBelowKnown) {
       this.forget()
@@ -151,20 +153,7 @@ export class Deliveries {
 
     const lacksBaseline = !this.baseline
     this.addDeliveries(reportedSequence, snapshot.received)
-    if (lacksBaseline && !isBelowKnown) {
-      this.highestAtStart ??= this.highestSequence
-      this.acknowledgedUpTo = Number(floor?.consumer_seq ?? 0)
-      // No ack wait began after `last_active`, which progress reports renew, too. If the server
-      // omits one of the times, `idleMs` is NaN, and is not used.
-      const idleMs = Date.parse(snapshot.info.ts ?? '') - Date.parse(delivered?.last_active ?? '')
-      const latestStart =
-        snapshot.received - (idleMs > 0 && reportedSequence === this.highestSequence ? idleMs : 0)
-      this.baseline = {
-        ackFloor: this.acknowledgedUpTo,
-        highestSequence: this.highestSequence,
-        latestStart,
-      }
-    }
+    if (lacksBaseline && !isBelowKnown) this.setBaseline(snapshot)
 
     this.deriveStreamSequences(previous, snapshot)
     const pending = Number(snapshot.info.num_ack_pending ?? 0)
@@ -173,15 +162,30 @@ export class Deliveries {
 
     this.snapshot = snapshot
     this.highestAtSnapshot = this.highestSequence
-    this.ackWaits = listAckWaits(config)
+    this.ackWaits = listAckWaits(snapshot.info.config)
     if (this.open.size >= MAX_OPEN) this.forgetOlderHalf()
 
     // The answers from before the previous snapshot have had time to arrive.
     const overdue = this.markEnded(previous) + this.markOverdue()
     const [oldest] = this.open.values()
     const age = this.caughtUpAt - (oldest?.latestStart ?? Infinity)
-    this.unseen.addSnapshot(snapshot, lacksBaseline, age > maxOfList(this.ackWaits) + ROUTE_MS)
+    const hasOverdue = age > maxOfList(this.ackWaits) + ROUTE_MS
+    this.unseen.addSnapshot(snapshot, lacksBaseline, hasOverdue)
     return overdue
+  }
+
+  private setBaseline(snapshot: Snapshot): void {
+    const {ts, delivered, ack_floor: floor} = snapshot.info
+    const {highestSequence} = this
+    this.highestAtStart ??= highestSequence
+    this.acknowledgedUpTo = Number(floor?.consumer_seq ?? 0)
+
+    // No ack wait began after `last_active`, which progress reports renew, too. That does not hold
+    // if an answer has shown a later delivery. If the server omits a time, `idleMs` is NaN.
+    const idleMs = Date.parse(ts ?? '') - Date.parse(delivered?.last_active ?? '')
+    const wasIdle = idleMs > 0 && countDelivered(snapshot) === highestSequence
+    const latestStart = snapshot.received - (wasIdle ? idleMs : 0)
+    this.baseline = {ackFloor: this.acknowledgedUpTo, highestSequence, latestStart}
   }
 
   /** If each delivery between two snapshots took the next message, their sequences are known. */
@@ -305,11 +309,8 @@ export class Deliveries {
    */
   private closeDeliveriesBefore(upTo: number): Lateness | undefined {
     let late: Lateness | undefined
-    for (
-      let sequence = Math.max(this.acknowledgedUpTo, upTo - MAX_OPEN) + 1;
-      sequence < upTo;
-      sequence++
-    ) {
+    const first = Math.max(this.acknowledgedUpTo, upTo - MAX_OPEN) + 1
+    for (let sequence = first; sequence < upTo; sequence++) {
       const delivery = this.open.get(sequence)
       if (delivery) late ??= this.measureLateness(delivery, delivery.attempt)
       this.open.delete(sequence)

@@ -12,9 +12,10 @@ import {userInfo} from '#core/system-api/user-info.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {type Hooks, Reception, type Recipient} from '#topics/subscribe/reception.ts'
 import {type Answer, listAnswerSubjects, readAnswer, readOwner} from './answer.ts'
+import {AnswerCounts} from './answer-counts.ts'
 import {Deliveries, listAckWaits} from './deliveries.ts'
 import type {EventPrinter} from './events.ts'
-import {AnswerCounts, type Observation} from './summary.ts'
+import type {Observation} from './summary.ts'
 
 /** The time between two snapshots is a tenth of the ack wait, within these limits. */
 const MIN_INTERVAL_MS = 100
@@ -136,9 +137,10 @@ export class ConsumerWatcher implements Recipient {
     // The domain of the watched consumer: `_` for none, and undefined if it is unknown.
     const domain = isLocal ? (getOwnDomain(api) ?? '_') : readDomain(api.prefix)
     let isOwn = domain === undefined || domain === owner.domain
+    const isImported = api.isForeign && !domain
     // A local consumer is in our account, and one behind an imported API is in another account. In
     // another domain, our account can have another name, so accounts are not compared there.
-    if (isOwn && (isLocal || (api.isForeign && !domain)) && !api.isMinimal) {
+    if (isOwn && (isLocal || isImported) && !api.isMinimal) {
       this.accountHash ??= userInfo(api.connection).then(
         ({account}) => account && toServerHash(account),
       )
@@ -156,7 +158,8 @@ export class ConsumerWatcher implements Recipient {
     this.hasSeenAnswer = true
     // `isRepeated` knows only the tracked deliveries, but covers all types of answers. A second
     // acknowledgement is also noticed for other deliveries.
-    if (!this.answers.noteAckAndCheckRepeat(answer) && !isRepeated) this.answers.add(answer, late)
+    const isSecondAck = this.answers.noteAckAndCheckRepeat(answer)
+    if (!isSecondAck && !isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
   }
 
