@@ -22,10 +22,10 @@ import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {writeNamedFile} from '#core/os/output-file.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Place} from '#topics/consumer/config/build.ts'
-import {addFlags, consumerGroups, contradictions} from '#topics/consumer/config/flags.ts'
-import {checkAnswers} from '#topics/consumer/config/questions.ts'
+import {addFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
+import {checkBeforePrompts} from '#topics/consumer/config/questions.ts'
 import {
-  describeAssumed,
+  describeAssumedDefaults,
   fromFile,
   fromFlags,
   toWantedConsumer,
@@ -52,7 +52,7 @@ export default class ConsumerAdd extends NatsCommand {
   static override commonFlags = ['pull', 'filter', 'deliver', 'wait', 'max-deliver', 'defaults']
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
-    withGroups(consumerGroups, {
+    withGroups(consumerHelpGroups, {
       all: allStreamsFlag,
       ...addFlags,
       config: textFlag(
@@ -85,22 +85,24 @@ export default class ConsumerAdd extends NatsCommand {
     const {args, flags, raw} = await this.parse(ConsumerAdd)
     this.checkOutputFile(flags.output)
     // An empty deliver subject is how the Go client asks for a pull consumer.
-    const given = namesOfGiven(raw)
-    if (!flags.target && given.has('target')) flags.pull = true
+    const givenFlags = namesOfGiven(raw)
+    if (!flags.target && givenFlags.has('target')) flags.pull = true
 
     const file = flags.config
       ? readConfigFile(flags.config, CONSUMER_FIELDS, this.reporter)
       : undefined
+    // With --validate or --output, the configuration is only a draft, and nothing is created.
     const isDraft = flags.validate || flags.output !== undefined
-    if (!file) checkAnswers(args, flags, isDraft, this.reporter)
+    if (!file) checkBeforePrompts(args, flags, isDraft, this.reporter)
 
+    // A wrong stream should be reported before the user is asked for a name.
     const asksName = !file && !args.consumer && !flags.ephemeral && shouldAsk('required')
-    const options = {all: flags.all, mustExist: asksName}
+    const pickOptions = {all: flags.all, mustExist: asksName}
     // A draft needs neither a server nor a stream.
-    const place = isDraft ? undefined : await this.pickPlace(args.stream, options)
+    const place = isDraft ? undefined : await this.pickPlace(args.stream, pickOptions)
     const built = file
       ? fromFile(file, args.consumer, flags, this.reporter)
-      : await fromFlags(args.consumer, flags, given, place, this.reporter)
+      : await fromFlags(args.consumer, flags, givenFlags, place, this.reporter)
     const {config, equivalentCommandLine} = built
     checkConfig(config, CONSUMER_FIELDS)
     if (!place) return this.writeDraft(config, file, flags)
@@ -108,7 +110,7 @@ export default class ConsumerAdd extends NatsCommand {
     if (file && !flags.ephemeral) this.warnIfEphemeral(file, config)
 
     const added = await withConfigFileChecks(place.api, file, CONSUMER_FIELDS, async () => {
-      const wanted = await toWantedConsumer(place, built, flags, given, file?.config)
+      const wanted = await toWantedConsumer(place, built, flags, givenFlags, file?.config)
       return addConsumer(this.changes, place.api, wanted, flags)
     }).catch((error) => {
       // The answers to the prompts should not be lost.
@@ -116,7 +118,8 @@ export default class ConsumerAdd extends NatsCommand {
       throw error
     })
 
-    const defaultsNotice = added.isNew && built.assumesDefaults && describeAssumed(config, flags)
+    const defaultsNotice =
+      added.isNew && built.assumesDefaults && describeAssumedDefaults(config, flags)
     if (defaultsNotice) this.inform(defaultsNotice)
     this.showAdded(place.stream, added, equivalentCommandLine)
     return added.info
@@ -133,6 +136,7 @@ export default class ConsumerAdd extends NatsCommand {
     if (equivalentCommandLine) this.notice(equivalentCommandLine)
 
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
+    // `conclude` prints the outcome as the last line, but only if a user watches in a terminal.
     const endsWithOutcome = this.changes.conclude(outcome)
     // Outside of a terminal, the outcome is reported only after prompts or an update.
     if (!endsWithOutcome && (equivalentCommandLine || isChanged)) this.notice(outcome)

@@ -15,7 +15,7 @@ import {toCopiedConfig} from '#core/jetstream/config/metadata.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {buildConsumer, withName} from '#topics/consumer/config/build.ts'
-import {consumerFlags, consumerGroups, contradictions} from '#topics/consumer/config/flags.ts'
+import {consumerFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {toWantedConsumer} from '#topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
 
@@ -34,7 +34,7 @@ export default class ConsumerCopy extends NatsCommand {
   static override commonFlags = ['filter', 'deliver', 'wait', 'max-deliver']
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
-    withGroups(consumerGroups, {
+    withGroups(consumerHelpGroups, {
       all: allStreamsFlag,
       ...consumerFlags,
       ...lossFlags,
@@ -65,23 +65,30 @@ export default class ConsumerCopy extends NatsCommand {
       withName(toCopiedConfig(source.config), args.destination, flags.ephemeral),
       flags,
     )
+    // The values of the source are accepted, even if this program does not know them.
     checkConfig(config, CONSUMER_FIELDS, source.config)
     if (config.deliver_subject && !flags.target) {
       await this.checkTarget(api, source, config.name)
     }
 
+    // The destination may exist, and is then updated. `wanted` notes which fields the user gave.
     const wanted = await toWantedConsumer({api, stream}, {config}, flags, namesOfGiven(raw))
     const added = await addConsumer(this.changes, api, wanted, flags)
 
     const {info, isChanged} = added
     this.log(renderConsumerInfo(info))
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
+    // A terminal gets the outcome as its last line. Otherwise only an update is reported.
     this.changes.conclude(outcome, isChanged ? (text) => this.notice(text) : undefined)
     return info
   }
 
   /** @throws CliError (8) if the copy would deliver to the inbox of a running application */
-  private async checkTarget(api: JetStreamApi, source: ConsumerInfo, copy?: string): Promise<void> {
+  private async checkTarget(
+    api: JetStreamApi,
+    source: ConsumerInfo,
+    copyName?: string,
+  ): Promise<void> {
     const {deliver_subject: target = ''} = source.config
     const effect = `the copy delivers to ${target}, like ${source.name}, so its subscribers get the messages twice`
     const hint = 'give the copy its own subject with --target, or use --pull'
@@ -93,7 +100,8 @@ export default class ConsumerCopy extends NatsCommand {
     }
 
     // Repeating an earlier copy delivers nothing.
-    const existing = copy && (await ifSuccessful(consumerInfo(api, source.stream_name, copy)))
+    const existing =
+      copyName && (await ifSuccessful(consumerInfo(api, source.stream_name, copyName)))
     if (existing && existing.config.deliver_subject === target) return
     throw new CliError(`nothing was copied: ${effect}`, {exitCode: ExitCode.Conflict, hint})
   }

@@ -23,7 +23,7 @@ import {readEditFile} from '#topics/apply/read/edit-file.ts'
 import {buildConsumer} from '#topics/consumer/config/build.ts'
 import {
   aboutField,
-  consumerGroups,
+  consumerHelpGroups,
   contradictions,
   editableFlags,
 } from '#topics/consumer/config/flags.ts'
@@ -45,7 +45,7 @@ export default class ConsumerEdit extends NatsCommand {
   static override commonFlags = ['wait', 'max-deliver', 'max-pending', 'filter', 'interactive']
   static override flags = withFieldNames(
     CONSUMER_FIELDS,
-    withGroups(consumerGroups, {
+    withGroups(consumerHelpGroups, {
       all: allStreamsFlag,
       ...editableFlags,
       ...changeFlags('consumer'),
@@ -62,7 +62,8 @@ export default class ConsumerEdit extends NatsCommand {
     const interactive = wantsEditor(namesOfGiven(raw), flags.interactive)
     // Requesting the stream together with the consumer saves a round trip. With an editor, the
     // response would be outdated by the time it is used.
-    const parent = !interactive && args.consumer ? requestStream(api, args.stream) : undefined
+    const streamRequest =
+      !interactive && args.consumer ? requestStream(api, args.stream) : undefined
     const {stream, consumer, info: present} = await pickConsumerInfo(api, args, {all: flags.all})
     checkStreamOfFile(file, stream)
     const {config: before} = present
@@ -70,10 +71,18 @@ export default class ConsumerEdit extends NatsCommand {
 
     const title = `Consumer ${stream} > ${consumer}`
     const asset = {title, before, fields: CONSUMER_FIELDS, identity: CONSUMER, about: aboutField}
+    // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
+    // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildConsumer(this.reporter, edited, flags)
       checkConfig(config, CONSUMER_FIELDS, before)
-      return editConsumer(this.changes, api, {info: present, parent}, {stream, config}, options)
+      return editConsumer(
+        this.changes,
+        api,
+        {info: present, parent: streamRequest},
+        {stream, config},
+        options,
+      )
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
@@ -83,7 +92,10 @@ export default class ConsumerEdit extends NatsCommand {
   }
 }
 
-/** Starts the request early. If it fails, the error is thrown only where the stream is used. */
+/**
+ * Starts the request early. If it fails, the error is thrown only where the stream is used. It
+ * resolves to undefined if the stream does not exist or may not be read.
+ */
 function requestStream(api: JetStreamApi, name = ''): Promise<StreamInfo | undefined> | undefined {
   if (!isName(name)) return undefined
   const request = api.safetyCheck((api) => ifFound(streamInfo(api, name)))

@@ -25,7 +25,12 @@ import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {writeNamedFile} from '#core/os/output-file.ts'
 import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
-import {addFlags, contradictions, createDraft, streamGroups} from '#topics/stream/config/flags.ts'
+import {
+  addFlags,
+  contradictions,
+  streamHelpGroups,
+  withDuplicateWindow,
+} from '#topics/stream/config/flags.ts'
 import {fromFile, fromFlags} from '#topics/stream/config/wanted.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 
@@ -51,7 +56,7 @@ export default class StreamAdd extends NatsCommand {
   ]
   static override flags = withFieldNames(
     STREAM_FIELDS,
-    withGroups(streamGroups, {
+    withGroups(streamHelpGroups, {
       ...addFlags,
       all: ignoredAll,
       config: textFlag(
@@ -79,6 +84,7 @@ export default class StreamAdd extends NatsCommand {
     const file = flags.config
       ? readConfigFile(flags.config, STREAM_FIELDS, this.reporter)
       : undefined
+    // With --validate or --output, the configuration is only a draft, and nothing is created.
     const isDraft = flags.validate || flags.output !== undefined
     const {wanted, equivalentCommandLine, defaultsNotice} = file
       ? fromFile(file, args.stream, flags)
@@ -100,7 +106,10 @@ export default class StreamAdd extends NatsCommand {
     return added.info
   }
 
-  /** A terminal gets the outcome in its last line. A script gets it first, as from the Go client. */
+  /**
+   * A terminal gets the outcome in its last line, which `conclude` prints when the command ends. A
+   * script gets "was created" first, as from the Go client, even if the stream existed.
+   */
   private showAdded(added: Added<StreamInfo>, equivalentCommandLine: string | undefined): void {
     const title = `Stream ${added.info.config.name}`
     const endsWithOutcome = this.changes.conclude(describeAdded(title, added))
@@ -119,7 +128,8 @@ export default class StreamAdd extends NatsCommand {
     file: ConfigFile | undefined,
     {validate, output}: {validate?: boolean; output?: string},
   ): StreamConfig {
-    const draft = file ? config : createDraft(config)
+    // The duplicate window of a file is left as the file has it.
+    const draft = file ? config : withDuplicateWindow(config)
     for (const text of findStreamWarnings(`Stream ${config.name}`, draft)) this.warn(text)
     if (file) checkKnownFields(file, STREAM_FIELDS)
     if (validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)

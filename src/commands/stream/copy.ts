@@ -17,7 +17,7 @@ import {
   buildStream,
   contradictions,
   newStreamFlags,
-  streamGroups,
+  streamHelpGroups,
 } from '#topics/stream/config/flags.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 
@@ -37,7 +37,7 @@ To copy a stream with its messages to another server, run \`nats backup stream S
   static override commonFlags = ['subjects', 'storage', 'replicas', 'max-age', 'max-bytes']
   static override flags = withFieldNames(
     STREAM_FIELDS,
-    withGroups(streamGroups, {all: allStreamsFlag, ...newStreamFlags, ...lossFlags}),
+    withGroups(streamHelpGroups, {all: allStreamsFlag, ...newStreamFlags, ...lossFlags}),
   )
   static override takesPrintedValues = true
   static override keepsSettings = true
@@ -60,24 +60,28 @@ To copy a stream with its messages to another server, run \`nats backup stream S
     const {sealed: _, ...base} = toCopiedConfig(source.config)
     const config = buildStream({...base, name: args.destination}, flags)
     checkConfig(config, STREAM_FIELDS, base)
+    // Origins are the mirror and the sources.
     const origins = listOrigins(config)
     if (origins.length > 0 && config.republish && config.republish.dest === base.republish?.dest) {
       this.warn(
         `the copy also republishes to ${config.republish.dest}, so subscribers get the messages twice; give it another --republish-destination`,
       )
     }
+    // An origin that no flag has replaced is the same object as in `base`.
     if (origins.some((origin) => origin.consumer && listOrigins(base).includes(origin))) {
       this.warn(
         `the copy and ${args.source} share a consumer, so both can miss messages; set a different consumer in --source or --mirror`,
       )
     }
 
+    // The program may choose the open fields, such as a size if the account requires a limit.
     const open = listUnsetInFile(config, flags['max-bytes'])
     const added = await addStream(this.changes, api, {config, open}, flags)
 
     const {info} = added
     const title = `Stream ${info.config.name}`
     const note = origins.length > 0 ? '' : '; messages were not copied (see `nats help backups`)'
+    // A terminal gets the outcome as its last line. A script gets the line of the Go client first.
     this.changes.conclude(describeAdded(title, added) + note, () =>
       this.log(`${title} was created\n`),
     )

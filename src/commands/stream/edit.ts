@@ -24,7 +24,7 @@ import {
   contradictions,
   editOnlyFlags,
   streamFlags,
-  streamGroups,
+  streamHelpGroups,
 } from '#topics/stream/config/flags.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 
@@ -52,7 +52,7 @@ export default class StreamEdit extends NatsCommand {
   ]
   static override flags = withFieldNames(
     STREAM_FIELDS,
-    withGroups(streamGroups, {
+    withGroups(streamHelpGroups, {
       all: allStreamsFlag,
       ...streamFlags,
       ...editOnlyFlags,
@@ -67,21 +67,27 @@ export default class StreamEdit extends NatsCommand {
     const {args, flags, raw} = await this.parse(StreamEdit)
     const file = await readEditFile(flags.config, STREAM_FIELDS, args, this.reporter)
     const api = await this.jetstream()
-    const named = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
-    const present = await pickStreamInfo(api, named, {all: flags.all})
+    // A file can have the name inside its `config`, or beside it.
+    const streamName = args.stream ?? (file?.config.name as string | undefined) ?? file?.name
+    const present = await pickStreamInfo(api, streamName, {all: flags.all})
     const {config: before} = present
     const options = {...flags, file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive)}
 
     const title = `Stream ${before.name}`
     const asset = {title, before, fields: STREAM_FIELDS, identity: STREAM, about: aboutField}
+    // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
+    // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildStream(edited, flags)
       checkConfig(config, STREAM_FIELDS, before)
+      // If a file leaves the size or the replicas open, and the account would not accept the
+      // default, the stream keeps its present value.
       const open = file && listUnsetInFile(config, flags['max-bytes'])
       return editStream(this.changes, api, present, {config, open}, options)
     })
     if (!info) return flags['dry-run'] ? {differences: []} : present
 
+    // A terminal gets this line last. A script gets it first.
     this.changes.conclude(`${title} was updated`, (line) => this.log(`${line}\n`))
     this.log(renderStreamInfo(info))
     for (const advice of streamAdvice(info, present)) this.reporter.warnUnlessJson(advice)

@@ -1,3 +1,5 @@
+// Turns options (the values of flags, or the answers to prompts) into the configuration of a
+// consumer. `buildConsumer` first checks the options, and `applyOptions` only applies them.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, minus, toInteger} from '#core/base/integers.ts'
 import {metadataMap, splitList} from '#core/flags/flags.ts'
@@ -10,7 +12,7 @@ import {PUSH_FIELDS} from '#core/jetstream/config/exclusions.ts'
 import {serverMetadata} from '#core/jetstream/config/metadata.ts'
 import {nanoDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {type ConsumerOptions, readDelays} from './flags.ts'
+import {type ConsumerOptions, readBackoffRange} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 import {pauseUntil, startPolicy} from './time.ts'
 
@@ -21,8 +23,10 @@ export type Place = {api: JetStreamApi; stream: string}
 export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
   ack_policy: options.target ? 'none' : 'explicit',
   deliver_policy: 'all',
-  // There is a delivery before and after each wait.
-  max_deliver: options.backoff === 'linear' && !options.target ? backoffSteps(options) + 1 : -1,
+  // A backoff has a delivery before and after each wait. A push consumer gets no limit, because
+  // its default ack policy causes no redelivery.
+  max_deliver:
+    options.backoff === 'linear' && !options.target ? countBackoffSteps(options) + 1 : -1,
   replay_policy: 'instant',
   num_replicas: 0,
 })
@@ -31,8 +35,8 @@ export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
  * Applies options to a configuration, and keeps everything else.
  *
  * @param base `newConsumer`, an existing configuration or a file
- * @param options with NATS_COMPAT=go, those without effect are removed from it
- * @throws UsageError for contradictions
+ * @param options is modified: with NATS_COMPAT=go, options without effect are deleted from it
+ * @throws UsageError for contradictions, and for options without effect
  */
 export function buildConsumer(
   reporter: Reporter,
@@ -41,16 +45,17 @@ export function buildConsumer(
   now = new Date(),
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
-  const {min, max} = readDelays(options)
-  const swapped = `--backoff-min (${nanoDuration(min)}) is above --backoff-max (${nanoDuration(max)}), so they are swapped, and delays grow towards ${nanoDuration(min)}`
-  if (options.backoff === 'linear' && min > max) reporter.warn(swapped)
+  const {min, max} = readBackoffRange(options)
+  const swapWarning = `--backoff-min (${nanoDuration(min)}) is above --backoff-max (${nanoDuration(max)}), so they are swapped, and delays grow towards ${nanoDuration(min)}`
+  if (options.backoff === 'linear' && min > max) reporter.warn(swapWarning)
   dropBackoffFlags(base, options, reporter)
-  const replaced = !options.backoff && describeReplacedWait(base)
-  if (replaced) reporter.warn(replaced)
+  // The backoff of the base stays unless --backoff replaces it.
+  const waitWarning = !options.backoff && describeReplacedWait(base)
+  if (waitWarning) reporter.warn(waitWarning)
   return applyOptions(base, options, now)
 }
 
-/** Like `buildConsumer`, for options that prompts may still complete. */
+/** Like `buildConsumer` without its checks and warnings, so the options may still be incomplete. */
 export function applyOptions(
   base: ConsumerConfig,
   options: ConsumerOptions,
@@ -68,7 +73,7 @@ export function applyOptions(
   applyMode(config, options)
   applyDelivery(config, options, now)
   applyBackoff(config, options)
-  applyGroups(config, options)
+  applyPriorityGroups(config, options)
   return config
 }
 
@@ -113,22 +118,24 @@ function applyDelivery(config: ConsumerConfig, options: ConsumerOptions, now: Da
 const BACKOFF_STEPS = 10
 
 /**
- * The number of waits of a linear backoff. Servers refuse more than there are deliveries.
- *
- * @param limit the delivery limit of the consumer
+ * The number of waits of a linear backoff: --backoff-steps, or else `defaultSteps`. Servers refuse
+ * more waits than deliveries, so a lower `maxDeliver` gets one wait between each two deliveries.
  */
-export function backoffSteps(
+export function countBackoffSteps(
   options: ConsumerOptions,
-  limit: Integer | undefined = options['max-deliver'],
-  usual = BACKOFF_STEPS,
+  maxDeliver: Integer | undefined = options['max-deliver'],
+  defaultSteps = BACKOFF_STEPS,
 ): number {
-  const isTooMany = limit !== undefined && limit > 0 && limit < usual
-  return options['backoff-steps'] ?? (isTooMany ? Math.max(1, Number(limit) - 1) : usual)
+  const exceedsDeliveries = maxDeliver !== undefined && maxDeliver > 0 && maxDeliver < defaultSteps
+  return (
+    options['backoff-steps'] ??
+    (exceedsDeliveries ? Math.max(1, Number(maxDeliver) - 1) : defaultSteps)
+  )
 }
 
 function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
   const {backoff, wait} = options
-  const {min, max} = readDelays(options)
+  const {min, max} = readBackoffRange(options)
 
   if (backoff === 'none') {
     // The server set `ack_wait` to the first wait of the backoff.
@@ -137,7 +144,7 @@ function applyBackoff(config: ConsumerConfig, options: ConsumerOptions): void {
   }
 
   if (backoff === 'linear') {
-    config.backoff = linearBackoff(backoffSteps(options, config.max_deliver), min, max)
+    config.backoff = linearBackoff(countBackoffSteps(options, config.max_deliver), min, max)
   }
 }
 
@@ -155,7 +162,7 @@ const GROUP_POLICIES = [
   ['prioritized-groups', 'prioritized'],
 ] as const
 
-function applyGroups(config: ConsumerConfig, options: ConsumerOptions): void {
+function applyPriorityGroups(config: ConsumerConfig, options: ConsumerOptions): void {
   const given = GROUP_POLICIES.find(([flag]) => options[flag] !== undefined)
   if (given) {
     config.priority_groups = splitList(`--${given[0]}`, options[given[0]]!)

@@ -1,5 +1,6 @@
 // People copy values from JSON and from `consumer info` into flags. These functions translate or
-// refuse such values before the flag parses them.
+// refuse such values before the flag parses them. Each gets the token of its flag, in which
+// `written` is the name as the user typed it. It returns `keep`, `drop`, or other tokens instead.
 import {UsageError} from '#core/base/errors.ts'
 import {times} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
@@ -25,7 +26,7 @@ export const translateRate: Translate = (token) => {
   return bytes === undefined ? 'keep' : [{...token, value: String(times(8, bytes))}]
 }
 
-const STARTS = [
+const START_ALIASES = [
   {
     policy: 'by_start_sequence',
     flag: '--opt-start-seq',
@@ -40,6 +41,7 @@ const STARTS = [
   },
 ]
 
+/** Ignores case, dashes and underscores, so that `--opt_start_seq` is `--opt-start-seq`. */
 const isWrittenAs = (token: Token, flag: string): boolean =>
   token.kind === 'option' && simplify(token.written) === simplify(flag)
 
@@ -47,12 +49,13 @@ const isWrittenAs = (token: Token, flag: string): boolean =>
  * --deliver-policy, --opt-start-seq and --opt-start-time are all aliases of --deliver, which derives
  * the policy from a sequence or a time. So beside one of those, the matching policy is dropped.
  */
-export const translateStart: Translate = (token, line) => {
+export const translateStart: Translate = (token, allTokens) => {
   const {written, value} = token
-  for (const {policy, flag, wanted, isValid} of STARTS) {
+  for (const {policy, flag, wanted, isValid} of START_ALIASES) {
     if (isWrittenAs(token, flag)) {
       if (!isValid(value)) throw new UsageError(`${written}: ${quote(value)} is not ${wanted}`)
-    } else if (line.some((other) => isWrittenAs(other, flag))) {
+    } else if (allTokens.some((other) => isWrittenAs(other, flag))) {
+      // Another token gives the sequence or time, so this one may only name the matching policy.
       if (simplify(value) === simplify(policy)) return 'drop'
       throw new UsageError(`${written} and ${flag} contradict each other`, 'give one of them')
     }

@@ -1,3 +1,6 @@
+// The flags of `consumer add`, `edit` and `copy`; build.ts applies their values. Besides the
+// options of oclif, a flag can declare `FlagFacts`, mostly on how to read values that were copied
+// from `consumer info` or JSON. `meaning` is what the help says about -1.
 import {UsageError} from '#core/base/errors.ts'
 import {
   aboutFlag,
@@ -20,8 +23,10 @@ import {nameField} from '#core/jetstream/config/field-names.ts'
 import type {Field} from '#core/jetstream/config/fields.ts'
 import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
-const unlimited = limit(-1)
-const orDefault = limit(0)
+// Both kinds of flag accept -1. The API gets it as -1, or as 0 for fields in which 0 is no limit or
+// the default of the server.
+const limitOrMinusOne = limit(-1)
+const limitOrZero = limit(0)
 
 const percent = Flags.custom<number>({
   helpValue: 'PERCENT',
@@ -70,12 +75,12 @@ export const editableFlags = {
     hiddenAliases: ['filter_subject', 'filter_subjects'].flatMap(nameField),
   }),
   'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
-  'max-deliver': unlimited({summary: 'Maximum number of deliveries of a message'}),
-  'max-pending': unlimited({
+  'max-deliver': limitOrMinusOne({summary: 'Maximum number of deliveries of a message'}),
+  'max-pending': limitOrMinusOne({
     aliases: ['max-outstanding'],
     summary: 'Maximum pending acknowledgements before delivery stops',
   }),
-  'max-pull-batch': orDefault({summary: 'Maximum number of messages per pull request'}),
+  'max-pull-batch': limitOrZero({summary: 'Maximum number of messages per pull request'}),
   'max-pull-expire': durationNsFlag({summary: 'Maximum wait time of a pull request'}),
   'max-pull-bytes': sizeLimit(0)({summary: 'Maximum total size of the messages per pull request'}),
   sample: percent({
@@ -156,16 +161,19 @@ export const consumerFlags = {
   ),
 }
 
-const orNone = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
+const allowEmpty = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
+
+// For these three flags, "none" is a valid setting of a new consumer. An empty value selects it,
+// and skips the prompt. In `edit` and `copy`, a flag that is not given keeps the old setting.
+const newConsumerFlags = {
+  ...consumerFlags,
+  'deliver-group': allowEmpty(consumerFlags['deliver-group']),
+  filter: allowEmpty(consumerFlags.filter),
+  target: allowEmpty(consumerFlags.target),
+}
 
 /** Flags of `consumer add`, with the defaults of a new consumer. */
-const newFlags = {
-  ...consumerFlags,
-  'deliver-group': orNone(consumerFlags['deliver-group']),
-  filter: orNone(consumerFlags.filter),
-  target: orNone(consumerFlags.target),
-}
-export const addFlags = withDefaultsInHelp(newFlags, {
+export const addFlags = withDefaultsInHelp(newConsumerFlags, {
   ack: 'explicit for pull consumers, none for push consumers',
   deliver: 'all',
   'max-deliver': '-1',
@@ -180,20 +188,20 @@ export const addFlags = withDefaultsInHelp(newFlags, {
 /** Values of the flags. Durations are in nanoseconds. */
 export type ConsumerOptions = FlagValues<typeof consumerFlags>
 
-const GROUPS = ['pinned-groups', 'overflow-groups', 'prioritized-groups'] as const
+const PRIORITY_GROUP_FLAGS = ['pinned-groups', 'overflow-groups', 'prioritized-groups'] as const
 export const PULL_ONLY = [
   'max-waiting',
   'max-pull-batch',
   'max-pull-expire',
   'max-pull-bytes',
   'pinned-ttl',
-  ...GROUPS,
+  ...PRIORITY_GROUP_FLAGS,
 ] as const
 export const PUSH_ONLY = ['deliver-group', 'bps', 'heartbeat', 'flow-control'] as const
 
 export const contradictions: Contradictions<ConsumerOptions> = {
   pull: ['target'],
-  ...atMostOne(GROUPS),
+  ...atMostOne(PRIORITY_GROUP_FLAGS),
 }
 
 /** The description of a field, from the flag that sets it. */
@@ -201,7 +209,7 @@ export const aboutField = ({flag}: Field): string | undefined =>
   flag && aboutFlag(consumerFlags[flag as keyof typeof consumerFlags])
 
 /** The headings in the help of `consumer add`, `edit` and `copy`. */
-export const consumerGroups = {
+export const consumerHelpGroups = {
   'Choosing messages': ['pull', 'filter', 'deliver', 'replay', 'headers-only'],
   'Acknowledgements and retries': [
     'ack',
@@ -230,6 +238,6 @@ export const consumerGroups = {
 }
 
 /** The range of a linear backoff in nanoseconds, by default 1 to 20 minutes. */
-export function readDelays(options: ConsumerOptions) {
+export function readBackoffRange(options: ConsumerOptions) {
   return {min: options['backoff-min'] ?? 60e9, max: options['backoff-max'] ?? 20 * 60e9}
 }

@@ -1,3 +1,6 @@
+// While `consumer add` prompts, the answers so far are checked after each question. An objection is
+// something that the server will probably refuse, or that can hardly be meant: the question is
+// asked again, but the user can insist. Options that are certainly invalid throw instead.
 import {findTier} from '#core/jetstream/api/account-limits.ts'
 import {ifOnline} from '#core/jetstream/api/api.ts'
 import {listFilters, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
@@ -15,8 +18,11 @@ import {applyOptions, newConsumer, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 
-/** The options that can remove a refusal, where the default answer may cause it. */
-const DECIDED_BY: {[errCode: number]: keyof ConsumerOptions} = {
+/**
+ * Refusals that may only be caused by the default of an option that has not been asked for yet.
+ * Such an objection is held back until the question about that option is answered.
+ */
+const DECIDING_OPTIONS: {[errCode: number]: keyof ConsumerOptions} = {
   [ErrorCode.ConsumerHBRequiresPush]: 'target',
   [ErrorCode.ConsumerWQRequiresExplicitAck]: 'ack',
   [ErrorCode.ConsumerMaxPendingAckPolicyRequired]: 'ack',
@@ -24,7 +30,10 @@ const DECIDED_BY: {[errCode: number]: keyof ConsumerOptions} = {
   [ErrorCode.ConsumerWithFlowControlNeedsHeartbeats]: 'heartbeat',
 }
 
-/** Returns the check for the answers about a new consumer. */
+/**
+ * Returns the check for the answers about a new consumer. Like `buildConsumer`, the check can
+ * delete options without effect from its argument.
+ */
 export async function createConsumerCheck(
   name: string | undefined,
   place: Place | undefined,
@@ -32,9 +41,10 @@ export async function createConsumerCheck(
 ) {
   const facts = place && (await readFacts(place, name))
 
-  return async (options: ConsumerOptions, open: string[]): Promise<Objection[]> => {
-    if (!open.includes('target')) dropModeFlags({}, options, reporter)
-    if (!open.includes('backoff')) dropBackoffFlags({}, options, reporter)
+  return async (options: ConsumerOptions, unanswered: string[]): Promise<Objection[]> => {
+    // A new consumer has no earlier settings, so the base is empty.
+    if (!unanswered.includes('target')) dropModeFlags({}, options, reporter)
+    if (!unanswered.includes('backoff')) dropBackoffFlags({}, options, reporter)
     const config = applyOptions(newConsumer(options), options, new Date())
     if (options.target) checkSubject(options.target, 'target')
     for (const filter of listFilters(config)) checkSubject(filter, 'filter', {wildcards: true})
@@ -44,7 +54,7 @@ export async function createConsumerCheck(
     const refusals = listRefusals(CONSUMER_RULES, {config, stream, others}, version)
     const objections: Objection[] = refusals.map(({errCode, description}) => ({
       text: description,
-      option: DECIDED_BY[errCode],
+      option: DECIDING_OPTIONS[errCode],
     }))
     if (exceeds(config.max_ack_pending, maxPending)) {
       objections.push({text: `the account allows only ${maxPending} pending acknowledgements`})
@@ -53,14 +63,19 @@ export async function createConsumerCheck(
   }
 }
 
-/** Undefined if the stream cannot be read. */
+/**
+ * Reads what the checks need to know from the server; undefined if the stream cannot be read. All
+ * these requests are optional: without the account or the other consumers, less is checked.
+ */
 async function readFacts({api, stream: streamName}: Place, name: string | undefined) {
   const stream = (await api.optional((api) => ifOnline(streamInfo(api, streamName))))?.config
   if (!stream) return undefined
 
   const account = await ifSuccessful(accountInfo(api.asOptional))
-  const isQueue = stream.retention === 'workqueue'
-  const listing = isQueue
+  // The filters in a work queue must not overlap. The server exempts the consumers of mirrors and
+  // sources (`sourcing`) from that rule.
+  const isWorkQueue = stream.retention === 'workqueue'
+  const listing = isWorkQueue
     ? await ifSuccessful(listReachableConsumers(api.asOptional, streamName))
     : undefined
   const others = (listing?.items ?? [])

@@ -1,3 +1,6 @@
+// The prompts of `consumer add`. `askQuestions` asks one open question after the other, and repeats
+// a question if its answer causes an objection (objections.ts). An `AnswerCheck` validates the text
+// of one answer: it returns an error message, or undefined if the text is valid.
 import {MissingArgument} from '#core/base/errors.ts'
 import {readDurationLimit, readLimit, readNanoseconds} from '#core/flags/flags.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
@@ -14,7 +17,7 @@ import {
 } from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {backoffSteps, newConsumer, type Place} from './build.ts'
+import {countBackoffSteps, newConsumer, type Place} from './build.ts'
 import {type ConsumerOptions, consumerFlags} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
@@ -22,9 +25,9 @@ import {startPolicy} from './time.ts'
 type Option = keyof typeof consumerFlags
 
 const readCount = readLimit(-1)
-const isDuration: AnswerCheck = (answer) =>
+const checkDuration: AnswerCheck = (answer) =>
   readDurationLimit(answer) === undefined ? 'give a duration, for example 30s or 1h' : undefined
-const isStart = checkWith((answer) => startPolicy(answer, new Date()))
+const checkStartPolicy = checkWith((answer) => startPolicy(answer, new Date()))
 
 export const askName = (): Promise<string> =>
   askText(
@@ -41,9 +44,7 @@ const helpOn = (option: Option) => `--${option}: ${consumerFlags[option].summary
 const askFlag = (question: string, option: Option, initial?: string, check?: AnswerCheck) =>
   askText(question, `--${option}`, initial, check, helpOn(option))
 
-/**
- * Asks for the deliver subject, also with --defaults. Without one, it is a pull consumer.
- */
+/** Asks for the deliver subject, also with --defaults. An empty answer sets `options.pull`. */
 async function askTarget(option: Option, options: ConsumerOptions): Promise<string | undefined> {
   const target = await askFlag('Delivery target (empty for Pull Consumers)', option)
   if (!target) options.pull = true
@@ -54,12 +55,12 @@ type Question = {
   option: Option
   /** Asked only if this is true. */
   when?: (options: ConsumerOptions) => boolean
-  /** Returns the value of the option. */
+  /** Returns the value of the option. It may also set related ones in `options`. */
   ask: (option: Option, options: ConsumerOptions, place?: Place) => Promise<unknown>
 }
 
 /** 0 would select a default, which the prompt does not show. */
-const isLimit: AnswerCheck = (answer) =>
+const checkLimit: AnswerCheck = (answer) =>
   readCount(answer) ? undefined : 'give a whole number from 1 up, or -1 for no limit'
 
 const isPush = ({target}: ConsumerOptions) => Boolean(target)
@@ -70,8 +71,8 @@ const choices = <T extends string>(...values: T[]) => values.map((value) => ({na
 
 /**
  * All questions. Each offers as its default the value that the consumer would get without an
- * answer. The order is that of the Go client, except for --max-deliver, which depends on the
- * backoff.
+ * answer, apart from the details in `askBackoff`. The order is that of the Go client, except for
+ * --max-deliver, which depends on the backoff.
  */
 const QUESTIONS: Question[] = [
   {option: 'target', when: ({pull}) => !pull && shouldAsk('optional'), ask: askTarget},
@@ -83,7 +84,12 @@ const QUESTIONS: Question[] = [
   {
     option: 'deliver',
     ask: (option) =>
-      askFlag('Start policy (all, new, last, subject, 1h, msg sequence)', option, 'all', isStart),
+      askFlag(
+        'Start policy (all, new, last, subject, 1h, msg sequence)',
+        option,
+        'all',
+        checkStartPolicy,
+      ),
   },
   {
     option: 'ack',
@@ -112,7 +118,7 @@ const QUESTIONS: Question[] = [
     option: 'heartbeat',
     when: choosesFlow,
     ask: async (option) =>
-      readDurationLimit(await askFlag('Idle Heartbeat', option, '0s', isDuration)),
+      readDurationLimit(await askFlag('Idle Heartbeat', option, '0s', checkDuration)),
   },
   {
     option: 'flow-control',
@@ -131,7 +137,7 @@ const QUESTIONS: Question[] = [
     when: isAcknowledged,
     ask: async (option, options) => {
       const proposed = String(newConsumer(options).max_deliver)
-      return readCount(await askFlag('Maximum Allowed Deliveries', option, proposed, isLimit))
+      return readCount(await askFlag('Maximum Allowed Deliveries', option, proposed, checkLimit))
     },
   },
 ]
@@ -147,12 +153,13 @@ export const listOpenQuestions = (
   )
 
 /**
- * Checks what is possible before connecting: that there is a terminal if something without a default
- * is missing, and that the flags fit the mode.
+ * Checks what is possible before connecting: that there is a terminal if something without a
+ * default is missing, and that the flags fit the mode. With NATS_COMPAT=go, flags of the other mode
+ * are deleted from `options` instead.
  *
  * @throws UsageError
  */
-export function checkAnswers(
+export function checkBeforePrompts(
   {stream, consumer}: {stream?: string; consumer?: string},
   options: ConsumerOptions,
   isDraft: boolean,
@@ -185,37 +192,40 @@ export async function askConsumer(
 async function askMaxPending(option: Option, _options: ConsumerOptions, place?: Place) {
   const proposed = place ? await proposeMaxPending(place.api, place.stream) : DEFAULT_MAX_PENDING
   const question = 'Maximum Acknowledgments Pending'
-  const answer = readCount(await askFlag(question, option, String(proposed), isLimit))
+  const answer = readCount(await askFlag(question, option, String(proposed), checkLimit))
 
   // 0 selects the default of the server, which may be lower.
   return answer === proposed ? 0 : answer
 }
 
-/** Also sets the other options of a backoff, unless they are given. */
+/**
+ * Also sets the other options of a backoff, unless they are given. As in the Go client, the prompts
+ * propose up to 10m in 20 steps, although the flags default to 20m and 10 steps.
+ */
 async function askBackoff(option: Option, options: ConsumerOptions): Promise<'linear' | undefined> {
   const flag = `--${option}`
   if (!(await askYes('Add a Retry Backoff Policy', flag, false, helpOn(option)))) return undefined
   const policy = await askChoice('Backoff policy', flag, choices('linear', 'none'), 'linear')
   if (policy === 'none') return undefined
 
-  const isWait: AnswerCheck = (answer) =>
+  const checkDelay: AnswerCheck = (answer) =>
     readNanoseconds(answer) ? undefined : 'give a duration, for example 30s or 1h'
   options['backoff-min'] ??= readNanoseconds(
-    await askFlag('Minimum retry time', 'backoff-min', '1m', isWait),
+    await askFlag('Minimum retry time', 'backoff-min', '1m', checkDelay),
   )
   options['backoff-max'] ??= readNanoseconds(
-    await askFlag('Maximum retry time', 'backoff-max', '10m', isWait),
+    await askFlag('Maximum retry time', 'backoff-max', '10m', checkDelay),
   )
 
-  const atLeastOne: AnswerCheck = (answer) =>
+  const checkSteps: AnswerCheck = (answer) =>
     (readCount(answer) ?? 0) > 0 ? undefined : 'give a whole number from 1 up'
-  const proposed = String(backoffSteps(options, options['max-deliver'], 20))
+  const proposed = String(countBackoffSteps(options, options['max-deliver'], 20))
   options['backoff-steps'] ??= Number(
     await askFlag(
       'Number of steps to generate in the policy',
       'backoff-steps',
       proposed,
-      atLeastOne,
+      checkSteps,
     ),
   )
   return 'linear'

@@ -1,28 +1,34 @@
-// Flags that have no effect on a consumer. Both functions throw as `dropOrRefuse` does.
+// Flags that have no effect on a consumer. Normally, such a flag causes a UsageError with the
+// message `refusal` and the hint `why`. The Go client ignores it, so with NATS_COMPAT=go it is
+// deleted from `options` instead, with the note "--FLAG is ignored `when`".
 
 import {UsageError} from '#core/base/errors.ts'
 import {minInteger} from '#core/base/integers.ts'
 import {dropOrRefuse} from '#core/flags/redundant.ts'
 import {type ConsumerConfig, isPush} from '#core/jetstream/api/consumers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY, readDelays} from './flags.ts'
+import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY, readBackoffRange} from './flags.ts'
 
-/** Removes the flags of the other mode (push or pull), and of another priority policy. */
+/**
+ * Refuses or removes the flags of the other mode (push or pull), and of another priority policy.
+ *
+ * @param base decides the mode and the policy if no option does
+ */
 export function dropModeFlags(
   base: ConsumerConfig,
   options: ConsumerOptions,
   reporter: Reporter,
 ): void {
-  const push = Boolean(options.target) || (!options.pull && isPush(base))
-  const why = push
+  const isPushMode = Boolean(options.target) || (!options.pull && isPush(base))
+  const why = isPushMode
     ? 'a consumer with a target gets no pull requests'
     : 'only a consumer with --target SUBJECT pushes messages'
-  const mode = push ? 'target' : 'pull'
-  const when = `for a ${push ? 'push' : 'pull'} consumer`
-  for (const flag of push ? PULL_ONLY : PUSH_ONLY) {
-    const refusal = options[mode]
-      ? `--${mode} and --${flag} contradict each other`
-      : `--${flag} is for ${push ? 'pull' : 'push'} consumers`
+  const modeFlag = isPushMode ? 'target' : 'pull'
+  const when = `for a ${isPushMode ? 'push' : 'pull'} consumer`
+  for (const flag of isPushMode ? PULL_ONLY : PUSH_ONLY) {
+    const refusal = options[modeFlag]
+      ? `--${modeFlag} and --${flag} contradict each other`
+      : `--${flag} is for ${isPushMode ? 'pull' : 'push'} consumers`
     if (options[flag]) dropOrRefuse(options, {flag, when, refusal, why}, reporter)
   }
 
@@ -30,11 +36,11 @@ export function dropModeFlags(
   const isPinned =
     options['pinned-groups'] || (base.priority_policy === 'pinned_client' && !hasOtherPolicy)
   if (!isPinned) {
-    dropWithout(options, 'pinned-ttl', '--pinned-groups', 'no client is pinned', reporter)
+    dropIfGiven(options, 'pinned-ttl', '--pinned-groups', 'no client is pinned', reporter)
   }
 }
 
-/** Removes the flags that need a backoff, or that a backoff replaces. */
+/** Refuses or removes the flags that need a backoff, or that a backoff replaces. */
 export function dropBackoffFlags(
   base: ConsumerConfig,
   options: ConsumerOptions,
@@ -43,7 +49,7 @@ export function dropBackoffFlags(
   const {backoff, wait} = options
   if (backoff !== 'linear') {
     for (const flag of ['backoff-steps', 'backoff-min', 'backoff-max'] as const) {
-      dropWithout(options, flag, '--backoff linear', 'only a linear backoff has steps', reporter)
+      dropIfGiven(options, flag, '--backoff linear', 'only a linear backoff has steps', reporter)
     }
   }
 
@@ -55,7 +61,8 @@ export function dropBackoffFlags(
       `${why}, so add --backoff none`,
     )
   }
-  const {min, max} = readDelays(options)
+  const {min, max} = readBackoffRange(options)
+  // A --wait that equals the first delay contradicts nothing.
   if (!wait || backoff !== 'linear' || wait === minInteger(min, max)) return
 
   const redundancy = {
@@ -67,14 +74,14 @@ export function dropBackoffFlags(
   dropOrRefuse(options, redundancy, reporter)
 }
 
-function dropWithout(
+function dropIfGiven(
   options: ConsumerOptions,
   flag: keyof ConsumerOptions,
-  needed: string,
+  missingFlag: string,
   why: string,
   reporter: Reporter,
 ): void {
   if (options[flag] === undefined) return
-  const refusal = `--${flag} needs ${needed}`
-  dropOrRefuse(options, {flag, when: `without ${needed}`, refusal, why}, reporter)
+  const refusal = `--${flag} needs ${missingFlag}`
+  dropOrRefuse(options, {flag, when: `without ${missingFlag}`, refusal, why}, reporter)
 }

@@ -12,11 +12,11 @@ import {parseMicroseconds} from '#core/jetstream/read/position.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /**
- * Checks the value of --deliver against the end of the stream.
+ * Checks a start sequence from --deliver against the end of the stream.
  *
  * @throws as checkPosition
  */
-export async function checkStart(
+export async function checkStartSequence(
   api: JetStreamApi,
   stream: string,
   {opt_start_seq: sequence}: ConsumerConfig,
@@ -37,8 +37,12 @@ async function mayCrashServer(
   return (await streamInfo(api, stream)).config.storage === 'memory'
 }
 
-/** Replaces the start time of a new consumer with a sequence, where the server would not find it. */
-export async function correctStart(
+/**
+ * Replaces the start time of a new consumer with a sequence, where the server would not find it.
+ * With several filters, servers skip messages. In a stream with deleted messages, 2.9 and 2.10
+ * start too early or too late.
+ */
+export async function replaceUnreliableStartTime(
   api: JetStreamApi,
   stream: string,
   config: ConsumerConfig,
@@ -51,15 +55,19 @@ export async function correctStart(
 
   const state = await ifFound(stateIfPermitted(api, stream))
   if (!state || state.messages === 0) return config
-  // In a memory stream of 2.10, a single message is found for any time.
+  // Without gaps and with at most one filter, the server finds the time itself. The exception is a
+  // single message, which a memory stream of 2.10 finds for any time.
   if (hasNoGaps(state) && state.messages > 1 && filters.length <= 1) return config
 
   const name = config.name || config.durable_name
   const existing = name
     ? await api.ifPermitted((api) => ifFound(consumerInfo(api, stream, name)))
     : undefined
+  // The deliver policy cannot be changed, so the server would refuse a sequence for this consumer.
   if (existing?.config.deliver_policy === 'by_start_time') return config
 
+  // `safetyCheck` skips the search without the permission, or with --minimal-requests. If sending
+  // the time may crash the server, the search must succeed instead.
   const find = (api: JetStreamApi) => findSequence(api, stream, {time}, reporter)
   const sequence = await ((await mayCrashServer(api, stream, state))
     ? find(api)

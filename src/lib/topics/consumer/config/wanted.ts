@@ -1,3 +1,6 @@
+// A new consumer comes from flags and prompts (`fromFlags`), or from a file (`fromFile`). Its name
+// may exist already, and `add` then updates that consumer. So `toWantedConsumer` adds what the
+// comparison needs: which fields the user gave, and which times are relative to now.
 import type {Json} from '#core/base/json.ts'
 import {parseDuration} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
@@ -14,13 +17,13 @@ import {writeError} from '#core/output/stdout.ts'
 import {applyOptions, buildConsumer, newConsumer, type Place, withName} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
-import {checkStart, correctStart} from './start.ts'
+import {checkStartSequence, replaceUnreliableStartTime} from './start.ts'
 
 const DURATIONS = [...durationFlags(CONSUMER_FIELDS), 'backoff-min', 'backoff-max']
 
 export type NewConsumer = {
   config: ConsumerConfig
-  /** Names the equivalent command, if a setting was asked for. */
+  /** The notice with a command line that needs no prompts; only if there was a prompt. */
   equivalentCommandLine?: string
   /** Whether settings got their defaults only because nobody was asked. */
   assumesDefaults?: boolean
@@ -52,12 +55,13 @@ export async function fromFlags(
   const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
   if (!place || !(asks || asksName)) return {config, assumesDefaults}
 
+  // `equivalentCommand` builds the configuration without each option, to omit those without effect.
+  // It is not given the defaults of the fields, which can be different in this stream or account.
   const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
   const words = ['consumer', 'add', place.stream]
   if (name) words.push(name)
   if (options.ephemeral) words.push('--ephemeral')
   if (options.pull) words.push('--pull')
-  // Without `fields`: the default of a field can be another one in this stream or account.
   const equivalentCommandLine = equivalentCommand(words, options, {build, durations: DURATIONS})
   return {config, equivalentCommandLine, assumesDefaults}
 }
@@ -73,45 +77,50 @@ export function fromFile(
   const name = consumer || (config.name || config.durable_name ? undefined : file.name)
   const named = name ? withName(config, name, flags.ephemeral) : config
   const built = buildConsumer(reporter, named, flags)
-  const replaced = flags.backoff && describeReplacedWait(built)
-  if (replaced) reporter.warn(replaced)
+  // `buildConsumer` gives this warning for the backoff of the file, but not for that of --backoff.
+  const waitWarning = flags.backoff && describeReplacedWait(built)
+  if (waitWarning) reporter.warn(waitWarning)
   return {config: built}
 }
 
 /**
- * Checks the start of a new consumer, and notes which of its fields the user gave.
+ * Checks and corrects the start of a new consumer, and notes which of its fields the user gave.
  *
  * @param givenFlags the names of the flags on the command line
- * @throws as checkStart
+ * @throws as checkStartSequence
  */
 export async function toWantedConsumer(
   {api, stream}: Place,
   {config, assumesDefaults}: NewConsumer,
   flags: ConsumerOptions,
   givenFlags: Set<string>,
-  file: Json = {},
+  fileConfig: Json = {},
 ): Promise<WantedConsumer> {
-  if (flags.deliver) await checkStart(api, stream, config, api.reporter)
-  const isNamed = (field: string) =>
-    field in file ||
+  if (flags.deliver) await checkStartSequence(api, stream, config, api.reporter)
+  const isGivenByUser = (field: string) =>
+    field in fileConfig ||
     [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])].some((flag = '') =>
       givenFlags.has(flag),
     )
 
+  // A duration gives another time in each run. For the fields in `relative`, an existing consumer
+  // keeps the time that the same duration gave it, so that repeating the command changes nothing.
   const relative: WantedConsumer['relative'] = []
   if (parseDuration(flags.deliver ?? '')) relative.push('opt_start_time')
-  // With --defaults, the same command pauses the consumer again.
+  // A pause is kept only if defaults are assumed, because such a run must not change the consumer.
+  // Otherwise, as with --defaults, the same command pauses the consumer again.
   if (parseDuration(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')
   return {
     stream,
-    config: await correctStart(api, stream, config, api.reporter),
-    named: Object.keys(CONSUMER_FIELDS).filter(isNamed),
+    config: await replaceUnreliableStartTime(api, stream, config, api.reporter),
+    named: Object.keys(CONSUMER_FIELDS).filter(isGivenByUser),
     relative,
     assumesDefaults,
   }
 }
 
-export const describeAssumed = (config: ConsumerConfig, flags: ConsumerOptions): string =>
+/** The notice about assumed defaults that cannot be changed later; empty if there are none. */
+export const describeAssumedDefaults = (config: ConsumerConfig, flags: ConsumerOptions): string =>
   describeDefaults(
     describeFixed([
       !flags.pull && !config.deliver_subject && 'pull mode',

@@ -1,3 +1,7 @@
+// The flags of `stream add`, `edit` and `copy`, and `buildStream`, which applies their values.
+// Besides the options of oclif, a flag can declare `FlagFacts`, mostly on how to read values that
+// were copied from `stream info` or JSON: `spellings` maps other words to values, and `translate`
+// replaces the token of the flag, or returns `keep`. `meaning` is what the help says about -1.
 import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
@@ -41,10 +45,11 @@ import {
   STREAM_FIELDS,
 } from '#core/jetstream/config/stream-fields.ts'
 
-const maximum = limit(-1)
-const size = sizeLimit(-1)
+// These flags accept -1 for no limit, which is also -1 in the API.
+const countLimitFlag = limit(-1)
+const sizeLimitFlag = sizeLimit(-1)
 
-const either = (summary: string) => Flags.boolean({allowNo: true, summary})
+const negatableFlag = (summary: string) => Flags.boolean({allowNo: true, summary})
 
 /** `stream info` prints two settings as "New Per Subject". */
 const translateDiscard: FlagFacts['translate'] = (token) => {
@@ -82,7 +87,8 @@ export const streamFlags = {
     ...emptyMeansNotGiven,
   }),
   cluster: textOrNoneFlag('NAME', 'Place the stream in this cluster'),
-  ack: withFacts(either('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
+  // The alias has the name of the field, and means --no-ack.
+  ack: withFacts(negatableFlag('Acknowledge published messages'), {hiddenAliases: ['no_ack']}),
   retention: withFacts(
     Flags.string({
       options: ['limits', 'interest', 'workqueue', 'workq', 'work'],
@@ -98,15 +104,15 @@ export const streamFlags = {
     }),
     {translate: translateDiscard},
   ),
-  'discard-per-subject': either(
+  'discard-per-subject': negatableFlag(
     'With --discard new, also reject messages above --max-msgs-per-subject',
   ),
   'max-age': durationLimit({summary: 'Maximum age of a message', isLifetime: true}),
-  'max-bytes': size({summary: 'Maximum size of the stream'}),
-  'max-consumers': maximum({summary: 'Maximum number of consumers'}),
-  'max-msg-size': size({summary: 'Maximum size of a message'}),
-  'max-msgs': maximum({summary: 'Maximum number of messages'}),
-  'max-msgs-per-subject': maximum({summary: 'Maximum number of messages on each subject'}),
+  'max-bytes': sizeLimitFlag({summary: 'Maximum size of the stream'}),
+  'max-consumers': countLimitFlag({summary: 'Maximum number of consumers'}),
+  'max-msg-size': sizeLimitFlag({summary: 'Maximum size of a message'}),
+  'max-msgs': countLimitFlag({summary: 'Maximum number of messages'}),
+  'max-msgs-per-subject': countLimitFlag({summary: 'Maximum number of messages on each subject'}),
   'dupe-window': durationOrDefault({
     summary: 'Duplicate window: how long message IDs are tracked',
     meaning: 'the server default',
@@ -116,16 +122,16 @@ export const streamFlags = {
     'Stream to mirror: a name, or JSON such as {"name":"ORDERS","domain":"hub"}',
   ),
   source: repeatable('STREAM', 'Stream to source messages from: a name, or a JSON configuration'),
-  'allow-batch': either('Allow atomic batch publishing'),
-  'allow-fast': either('Allow fast batch publishing'),
+  'allow-batch': negatableFlag('Allow atomic batch publishing'),
+  'allow-fast': negatableFlag('Allow fast batch publishing'),
   'allow-counter': Flags.boolean({summary: 'Use the subjects of the stream as counters'}),
-  'allow-rollup': either('Allow roll-ups: messages that replace all previous ones'),
-  'deny-delete': either('Deny deleting messages'),
-  'deny-purge': either('Deny purging the stream'),
-  'allow-direct': either('Allow direct gets from any replica'),
-  'allow-mirror-direct': either('Allow a mirror to serve direct gets for its origin stream'),
+  'allow-rollup': negatableFlag('Allow roll-ups: messages that replace all previous ones'),
+  'deny-delete': negatableFlag('Deny deleting messages'),
+  'deny-purge': negatableFlag('Deny purging the stream'),
+  'allow-direct': negatableFlag('Allow direct gets from any replica'),
+  'allow-mirror-direct': negatableFlag('Allow a mirror to serve direct gets for its origin stream'),
   'allow-msg-ttl': Flags.boolean({summary: 'Allow per-message TTLs'}),
-  'allow-schedules': either('Allow scheduled messages'),
+  'allow-schedules': negatableFlag('Allow scheduled messages'),
   'subject-del-markers-ttl': durationLimit({
     summary: 'TTL of the delete markers stored when the last message of a subject expires',
     meaning: 'no markers',
@@ -144,7 +150,7 @@ export const streamFlags = {
     summary: 'Maximum inactive threshold of consumers',
     isLifetime: true,
   }),
-  'limit-consumer-max-pending': maximum({
+  'limit-consumer-max-pending': countLimitFlag({
     helpValue: 'PENDING',
     summary: 'Maximum pending acknowledgements of consumers',
   }),
@@ -216,6 +222,7 @@ const CONVERSIONS: Conversions = {
  * @throws UsageError for options that contradict each other or the configuration
  */
 export function buildStream(before: StreamConfig, options: StreamOptions): StreamConfig {
+  // `changes` has the fields that the flags set. Undefined selects the default of the server.
   const changes = changesByFlags(before, options, STREAM_FIELDS, CONVERSIONS)
   if (options['dupe-window'] === -1) changes.duplicate_window = undefined
   if (options.ack !== undefined) changes.no_ack = !options.ack
@@ -229,6 +236,7 @@ export function buildStream(before: StreamConfig, options: StreamOptions): Strea
     if (sources?.length) throw new UsageError('a mirror cannot have sources')
   }
 
+  // This also adapts the fields that depend on the changed ones.
   const config = changeStream(before, changes)
   if (options['no-mirror']) delete config.mirror
   if (options['no-transform']) delete config.subject_transform
@@ -239,11 +247,11 @@ export function buildStream(before: StreamConfig, options: StreamOptions): Strea
 
 /** Applies --add-subject and --remove-subject. */
 function changeSubjects({name, subjects, sources}: StreamConfig, options: StreamOptions): string[] {
-  const read = (flag: 'add-subject' | 'remove-subject') =>
+  const readSubjects = (flag: 'add-subject' | 'remove-subject') =>
     options[flag] ? splitList(`--${flag}`, options[flag]) : []
   const present = subjects ?? []
-  const added = read('add-subject')
-  const removed = read('remove-subject')
+  const added = readSubjects('add-subject')
+  const removed = readSubjects('remove-subject')
 
   for (const subject of removed) {
     if (added.includes(subject)) {
@@ -272,10 +280,11 @@ function changeSubjects({name, subjects, sources}: StreamConfig, options: Stream
 }
 
 /**
- * Adds the default duplicate window to a configuration for a file, because servers set none for
- * streams with sources.
+ * Servers give a stream with sources no duplicate window. If it also has subjects, `stream add`
+ * sets the usual window, so that publishers get duplicate detection. A draft (--output, --validate)
+ * is not sent, so this function adds that window to it.
  */
-export function createDraft(config: StreamConfig): StreamConfig {
+export function withDuplicateWindow(config: StreamConfig): StreamConfig {
   if (!config.sources?.length || !config.subjects?.length) return config
   return 'duplicate_window' in config
     ? config
@@ -298,7 +307,7 @@ export function parseSource(flag: string, text: string): StreamSource {
 }
 
 /** The headings in the help of `stream add`, `edit` and `copy`. */
-export const streamGroups = {
+export const streamHelpGroups = {
   'Subjects and storage': [
     'subjects',
     'add-subject',

@@ -1,3 +1,6 @@
+// While `stream add` prompts, the answers so far are checked after each question. An objection is
+// something that the server will probably refuse, or that can hardly be meant: the question is
+// asked again, but the user can insist. Options that are certainly invalid throw instead.
 import {OLDEST_VERSION} from '#core/base/server-versions.ts'
 import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
@@ -15,8 +18,11 @@ import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
 
-/** The options that can remove a refusal, where the default answer may cause it. */
-const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
+/**
+ * Refusals that may only be caused by the default of an option that has not been asked for yet.
+ * Such an objection is held back until the question about that option is answered.
+ */
+const DECIDING_OPTIONS: {[errCode: number]: keyof StreamOptions} = {
   [ErrorCode.StreamMaxBytesRequired]: 'max-bytes',
   [ErrorCode.NoLimits]: 'replicas',
   [ErrorCode.StorageResourcesExceeded]: 'storage',
@@ -28,22 +34,27 @@ const DECIDED_BY: {[errCode: number]: keyof StreamOptions} = {
  * @param api undefined for a draft
  */
 export async function createStreamCheck(name: string, api: JetStreamApi | undefined) {
+  // The server of a draft is unknown, so the rules of the oldest supported version apply.
   const version = api ? await jetstreamVersion(api) : OLDEST_VERSION
   const room = api && (await ifSuccessful(AccountRoom.read(api.asOptional, version)))
-  let freeSubjects: string[] = []
+  /** From the previous call, so that the server is asked again only if the subjects change. */
+  let checkedSubjects: string[] = []
 
   return async (options: StreamOptions): Promise<Objection[]> => {
     const config = buildStream(defaultStreamConfig(name), options)
     checkConfig(config, STREAM_FIELDS)
     const subjects = config.subjects ?? []
     for (const subject of subjects) checkSubject(subject, 'subject', {wildcards: true})
-    if (api && !sameValue(subjects, freeSubjects)) await refuseTaken(api, name, subjects)
-    freeSubjects = subjects
+    if (api && !sameValue(subjects, checkedSubjects)) await refuseTakenSubjects(api, name, subjects)
+    checkedSubjects = subjects
 
-    const refusals = [...listRefusals(STREAM_RULES, config, version), ...checkRoom(room, config)]
+    const refusals = [
+      ...listRefusals(STREAM_RULES, config, version),
+      ...listLimitRefusals(room, config),
+    ]
     const objections: Objection[] = refusals.map(({errCode, description}) => ({
       text: description,
-      option: DECIDED_BY[errCode],
+      option: DECIDING_OPTIONS[errCode],
     }))
     if (api && Number(config.num_replicas) > 1 && seemsSingle(api)) {
       objections.push({text: 'the server is not in a cluster, so a stream has only 1 replica'})
@@ -52,8 +63,10 @@ export async function createStreamCheck(name: string, api: JetStreamApi | undefi
   }
 }
 
-function checkRoom(room: AccountRoom | undefined, config: StreamConfig): ApiError[] {
+/** The refusal if the stream exceeds the limits of the account; none if these are unknown. */
+function listLimitRefusals(room: AccountRoom | undefined, config: StreamConfig): ApiError[] {
   try {
+    // `true` says that the stream is new. Each call replaces the earlier one for the same name.
     room?.take(config, true)
     return []
   } catch (error) {
@@ -63,7 +76,11 @@ function checkRoom(room: AccountRoom | undefined, config: StreamConfig): ApiErro
 }
 
 /** @throws the error of the server if another stream stores one of the subjects */
-async function refuseTaken(api: JetStreamApi, name: string, subjects: string[]): Promise<void> {
+async function refuseTakenSubjects(
+  api: JetStreamApi,
+  name: string,
+  subjects: string[],
+): Promise<void> {
   for (const subject of subjects) {
     const owners = await ifSuccessful(streamNames(api.asOptional, subject))
     if (!owners) return

@@ -13,6 +13,8 @@ export async function proposeSize(
   api: JetStreamApi | undefined,
   {storage, replicas}: StreamOptions,
 ): Promise<string> {
+  // The size that the account needs depends only on the storage and the replicas, so a
+  // configuration with just these is enough. `open` names the field that `choose` may set.
   const config = {
     name: '',
     storage: storage?.startsWith('m') ? 'memory' : 'file',
@@ -20,6 +22,7 @@ export async function proposeSize(
   }
   const defaults = api && new AccountDefaults(api.asOptional)
   const {max_bytes: size = -1} = (await defaults?.choose({config, open: ['max_bytes']})) ?? {}
+  // '256MB' is DEFAULT_MAX_BYTES as a user would type it.
   return size === DEFAULT_MAX_BYTES ? '256MB' : String(size)
 }
 

@@ -1,3 +1,7 @@
+// The prompts of `stream add`. A question is open if it applies and its option has no value.
+// `askQuestions` asks one open question after the other, and repeats a question if its answer
+// causes an objection (objections.ts). An `AnswerCheck` validates the text of one answer: it
+// returns an error message, or undefined if the text is valid.
 import {CliError, ExitCode, type UsageError} from '#core/base/errors.ts'
 import {type Integer, parseInteger} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -27,20 +31,21 @@ import {proposeSize, proposeWindow} from './proposals.ts'
 
 type Option = keyof typeof newStreamFlags
 
-/** Returns undefined for a draft, which needs no server. */
-export type OpenApi = () => Promise<JetStreamApi | undefined>
+/** Connects when it is first needed. Returns undefined for a draft, which needs no server. */
+export type Connect = () => Promise<JetStreamApi | undefined>
 
 type Question = {
   option: Option
   /** When to ask; always if undefined. */
   when?: (options: StreamOptions) => boolean
+  /** Returns the value of the option. */
   ask: (option: Option, options: StreamOptions) => Promise<unknown>
 }
 
 /** Shown for the answer `?`. */
 const helpOn = (option: Option) => `--${option}: ${newStreamFlags[option].summary}`
 
-const needed: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
+const checkNotEmpty: AnswerCheck = (answer) => (answer ? undefined : 'a value is needed')
 const isNoMirror = ({mirror}: StreamOptions) => !mirror
 
 async function askLimit(
@@ -55,7 +60,7 @@ async function askLimit(
   return read(await askText(question, `--${option}`, initial, check, helpOn(option)))!
 }
 
-const askCount = (question: string) => (option: Option) =>
+const countQuestion = (question: string) => (option: Option) =>
   askLimit(`${question}, -1 for no limit`, option, '-1', readLimit(-1), 'a whole number')
 const askSize = (question: string, option: Option, initial = '-1') =>
   askLimit(
@@ -67,7 +72,7 @@ const askSize = (question: string, option: Option, initial = '-1') =>
   )
 const askDuration = (question: string, option: Option, initial: string) =>
   askLimit(question, option, initial, readDurationLimit, 'a duration such as 90s, 1h30m or 7d')
-const askOne = (
+const choiceQuestion = (
   question: string,
   initial: string,
   choices: [value: string, name: string, description: string][],
@@ -76,22 +81,22 @@ const askOne = (
   return (option: Option) => askChoice(question, `--${option}`, shown, initial)
 }
 /** Asks whether to allow what the option denies. */
-const askAllowed = (question: string) => async (option: Option) =>
+const permissionQuestion = (question: string) => async (option: Option) =>
   !(await askYes(question, `--no-${option}`, true, `"no" sets --${option}, which cannot be undone`))
 
 /** All questions, in the order of the Go client. */
-const QUESTIONS = (openApi: OpenApi): Question[] => [
+const listQuestions = (connect: Connect): Question[] => [
   {
     option: 'subjects',
     when: ({mirror, source}) => !mirror && !source,
     ask: async (option) => {
-      const check: AnswerCheck = (answer) => needed(answer.replaceAll(/[\s,]/g, ''))
+      const check: AnswerCheck = (answer) => checkNotEmpty(answer.replaceAll(/[\s,]/g, ''))
       return [await askText('Subjects', '--subjects', '', check, helpOn(option))]
     },
   },
   {
     option: 'storage',
-    ask: askOne('Storage', 'file', [
+    ask: choiceQuestion('Storage', 'file', [
       ['file', 'file', 'On disk'],
       ['memory', 'memory', 'In memory: lost when the servers restart'],
     ]),
@@ -106,7 +111,7 @@ const QUESTIONS = (openApi: OpenApi): Question[] => [
   },
   {
     option: 'retention',
-    ask: askOne('Retention Policy', 'limits', [
+    ask: choiceQuestion('Retention Policy', 'limits', [
       ['limits', 'Limits', 'Keep messages until a limit is reached'],
       ['interest', 'Interest', 'Keep messages until all consumers have acknowledged them'],
       ['work', 'Work Queue', 'Keep messages until one consumer has acknowledged them'],
@@ -114,17 +119,21 @@ const QUESTIONS = (openApi: OpenApi): Question[] => [
   },
   {
     option: 'discard',
-    ask: askOne('Discard Policy', 'old', [
+    ask: choiceQuestion('Discard Policy', 'old', [
       ['new', 'New', 'At a limit, reject new messages'],
       ['old', 'Old', 'At a limit, delete the oldest messages'],
     ]),
   },
-  {option: 'max-msgs', ask: askCount('Stream Messages Limit')},
-  {option: 'max-msgs-per-subject', when: isNoMirror, ask: askCount('Per Subject Messages Limit')},
+  {option: 'max-msgs', ask: countQuestion('Stream Messages Limit')},
+  {
+    option: 'max-msgs-per-subject',
+    when: isNoMirror,
+    ask: countQuestion('Per Subject Messages Limit'),
+  },
   {
     option: 'max-bytes',
     ask: async (option, options) =>
-      askSize('Total Stream Size', option, await proposeSize(await openApi(), options)),
+      askSize('Total Stream Size', option, await proposeSize(await connect(), options)),
   },
   {option: 'max-age', ask: (option) => askDuration('Message TTL, -1 for no limit', option, '-1')},
   {option: 'max-msg-size', ask: (option) => askSize('Max Message Size', option)},
@@ -132,7 +141,7 @@ const QUESTIONS = (openApi: OpenApi): Question[] => [
     option: 'dupe-window',
     when: isNoMirror,
     ask: async (option, options) => {
-      const proposed = await proposeWindow(await openApi(), options)
+      const proposed = await proposeWindow(await connect(), options)
       const window = await askDuration(
         'Duplicate tracking time window',
         option,
@@ -149,8 +158,8 @@ const QUESTIONS = (openApi: OpenApi): Question[] => [
     when: (options) => !options['allow-schedules'] && !options['subject-del-markers-ttl'],
     ask: (option) => askYes('Allow message Roll-ups', '--allow-rollup', false, helpOn(option)),
   },
-  {option: 'deny-delete', ask: askAllowed('Allow message deletion')},
-  {option: 'deny-purge', ask: askAllowed('Allow purging subjects or the entire stream')},
+  {option: 'deny-delete', ask: permissionQuestion('Allow message deletion')},
+  {option: 'deny-purge', ask: permissionQuestion('Allow purging subjects or the entire stream')},
 ]
 
 const checkStreamName: AnswerCheck = (answer) => {
@@ -165,30 +174,33 @@ const checkStreamName: AnswerCheck = (answer) => {
  * Prompts for the name of a new stream and all missing settings; with `defaults` only for those
  * without a default. Without a terminal, and in CI, the defaults are assumed.
  *
- * @returns the name, the options with the answers, and whether anything was asked
+ * @returns the name, the options with the answers, whether anything was asked, and whether open
+ *   questions were skipped although --defaults was not given
  * @throws UsageError without a terminal, with everything that is missing
  */
 export async function askStream(
   name: string | undefined,
   {defaults, ...given}: StreamOptions & {defaults?: boolean},
-  openApi: OpenApi,
+  connect: Connect,
 ): Promise<{name: string; options: StreamOptions; asked: boolean; assumesDefaults?: boolean}> {
   const isOpen = ({option, when}: Question, options: StreamOptions) =>
     options[option] === undefined && when?.(options) !== false
   const asksAll = !defaults && shouldAsk('optional')
-  const all = QUESTIONS(openApi)
-  const questions = all.filter(({option}) => asksAll || option === 'subjects')
+  const allQuestions = listQuestions(connect)
+  // The subjects have no default, so that question is never skipped.
+  const questionsToAsk = allQuestions.filter(({option}) => asksAll || option === 'subjects')
   const listOpen = (options: StreamOptions) =>
-    questions.filter((question) => isOpen(question, options))
-  const open = listOpen(given).map(({option}) => option)
+    questionsToAsk.filter((question) => isOpen(question, options))
+  const optionsToAsk = listOpen(given).map(({option}) => option)
   needAnswers([
     ...(name === undefined ? ['STREAM'] : []),
-    ...(open.includes('subjects') ? ['--subjects'] : []),
+    ...(optionsToAsk.includes('subjects') ? ['--subjects'] : []),
   ])
-  const assumesDefaults = !defaults && all.filter((one) => isOpen(one, given)).length > open.length
+  const assumesDefaults =
+    !defaults && allQuestions.filter((one) => isOpen(one, given)).length > optionsToAsk.length
 
   const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
-  const asked = open.length > 0 || name === undefined || asksOrigins
+  const asked = optionsToAsk.length > 0 || name === undefined || asksOrigins
   if (asked) writeError(KEYS_NOTICE)
 
   const stream =
@@ -202,13 +214,13 @@ export async function askStream(
     ))
 
   let options: StreamOptions = {...given}
-  if (open.length > 0) {
-    await checkFree(await openApi(), stream)
+  if (optionsToAsk.length > 0) {
+    await checkNameIsFree(await connect(), stream)
     const {createStreamCheck} = await import('./objections.ts')
     options = await askQuestions(options, {
       listOpen,
       ask: ({option, ask}, answers) => ask(option, answers),
-      check: await createStreamCheck(stream, await openApi()),
+      check: await createStreamCheck(stream, await connect()),
     })
   }
 
@@ -223,7 +235,7 @@ export async function askStream(
 }
 
 /** @throws CliError (8) if the name is in use, before the other questions */
-async function checkFree(api: JetStreamApi | undefined, name: string): Promise<void> {
+async function checkNameIsFree(api: JetStreamApi | undefined, name: string): Promise<void> {
   if (!(await api?.optional((api) => ifFound(streamInfo(api, name))))) return
   throw new CliError(`stream name already in use: ${name}`, {
     exitCode: ExitCode.Conflict,
@@ -242,13 +254,16 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
   const source = parseSource(flag, given)
   if (given.trimStart().startsWith('{')) return given
 
+  // A stream has only one mirror, but can have several sources, which prompts must tell apart.
   const isMirror = kind === 'mirror'
-  const name = isMirror ? kind : `"${source.name}"`
-  const title = isMirror ? kind : `${kind} ${name}`
+  const shortLabel = isMirror ? kind : `"${source.name}"`
+  const label = isMirror ? kind : `${kind} ${shortLabel}`
   const ask = (question: string, check?: AnswerCheck, initial?: string) =>
     askText(question, flag, initial, check, helpOn(kind))
 
-  if (await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${name}`}`, flag)) {
+  if (
+    await askYes(`Configure a custom durable consumer${isMirror ? '' : ` for ${shortLabel}`}`, flag)
+  ) {
     source.consumer = {
       name: await ask(
         'Durable consumer name',
@@ -256,23 +271,23 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
       ),
       deliver_subject: await ask('Delivery subject', checkWith(checkSubject)),
     }
-  } else if (await askYes(`Adjust ${title} start`, flag)) {
-    Object.assign(source, await askStart(title, ask))
+  } else if (await askYes(`Adjust ${label} start`, flag)) {
+    Object.assign(source, await askStart(label, ask))
   }
 
-  if (await askYes(`Adjust ${title} filter and transform`, flag)) {
-    Object.assign(source, await askFilters(title, ask))
+  if (await askYes(`Adjust ${label} filter and transform`, flag)) {
+    Object.assign(source, await askFilters(label, ask))
   }
 
-  if (await askYes(`Import ${name} from a different JetStream domain`, flag)) {
+  if (await askYes(`Import ${shortLabel} from a different JetStream domain`, flag)) {
     source.external = {
-      api: `$JS.${await ask('JetStream domain', needed)}.API`,
+      api: `$JS.${await ask('JetStream domain', checkNotEmpty)}.API`,
       deliver: await ask('Delivery prefix'),
     }
-  } else if (await askYes(`Import ${name} from a different account`, flag)) {
+  } else if (await askYes(`Import ${shortLabel} from a different account`, flag)) {
     source.external = {
-      api: await ask('API prefix of the account', needed),
-      deliver: await ask('Delivery prefix', needed),
+      api: await ask('API prefix of the account', checkNotEmpty),
+      deliver: await ask('Delivery prefix', checkNotEmpty),
     }
   }
 
@@ -281,30 +296,31 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
 
 type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
 
-async function askStart(title: string, ask: Ask): Promise<Partial<StreamSource>> {
-  const subject = title.charAt(0).toUpperCase() + title.slice(1)
-  const isCount: AnswerCheck = (answer) => (/^\d+$/.test(answer) ? undefined : 'not a sequence')
-  const sequence = parseInteger(await ask(`${subject} Start Sequence`, isCount, '0')) ?? 0
+async function askStart(label: string, ask: Ask): Promise<Partial<StreamSource>> {
+  const capitalized = label.charAt(0).toUpperCase() + label.slice(1)
+  const checkSequence: AnswerCheck = (answer) =>
+    /^\d+$/.test(answer) ? undefined : 'not a sequence'
+  const sequence = parseInteger(await ask(`${capitalized} Start Sequence`, checkSequence, '0')) ?? 0
   if (sequence > 0) return {opt_start_seq: sequence}
 
-  const isTime: AnswerCheck = (answer) =>
+  const checkTime: AnswerCheck = (answer) =>
     answer === '' || toRfc3339(answer)
       ? undefined
       : 'not a time such as 2026-01-31 23:59:59 (local) or 2026-01-31T23:59:59Z'
-  const time = await ask(`${subject} Start Time (YYYY-MM-DD HH:MM:SS)`, isTime)
+  const time = await ask(`${capitalized} Start Time (YYYY-MM-DD HH:MM:SS)`, checkTime)
   return time ? {opt_start_time: toRfc3339(time)} : {}
 }
 
-async function askFilters(title: string, ask: Ask): Promise<Partial<StreamSource>> {
-  const isFilter = checkWith(
+async function askFilters(label: string, ask: Ask): Promise<Partial<StreamSource>> {
+  const checkFilter = checkWith(
     (answer) => answer && checkSubject(answer, 'subject', {wildcards: true}),
   )
   const transforms: Transform[] = []
   for (;;) {
-    const src = await ask(`Filter ${title} by subject (hit enter to finish)`, isFilter)
+    const src = await ask(`Filter ${label} by subject (hit enter to finish)`, checkFilter)
     if (!src) break
-    const isDestination = checkWith((answer) => answer && subjectMapping(src, answer))
-    transforms.push({src, dest: await ask('Subject transform destination', isDestination)})
+    const checkDestination = checkWith((answer) => answer && subjectMapping(src, answer))
+    transforms.push({src, dest: await ask('Subject transform destination', checkDestination)})
   }
 
   const [first] = transforms

@@ -1,3 +1,6 @@
+// A new stream comes from a file (`fromFile`), or from flags and prompts (`fromFlags`). Besides its
+// configuration, the result lists the `open` fields: the user did not give them, so other values
+// can be chosen if the account or the server needs that.
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import type {ConfigFile} from '#core/jetstream/change/edit.ts'
 import {listUnsetFields, listUnsetInFile, type WantedStream} from '#core/jetstream/change/wanted.ts'
@@ -5,11 +8,11 @@ import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-l
 import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {describeDefaults, describeFixed} from '#core/output/prompt/ask.ts'
 import {buildStream, type StreamOptions} from './flags.ts'
-import {askStream, type OpenApi} from './questions.ts'
+import {askStream, type Connect} from './questions.ts'
 
 type NewStream = {
   wanted: WantedStream
-  /** Names the equivalent command, if a setting was asked for. */
+  /** The notice with a command line that needs no prompts; only if there was a prompt. */
   equivalentCommandLine?: string
   /** Says that settings got their defaults only because nobody was asked. */
   defaultsNotice?: string
@@ -22,16 +25,17 @@ export function fromFile(
 ): NewStream {
   const base = {...file.config, name: name ?? file.config.name ?? file.name}
   const config = buildStream(base as StreamConfig, flags)
+  // In a file, a size of -1 means that nobody chose one. Only --max-bytes -1 insists on no limit.
   return {wanted: {config, open: listUnsetInFile(config, flags['max-bytes'])}}
 }
 
 /** Prompts for the settings that the flags lack. */
 export async function fromFlags(
-  given: string | undefined,
+  givenName: string | undefined,
   flags: StreamOptions & {defaults?: boolean},
-  openApi: OpenApi,
+  connect: Connect,
 ): Promise<NewStream> {
-  const {name, options, asked, assumesDefaults} = await askStream(given, flags, openApi)
+  const {name, options, asked, assumesDefaults} = await askStream(givenName, flags, connect)
   const build = (chosen: StreamOptions) => buildStream(defaultStreamConfig(name), chosen)
   const open = listUnsetFields({
     max_bytes: options['max-bytes'],
@@ -39,8 +43,9 @@ export async function fromFlags(
     duplicate_window: options['dupe-window'],
   })
 
+  // `equivalentCommand` builds the configuration without each option, to omit those without effect.
   const settings = {build, durations: durationFlags(STREAM_FIELDS), fields: STREAM_FIELDS}
-  const assumed = [
+  const unchangeableDefaults = [
     !options.storage && 'the storage (file)',
     !options.retention && 'whether it is a work queue (retention: limits)',
   ]
@@ -50,7 +55,7 @@ export async function fromFlags(
       ? equivalentCommand(['stream', 'add', name], options, settings)
       : undefined,
     defaultsNotice: assumesDefaults
-      ? describeDefaults(describeFixed(assumed, ', and '))
+      ? describeDefaults(describeFixed(unchangeableDefaults, ', and '))
       : undefined,
   }
 }
