@@ -118,8 +118,8 @@ export default class ConsumerAdd extends NatsCommand {
       throw error
     })
 
-    const defaultsNotice =
-      added.isNew && built.assumesDefaults && describeAssumedDefaults(config, flags)
+    const hasAssumedDefaults = added.isNew && built.assumesDefaults
+    const defaultsNotice = hasAssumedDefaults ? describeAssumedDefaults(config, flags) : ''
     if (defaultsNotice) this.inform(defaultsNotice)
     this.showAdded(place.stream, added, equivalentCommandLine)
     return added.info

@@ -45,14 +45,18 @@ export function buildConsumer(
   now = new Date(),
 ): ConsumerConfig {
   dropModeFlags(base, options, reporter)
-  const {min, max} = readBackoffRange(options)
-  const swapWarning = `--backoff-min (${nanoDuration(min)}) is above --backoff-max (${nanoDuration(max)}), so they are swapped, and delays grow towards ${nanoDuration(min)}`
-  if (options.backoff === 'linear' && min > max) reporter.warn(swapWarning)
+  warnIfBackoffIsSwapped(options, reporter)
   dropBackoffFlags(base, options, reporter)
   // The backoff of the base stays unless --backoff replaces it.
   const waitWarning = !options.backoff && describeReplacedWait(base)
   if (waitWarning) reporter.warn(waitWarning)
   return applyOptions(base, options, now)
+}
+
+function warnIfBackoffIsSwapped(options: ConsumerOptions, reporter: Reporter): void {
+  const {min, max} = readBackoffRange(options)
+  const swapWarning = `--backoff-min (${nanoDuration(min)}) is above --backoff-max (${nanoDuration(max)}), so they are swapped, and delays grow towards ${nanoDuration(min)}`
+  if (options.backoff === 'linear' && min > max) reporter.warn(swapWarning)
 }
 
 /** Like `buildConsumer` without its checks and warnings, so the options may still be incomplete. */
@@ -164,12 +168,13 @@ const GROUP_POLICIES = [
 
 function applyPriorityGroups(config: ConsumerConfig, options: ConsumerOptions): void {
   const given = GROUP_POLICIES.find(([flag]) => options[flag] !== undefined)
-  if (given) {
-    config.priority_groups = splitList(`--${given[0]}`, options[given[0]]!)
-    config.priority_policy = given[1]
-    if (given[1] !== 'pinned_client' && options['pinned-ttl'] === undefined) {
-      delete config.priority_timeout
-    }
+  if (!given) return
+
+  const [flag, policy] = given
+  config.priority_groups = splitList(`--${flag}`, options[flag]!)
+  config.priority_policy = policy
+  if (policy !== 'pinned_client' && options['pinned-ttl'] === undefined) {
+    delete config.priority_timeout
   }
 }
 

@@ -108,7 +108,7 @@ export const consumerFlags = {
     options: ['none', 'all', 'explicit', 'flow_control'],
     summary: 'Ack policy: which messages need an acknowledgement',
   }),
-  bps: limit(0)({
+  bps: limitOrZero({
     summary: 'Rate limit of a push consumer, in bits per second',
     translate: translateRate,
   }),
@@ -132,7 +132,7 @@ export const consumerFlags = {
   ephemeral: Flags.boolean({summary: 'Create an ephemeral consumer, deleted when inactive'}),
   'flow-control': Flags.boolean({summary: 'Flow control of a push consumer; needs --heartbeat'}),
   heartbeat: durationLimit({summary: 'Idle heartbeat of a push consumer', meaning: 'none'}),
-  'max-waiting': limit(0)({
+  'max-waiting': limitOrZero({
     summary: 'Maximum number of waiting pull requests',
     meaning: 'the server default',
   }),

@@ -165,7 +165,9 @@ export function checkBeforePrompts(
   isDraft: boolean,
   reporter: Reporter,
 ): void {
-  if (options.pull || options.target || !shouldAsk('optional')) dropModeFlags({}, options, reporter)
+  // Without one of these flags, a prompt can still decide between push and pull.
+  const isModeKnown = options.pull || options.target || !shouldAsk('optional')
+  if (isModeKnown) dropModeFlags({}, options, reporter)
   const missing = [
     ...(stream || isDraft ? [] : ['STREAM']),
     ...(consumer || options.ephemeral ? [] : ['CONSUMER']),

@@ -9,6 +9,22 @@ import {type ConsumerConfig, isPush} from '#core/jetstream/api/consumers.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type ConsumerOptions, PULL_ONLY, PUSH_ONLY, readBackoffRange} from './flags.ts'
 
+const PUSH_MODE = {
+  modeFlag: 'target',
+  otherMode: 'pull',
+  flagsOfOtherMode: PULL_ONLY,
+  when: 'for a push consumer',
+  why: 'a consumer with a target gets no pull requests',
+} as const
+
+const PULL_MODE = {
+  modeFlag: 'pull',
+  otherMode: 'push',
+  flagsOfOtherMode: PUSH_ONLY,
+  when: 'for a pull consumer',
+  why: 'only a consumer with --target SUBJECT pushes messages',
+} as const
+
 /**
  * Refuses or removes the flags of the other mode (push or pull), and of another priority policy.
  *
@@ -20,15 +36,11 @@ export function dropModeFlags(
   reporter: Reporter,
 ): void {
   const isPushMode = Boolean(options.target) || (!options.pull && isPush(base))
-  const why = isPushMode
-    ? 'a consumer with a target gets no pull requests'
-    : 'only a consumer with --target SUBJECT pushes messages'
-  const modeFlag = isPushMode ? 'target' : 'pull'
-  const when = `for a ${isPushMode ? 'push' : 'pull'} consumer`
-  for (const flag of isPushMode ? PULL_ONLY : PUSH_ONLY) {
+  const {modeFlag, otherMode, flagsOfOtherMode, when, why} = isPushMode ? PUSH_MODE : PULL_MODE
+  for (const flag of flagsOfOtherMode) {
     const refusal = options[modeFlag]
       ? `--${modeFlag} and --${flag} contradict each other`
-      : `--${flag} is for ${isPushMode ? 'pull' : 'push'} consumers`
+      : `--${flag} is for ${otherMode} consumers`
     if (options[flag]) dropOrRefuse(options, {flag, when, refusal, why}, reporter)
   }
 

@@ -69,9 +69,8 @@ export async function replaceUnreliableStartTime(
   // `safetyCheck` skips the search without the permission, or with --minimal-requests. If sending
   // the time may crash the server, the search must succeed instead.
   const find = (api: JetStreamApi) => findSequence(api, stream, {time}, reporter)
-  const sequence = await ((await mayCrashServer(api, stream, state))
-    ? find(api)
-    : api.safetyCheck(find))
+  const isSearchRequired = await mayCrashServer(api, stream, state)
+  const sequence = await (isSearchRequired ? find(api) : api.safetyCheck(find))
   if (sequence === undefined) {
     reporter.warn(
       `this server may not start at the first message since ${start}; to be sure, give --deliver a sequence (${describeRefusal(api, 'read the stream')})`,

@@ -74,7 +74,8 @@ export function fromFile(
   reporter: Reporter,
 ): NewConsumer {
   const {config} = file
-  const name = consumer || (config.name || config.durable_name ? undefined : file.name)
+  const hasOwnName = config.name || config.durable_name
+  const name = consumer || (hasOwnName ? undefined : file.name)
   const named = name ? withName(config, name, flags.ephemeral) : config
   const built = buildConsumer(reporter, named, flags)
   // `buildConsumer` gives this warning for the backoff of the file, but not for that of --backoff.
@@ -97,11 +98,10 @@ export async function toWantedConsumer(
   fileConfig: Json = {},
 ): Promise<WantedConsumer> {
   if (flags.deliver) await checkStartSequence(api, stream, config, api.reporter)
-  const isGivenByUser = (field: string) =>
-    field in fileConfig ||
-    [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])].some((flag = '') =>
-      givenFlags.has(flag),
-    )
+  const isGivenByUser = (field: string) => {
+    const flagsOfField = [CONSUMER_FIELDS[field]?.flag, ...(INDIRECT_FLAGS[field] ?? [])]
+    return field in fileConfig || flagsOfField.some((flag = '') => givenFlags.has(flag))
+  }
 
   // A duration gives another time in each run. For the fields in `relative`, an existing consumer
   // keeps the time that the same duration gave it, so that repeating the command changes nothing.

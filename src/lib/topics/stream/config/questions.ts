@@ -196,8 +196,9 @@ export async function askStream(
     ...(name === undefined ? ['STREAM'] : []),
     ...(optionsToAsk.includes('subjects') ? ['--subjects'] : []),
   ])
-  const assumesDefaults =
-    !defaults && allQuestions.filter((one) => isOpen(one, given)).length > optionsToAsk.length
+  const openQuestions = allQuestions.filter((question) => isOpen(question, given))
+  const skipsQuestions = openQuestions.length > optionsToAsk.length
+  const assumesDefaults = !defaults && skipsQuestions
 
   const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
   const asked = optionsToAsk.length > 0 || name === undefined || asksOrigins
@@ -291,7 +292,8 @@ async function askOrigin(given: string, kind: 'mirror' | 'source'): Promise<stri
     }
   }
 
-  return Object.keys(source).length === 1 ? source.name : toJson(source)
+  const hasOnlyName = Object.keys(source).length === 1
+  return hasOnlyName ? source.name : toJson(source)
 }
 
 type Ask = (question: string, check?: AnswerCheck, initial?: string) => Promise<string>
