@@ -4,7 +4,7 @@ import {countFlag, examples, withGroups} from '#core/flags/flags.ts'
 import {describeMissingConsumers, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
+import {consumerFilter, findFlags, findHelpGroups} from '#topics/consumer/find.ts'
 
 export default class ConsumerFind extends NatsCommand {
   readonly impact = 'reads'
@@ -18,7 +18,7 @@ export default class ConsumerFind extends NatsCommand {
   )
   static override args = {stream: streamArg}
   static override commonFlags = ['pending', 'ack-pending', 'idle', 'pull', 'push', 'invert']
-  static override flags = withGroups(findGroups, {
+  static override flags = withGroups(findHelpGroups, {
     all: allStreamsFlag,
     ...findFlags,
     'api-level': countFlag({

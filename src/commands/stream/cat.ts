@@ -6,7 +6,7 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import {openSource} from '#topics/backup/stream-or-backup.ts'
 import {
   MessageWriter,
-  messageGroups,
+  messageHelpGroups,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
@@ -34,7 +34,7 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     stream: Args.string({description: 'Stream to read, or the path of a backup folder'}),
   }
   static override commonFlags = ['subject', 'from', 'last', 'follow', 'raw']
-  static override flags = withGroups(messageGroups, {
+  static override flags = withGroups(messageHelpGroups, {
     ...rangeFlags,
     limit: countFlag({summary: 'Stop after this many messages'}),
     raw: Flags.boolean({summary: 'Print only message bodies, one per line'}),
@@ -46,22 +46,26 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
   async run() {
     const {args, flags} = await this.parse(StreamCat)
     const {follow, limit = Infinity} = flags
+    // The form of the output, and the decoder and filter of --decode and --expression.
     const printing = await this.codecs.printing(flags, 'stored')
     const {filter, decoder} = printing
     const interrupt = follow ? this.interrupt : undefined
     const context = {connect: () => this.jetstream(), reporter: this.reporter, interrupt}
     const {stream, read} = await openSource(args.stream, flags, context)
+    // There is no `read` function if the range is known to be empty.
     if (!read || limit === 0) return
 
     const writer = new MessageWriter(stream, printing)
     let written = 0
-    const message: Receiver['message'] = (frame, delivery) => {
+    /** Returns true to stop reading. */
+    const onMessage: Receiver['message'] = (frame, delivery) => {
       if (filter && !filter.matches(toStored(frame, delivery).message, delivery)) return false
       writer.writeFrame(frame, delivery)
       return ++written >= limit
     }
 
-    await writeMessages(writer.output, message, read, {follow})
+    await writeMessages(writer.output, onMessage, read, {follow})
+    // These warn of fields that no message had, and fail if bodies could not be decoded.
     filter?.finish()
     decoder?.finish()
   }

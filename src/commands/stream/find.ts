@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {countFlag, examples, Flags, ignoredAll, withGroups} from '#core/flags/flags.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {styled} from '#core/output/sanitize.ts'
-import {findFlags, findGroups, findStreams} from '#topics/stream/find.ts'
+import {findFlags, findHelpGroups, findStreams} from '#topics/stream/find.ts'
 import {renderStreams} from '#topics/stream/report.ts'
 
 export default class StreamFind extends NatsCommand {
@@ -17,7 +17,7 @@ export default class StreamFind extends NatsCommand {
     `--expression 'state.messages > 1000 and config.storage == "memory"'`,
   )
   static override commonFlags = ['subject', 'empty', 'idle', 'consumers', 'names']
-  static override flags = withGroups(findGroups, {
+  static override flags = withGroups(findHelpGroups, {
     all: ignoredAll,
     ...findFlags,
     'api-level': countFlag({

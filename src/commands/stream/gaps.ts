@@ -46,10 +46,12 @@ export default class StreamGaps extends NatsCommand {
       await this.changes.confirm(`Really read all of Stream ${stream}?`, flags)
     }
 
-    const isTooLarge =
+    // A response above `max_payload` would disconnect a leaf node, so the stream is read instead.
+    // The confirmation above is only for more deleted messages than the server lists.
+    const isListTooLarge =
       mayCrossLeaf(api, toStreamSummary(info)) && !canListDeleted(api, deleted, last)
     const gaps =
-      deleted > MAX_LISTED || isTooLarge
+      deleted > MAX_LISTED || isListTooLarge
         ? await this.readGaps(api, info, flags.progress)
         : await listGaps(api, info)
 
@@ -64,23 +66,24 @@ export default class StreamGaps extends NatsCommand {
   private async readGaps(
     api: JetStreamApi,
     {config, state}: StreamInfo,
-    isShown: boolean,
+    showsProgress: boolean,
   ): Promise<Gap[]> {
-    const progress = isShown ? new Progress(state.messages) : undefined
+    const progress = showsProgress ? new Progress(state.messages) : undefined
     const gaps: Gap[] = []
-    let expected = state.first_seq
-    let read = 0
+    let nextSequence = state.first_seq
+    let readCount = 0
 
     const receiver: Receiver = {
       message(_frame, {sequence}) {
-        if (sequence > expected) gaps.push([expected, minus(sequence, 1)])
-        expected = plus(sequence, 1)
-        read++
+        if (sequence > nextSequence) gaps.push([nextSequence, minus(sequence, 1)])
+        nextSequence = plus(sequence, 1)
+        readCount++
       },
-      chunk: () => progress?.update(read),
+      // Called after each read of the socket.
+      chunk: () => progress?.update(readCount),
     }
 
-    const range = {start: {sequence: expected}, end: state.last_seq}
+    const range = {start: {sequence: nextSequence}, end: state.last_seq}
     await readSlice(
       api,
       {stream: config.name, subjects: [], ...range, headersOnly: true},
@@ -90,7 +93,7 @@ export default class StreamGaps extends NatsCommand {
     progress?.finish()
 
     // The newest messages may be deleted, too.
-    if (expected <= state.last_seq) gaps.push([expected, state.last_seq])
+    if (nextSequence <= state.last_seq) gaps.push([nextSequence, state.last_seq])
     return gaps
   }
 }

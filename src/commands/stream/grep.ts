@@ -9,7 +9,7 @@ import {openSource} from '#topics/backup/stream-or-backup.ts'
 import {compileMatcher, contextWindow, type GrepPlace} from '#topics/stream/grep.ts'
 import {
   MessageWriter,
-  messageGroups,
+  messageHelpGroups,
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
@@ -50,7 +50,7 @@ The exit code is 1 if nothing matches.`
     pattern: Args.string({description: 'Regular expression'}),
   }
   static override commonFlags = ['ignore-case', 'fixed-strings', 'subject', 'from', 'count']
-  static override flags = withGroups(messageGroups, {
+  static override flags = withGroups(messageHelpGroups, {
     ...rangeFlags,
     in: Flags.string({
       options: PLACES,
@@ -90,7 +90,7 @@ The exit code is 1 if nothing matches.`
       throw new UsageError('--invert-match needs a pattern', 'to invert --expression, use not (…)')
     }
 
-    const matches = compileMatcher({
+    const matcher = compileMatcher({
       pattern,
       fixed: flags['fixed-strings'],
       ignoreCase: flags['ignore-case'],
@@ -103,13 +103,13 @@ The exit code is 1 if nothing matches.`
     const after = flags['after-context'] ?? around
     const printing = await this.codecs.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
-    const context = {
+    const sourceOptions = {
       connect: () => this.jetstream(),
       reporter: this.reporter,
       interrupt,
       select: false,
     }
-    const {stream, read} = await openSource(args.stream, flags, context)
+    const {stream, read} = await openSource(args.stream, flags, sourceOptions)
 
     const {form, decoder, filter} = printing
     const writer = new MessageWriter(stream, printing)
@@ -120,31 +120,37 @@ The exit code is 1 if nothing matches.`
       writer.write(stored, before + after > 0 ? `,"match":${match}` : '')
     })
 
-    const isMatch = (message: Message) => decoder?.finds(message, matches) ?? matches(message)
-    let found = 0
-    const message: Receiver['message'] = (frame, delivery) => {
+    // A decoder lets the matcher search the decoded body.
+    const searchMessage = (message: Message) => decoder?.finds(message, matcher) ?? matcher(message)
+    let matchCount = 0
+    /** Returns true to stop reading: after the last match and the messages that follow it. */
+    const onMessage: Receiver['message'] = (frame, delivery) => {
       const stored = toStored(frame, delivery)
       if (filter && !filter.matches(stored.message, delivery)) return false
 
-      const match = found < limit && isMatch(stored.message)
-      if (match) found++
+      const isMatch = matchCount < limit && searchMessage(stored.message)
+      if (isMatch) matchCount++
       // The network buffer is reused before a later match can request this message as context.
-      if (!match && before > 0) stored.message.data = Buffer.from(stored.message.data)
-      window.add(stored, match)
-      return found >= limit && window.isSettled()
+      if (!isMatch && before > 0) stored.message.data = Buffer.from(stored.message.data)
+      window.add(stored, isMatch)
+      return matchCount >= limit && window.isSettled()
     }
 
-    if (read && limit > 0) await writeMessages(output, message, read, {follow: flags.follow})
+    // There is no `read` function if the range is known to be empty.
+    if (read && limit > 0) await writeMessages(output, onMessage, read, {follow: flags.follow})
 
     if (flags.count) {
       output.writeText(
-        form === 'json' ? `${JSON.stringify({stream, count: found})}\n` : `${found}\n`,
+        form === 'json' ? `${JSON.stringify({stream, count: matchCount})}\n` : `${matchCount}\n`,
       )
     }
 
     await output.end()
+    // These warn of fields that no message had, and fail if bodies could not be decoded.
     filter?.finish()
     decoder?.finish()
-    if (found === 0 && !interrupt?.aborted) throw new CliError(`no messages in ${stream} match`)
+    if (matchCount === 0 && !interrupt?.aborted) {
+      throw new CliError(`no messages in ${stream} match`)
+    }
   }
 }

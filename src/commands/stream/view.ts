@@ -80,6 +80,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
     const start: Position =
       flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
+    // With --consumer: the subjects of its filters, from the first message after its ack floor.
     let {subject, from} =
       flags.consumer === undefined
         ? {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
@@ -89,6 +90,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       await writePage(writer, page, flags.translate)
       const last = page.at(-1)
       if (!last || !isFull) break
+      // The flag is only for the error without a terminal, which `isPaged` rules out.
       if (isPaged && !(await askYes('Next Page?', '--raw', true))) return
       from = {sequence: plus(last.sequence, 1)}
     }
@@ -108,16 +110,19 @@ export default class StreamView extends NatsCommand<StoredRecord> {
     let bytes = 0
     const isFull = () =>
       size ? page.length === size : page.length === MAX_BATCH || bytes > MAX_BATCH_BYTES
-    const message: Receiver['message'] = (frame, delivery) => {
+    /** Returns true to stop reading. */
+    const onMessage: Receiver['message'] = (frame, delivery) => {
       const stored = toStored(frame, delivery)
+      // The body is a view of the network buffer, which is reused.
       stored.message.data = Buffer.from(stored.message.data)
       page.push(stored)
       bytes += stored.message.data.length
       return isFull()
     }
 
+    // The part of the stream to read; undefined if the range has no messages.
     const slice = await resolveSlice(api, stream, range, this.reporter)
-    if (slice) await readSlice(api, slice, {message}, {reporter: this.reporter})
+    if (slice) await readSlice(api, slice, {message: onMessage}, {reporter: this.reporter})
     return {page, isFull: isFull()}
   }
 }
@@ -128,5 +133,6 @@ async function writePage(writer: MessageWriter, page: StreamMessage[], translate
     if (translate !== undefined) message.data = await new Translation(translate).bodyOf(message)
     writer.write(stored)
   }
+  // This only waits until the page is written. The output stays open for the next one.
   await writer.output.end()
 }

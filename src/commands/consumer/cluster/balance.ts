@@ -5,7 +5,7 @@ import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {allStreamsFlag, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
 import {balance, checkAllMoved} from '#core/jetstream/cluster/balance.ts'
 import {consumerGroup} from '#core/jetstream/cluster/step-down.ts'
-import {consumerFilter, findFlags, findGroups} from '#topics/consumer/find.ts'
+import {consumerFilter, findFlags, findHelpGroups} from '#topics/consumer/find.ts'
 
 export default class ConsumerClusterBalance extends NatsCommand {
   readonly impact = 'writes'
@@ -15,7 +15,7 @@ export default class ConsumerClusterBalance extends NatsCommand {
   static override examples = examples('ORDERS', 'ORDERS --pull --replicas 3 --invert')
   static override args = {stream: streamArg}
   static override commonFlags = ['pull', 'push', 'leader', 'replicas', 'expression']
-  static override flags = withGroups(findGroups, {all: allStreamsFlag, ...findFlags})
+  static override flags = withGroups(findHelpGroups, {all: allStreamsFlag, ...findFlags})
   static override contradictions = [{pull: ['push']}]
 
   async run() {

@@ -4,7 +4,7 @@ import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {checkComplete} from '#core/jetstream/api/pages.ts'
 import {balance, checkAllMoved} from '#core/jetstream/cluster/balance.ts'
 import {streamGroup} from '#core/jetstream/cluster/step-down.ts'
-import {findFlags, findGroups, findStreams} from '#topics/stream/find.ts'
+import {findFlags, findHelpGroups, findStreams} from '#topics/stream/find.ts'
 
 export default class StreamClusterBalance extends NatsCommand {
   readonly impact = 'writes'
@@ -12,7 +12,7 @@ export default class StreamClusterBalance extends NatsCommand {
   static override description = 'Without filters, all streams are balanced.'
   static override examples = examples('', '--cluster "^east" --replicas 3 --invert')
   static override commonFlags = ['cluster', 'server-name', 'subject', 'leader']
-  static override flags = withGroups(findGroups, {
+  static override flags = withGroups(findHelpGroups, {
     all: Flags.boolean({
       char: 'a',
       allowNo: true,

@@ -1,3 +1,6 @@
+// Each flag adds one test to a `Criteria`, which skips flags that are not given, and inverts each
+// test for --invert unless it is given an inverted test too. There are two sets of tests, because
+// the state of an offline consumer is unknown: it is found only if `byState` has no test.
 import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
@@ -83,7 +86,10 @@ export function consumerFilter(
   // A consumer that is younger than --idle cannot have been idle for that long.
   const isIdleUnknown = (info: ConsumerInfo) =>
     idle !== undefined && idle > 0 && isLastDeliveryUnknown(info) && isIdle(info, idle)
+  // If the idle time is unknown, a consumer passes the test in both directions. It is removed only
+  // at the end, so that the warning counts just the consumers that meet all other criteria.
   byState.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
+  // --idle finds unused consumers, but those of mirrors and sources are needed even while idle.
   byState.add(idle !== undefined && !options.invert, ({name}) => !isConsumerOfCopy(name))
   criteria.add(created, (info, age) => serverClock(info) - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
@@ -111,6 +117,8 @@ export function consumerFilter(
         `--idle leaves out ${counted(candidates.length - selected.length, 'consumer')} whose last delivery is unknown, as after a restart of the server`,
       )
     }
+    // An expression with a misspelt field would just match nothing. So its fields are compared
+    // with those of all consumers, which can warn or throw.
     for (const info of infos.filter(isOnline)) condition?.observer.observe(toScope(info))
     condition?.confirm('consumer', selected.length > 0, reporter)
     return selected
@@ -119,6 +127,7 @@ export function consumerFilter(
 
 function compileCondition(source: string): Condition {
   const fields = loadServerFields('consumer')
+  // `true` also allows fields that are not in the list.
   const info = objectType(fields, true)
   return new Condition(source, objectType({config: fields.config ?? ANY, state: info, info}))
 }
@@ -135,7 +144,7 @@ const countReplicas = (info: ListedConsumer) =>
   info.config.num_replicas || listFollowers(info.cluster).length + (isOnline(info) ? 1 : 0)
 
 /** The headings of these flags in help. */
-export const findGroups = {
+export const findHelpGroups = {
   'Selecting by use': ['pending', 'ack-pending', 'waiting', 'idle', 'created', 'bound', 'pinned'],
   'Selecting by placement': ['leader', 'replicas'],
   'Selecting by other properties': ['pull', 'push', 'api-level', 'expression', 'invert'],

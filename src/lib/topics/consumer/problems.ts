@@ -1,3 +1,7 @@
+// For --unhealthy. Some problems show in the state of a consumer alone (`consumerProblems`). Those
+// of its progress through the stream need a sample, which is the state of the stream and of its
+// consumers at one time. `observeStreams` requests details for each sample, and for some streams
+// waits and takes a second one.
 import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {ConsumerInfo, ListedConsumer} from '#core/jetstream/api/consumers.ts'
@@ -21,6 +25,7 @@ export async function addProblems(
   found: {consumers: ListedConsumer[]; streams: StreamInfo[]},
 ) {
   const warnings: string[] = []
+  // Whatever is reported to this reporter is collected, and becomes a warning in `notices`.
   const reporter = forwardTo(({text}) => warnings.push(text))
   const streams = stream === undefined ? found.streams : await readStream(api, stream, reporter)
 
@@ -31,24 +36,27 @@ export async function addProblems(
   const samples = streams.map((info) => createSample(info, byStream.get(info.config.name) ?? []))
   const observations = await observeStreams(api, samples, reporter)
 
-  const progress = new Map(
-    observations.map((one) => [one.info.config.name, findProgressProblems(one)]),
+  const progressProblemsByStream = new Map(
+    observations.map((observation) => [
+      observation.info.config.name,
+      findProgressProblems(observation),
+    ]),
   )
-  for (const [name, problems] of progress) {
+  for (const [name, problems] of progressProblemsByStream) {
     for (const {consumer, evidence} of problems) {
       if (!consumer) warnings.push(`${name} ${evidence}`)
     }
   }
 
   const consumers = found.consumers.map((info) => {
-    const own = (progress.get(info.stream_name) ?? [])
+    const progressProblems = (progressProblemsByStream.get(info.stream_name) ?? [])
       .filter(({consumer}) => consumer === info.name)
       .map(({check, severity, evidence}) => ({check, severity, evidence}))
-    return {...info, problems: [...consumerProblems(info), ...own]}
+    return {...info, problems: [...consumerProblems(info), ...progressProblems]}
   })
 
   const notices = shortList(warnings).map(toWarning)
-  if ([...progress.values()].some((problems) => problems.length > 0)) {
+  if ([...progressProblemsByStream.values()].some((problems) => problems.length > 0)) {
     notices.push({text: 'Run `nats lint` to see what to do.'})
   }
   return {consumers, notices}

@@ -1,3 +1,6 @@
+// Each flag adds one test to a `Criteria`, which skips flags that are not given, and inverts each
+// test for --invert. There are two sets of tests, because the state of an offline stream is
+// unknown: such a stream is found only if `byState` has no test.
 import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
@@ -77,13 +80,14 @@ export async function findStreams(
   criteria.add(condition, (info, condition) =>
     isOnline(info) ? condition.holds(toScope(info)) : evaluateOffline(condition, info),
   )
-  const storing =
+  const storingSubject =
     options.subject === undefined ? undefined : new Set(await streamNames(api, options.subject))
-  criteria.add(storing, ({config}) => storing?.has(config.name) === true)
+  criteria.add(storingSubject, ({config}) => storingSubject?.has(config.name) === true)
 
   const listing = await listReachableStreams(api)
   // Of the filters, only the subject can be checked for a stream that cannot be reached.
-  const mayMatch = (name: string) => !storing || storing.has(name) !== Boolean(options.invert)
+  const mayMatch = (name: string) =>
+    !storingSubject || storingSubject.has(name) !== Boolean(options.invert)
   const missing = describeMissing(listing, (name) =>
     mayMatch(name) && isWanted(name) ? name : undefined,
   )
@@ -91,6 +95,8 @@ export async function findStreams(
   const items = listing.items
     .filter((info) => (isOnline(info) ? byState.hold(info) : byState.isEmpty))
     .filter((info) => isWanted(info.config.name) && criteria.hold(info))
+  // An expression with a misspelt field would just match nothing. So its fields are compared with
+  // those of all streams, which can warn or throw.
   for (const info of listing.items.filter(isOnline)) condition?.observer.observe(toScope(info))
   condition?.confirm('stream', items.length > 0, reporter)
   return {items, missing}
@@ -99,6 +105,7 @@ export async function findStreams(
 function compileCondition(source: string): Condition {
   const fields = loadServerFields('stream')
   const {config = ANY, state = ANY} = fields
+  // `true` also allows fields that are not in the list.
   return new Condition(source, objectType({config, state, info: objectType(fields, true)}))
 }
 
@@ -134,6 +141,8 @@ function buildCriteria(options: FindStreamOptions) {
   )
   const consumers = Number(options.consumers ?? -1)
   byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
+  // Keep this after all other tests in `byState`. Those find unused streams, but MQTT clients need
+  // theirs even if they are empty.
   byState.add(!byState.isEmpty && !options.invert, ({config}) => !isMqttStream(config.name))
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
@@ -150,7 +159,7 @@ const serverNames = (cluster: StreamInfo['cluster']): string[] =>
   [cluster?.leader ?? '', ...listFollowers(cluster).map(({name}) => name)].filter(Boolean)
 
 /** The headings of these flags in help. */
-export const findGroups = {
+export const findHelpGroups = {
   'Selecting by use': ['subject', 'empty', 'idle', 'created', 'consumers'],
   'Selecting by placement': ['server-name', 'cluster', 'leader', 'replicas'],
   'Selecting by other properties': ['sourced', 'mirrored', 'api-level', 'expression', 'invert'],

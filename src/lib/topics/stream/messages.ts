@@ -1,3 +1,6 @@
+// What the commands that read a stream share: printing its messages, and the flags that select a
+// range of them. A message has three shapes here: `StoredMessage` is the server's response to a
+// get, `StreamMessage` is the form that is printed, and `StoredRecord` is the JSON output.
 import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Printing} from '#core/codecs/printing.ts'
 import {countFlag, Flags, type FlagValues, textFlag, withFacts} from '#core/flags/flags.ts'
@@ -32,13 +35,14 @@ export type StreamMessage = {message: Message; sequence: Integer; time: number}
 /** The body is not copied. The reply subject belongs to the consumer, not to the message. */
 export function toStored(frame: Frame, {sequence, time}: Delivered): StreamMessage {
   const message: Message = {subject: frame.subject, data: frame.body}
+  // The headers lie between `headersStart` and `start`, where the body begins.
   if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
   return {message, sequence, time}
 }
 
 function renderStored({message, sequence, time}: StreamMessage): Uint8Array {
   const headline = `[${sequence}] Subject: ${message.subject} Received: ${dateTime(new Date(time))}\n`
-  return render(headline + indent(message.headers, ''), message)
+  return renderWithBody(headline + renderHeaders(message.headers, ''), message)
 }
 
 /** Renders a message for `stream get`, with its exact time in UTC and its age. */
@@ -50,15 +54,16 @@ export function renderItem(
   const age = duration(Math.max(0, Date.now() - Date.parse(time)))
   const received = time.replace('T', ' ').replace('Z', ' +0000 UTC')
   const headline = `Item: ${stream}#${seq} received ${received} (${age}) on Subject ${subject}\n\n`
-  return render(headline + indent(message.headers, 'Headers:\n'), message)
+  return renderWithBody(headline + renderHeaders(message.headers, 'Headers:\n'), message)
 }
 
-function indent(headers: HeaderList = [], title: string): string {
+/** Indented headers below a title; empty without headers. */
+function renderHeaders(headers: HeaderList = [], title: string): string {
   const lines = headerLines(headers).map((line) => `  ${line}\n`)
   return lines.length > 0 ? `${title}${lines.join('')}\n` : ''
 }
 
-const render = (head: string, {data}: Message): Uint8Array =>
+const renderWithBody = (head: string, {data}: Message): Uint8Array =>
   Buffer.concat([Buffer.from(head), renderBody(data, {raw: true}), Buffer.from('\n')])
 
 /** The JSON of a message of a stream. */
@@ -79,7 +84,7 @@ export class MessageWriter {
   }
 
   writeFrame(frame: Frame, delivered: Delivered): void {
-    // Bodies are copied to the output without creating objects.
+    // Bodies are copied to the output without creating objects. `true` adds a missing newline.
     const {form, decoder} = this.printing
     if (form === 'raw' && !decoder) this.output.write(frame.chunk, frame.start, frame.end, true)
     else this.write(toStored(frame, delivered))
@@ -87,13 +92,14 @@ export class MessageWriter {
 
   /**
    * @param stored `stream` is needed if messages are from several streams
-   * @param extra more members for the JSON: `,"name":value`
+   * @param extraJson more fields for the JSON, as text: `,"name":value`
    */
-  write(stored: StreamMessage & {stream?: string}, extra = ''): void {
+  write(stored: StreamMessage & {stream?: string}, extraJson = ''): void {
     const {message, sequence, time} = stored
     const {form, format, decoder} = this.printing
     decoder?.apply(message)
 
+    // `format` is the template of --format. Without one, `form` is text, raw or JSON.
     if (format) {
       this.output.write(format.render({stream: this.stream, ...stored}))
     } else if (form === 'text') {
@@ -101,8 +107,8 @@ export class MessageWriter {
     } else if (form === 'raw') {
       this.output.write(renderBody(message.data, {raw: true}))
     } else {
-      const place = `,"stream":${JSON.stringify(this.stream)},"sequence":${sequence}${extra}`
-      this.output.writeText(`${encodeRecord(message, time, place)}\n`)
+      const positionJson = `,"stream":${JSON.stringify(this.stream)},"sequence":${sequence}${extraJson}`
+      this.output.writeText(`${encodeRecord(message, time, positionJson)}\n`)
     }
   }
 }
@@ -148,7 +154,8 @@ export const RANGE_CONTRADICTIONS: Contradictions<Range> = {
 }
 
 /**
- * Resolves the flags to a part of the stream as it is now; undefined if it is empty.
+ * Resolves the flags to a part of the stream as it is now; undefined if it is empty. The slice has
+ * a last sequence (`end`) except with --follow, and also a last time (`until`) if --to is a time.
  *
  * @param reporter gets a line if the user is not permitted to find out where the stream ends
  * @throws ApiError if the stream does not exist; CliError if --last is not permitted
@@ -158,9 +165,10 @@ export async function resolveSlice(
   stream: string,
   range: Range,
   reporter: Reporter,
-) {
+): Promise<Slice | undefined> {
   for (const subject of range.subject ?? []) {
-    // Other clients can store subjects with the spaces of Unicode.
+    // `checkSubject` refuses all white space. But other clients can store subjects with Unicode
+    // spaces, so these are hidden from the check.
     checkSubject(subject.replace(/[^\S \t\r\n]/g, '_'), '--subject', {wildcards: true})
   }
 
@@ -170,7 +178,8 @@ export async function resolveSlice(
   const slice = {stream, subjects}
   if (last !== undefined) {
     const state = await currentState(api, stream)
-    // The search may need consumers, and the meta leader can return later than that of the stream.
+    // The search may create consumers, which needs the meta leader. After an outage, that leader
+    // can be elected later than the leader of the stream, so the search is retried.
     const search = () => startOfLast(api, stream, subjects, last, state)
     const start = {sequence: await retryInOutage(api, stream, search)}
     return follow
@@ -178,21 +187,25 @@ export async function resolveSlice(
       : unlessEmpty({...slice, start, end: state.lastSequence}, state)
   }
 
-  const check = (state: StreamSummary | undefined) => {
+  const checkPositions = (state: StreamSummary | undefined) => {
     for (const position of [from, to]) {
       checkPosition(position, {stream, last: state?.lastSequence}, reporter)
     }
   }
   if (follow) {
+    // Following needs no end, so the state is read only to check --from, and only if permitted.
     const state = range.from ? await stateIfPermitted(api, stream) : undefined
-    check(state)
+    checkPositions(state)
     return {...slice, start: from, state}
   }
 
-  const {state, end: present} = await currentEnd(api, stream, reporter)
-  check(state)
-  if (!to) return unlessEmpty({...slice, start: from, end: present}, state)
-  if ('time' in to) return unlessEmpty({...slice, start: from, end: present, until: to.time}, state)
+  // If the user may not read the state, it is undefined, and the end is `pending`.
+  const {state, end: streamEnd} = await currentEnd(api, stream, reporter)
+  checkPositions(state)
+  if (!to) return unlessEmpty({...slice, start: from, end: streamEnd}, state)
+  if ('time' in to) {
+    return unlessEmpty({...slice, start: from, end: streamEnd, until: to.time}, state)
+  }
   return unlessEmpty(
     {...slice, start: from, end: minInteger(to.sequence, state?.lastSequence ?? to.sequence)},
     state,
@@ -205,15 +218,16 @@ function unlessEmpty(
 ): Slice | undefined {
   const {start, end} = slice
   if (!state) return slice
-  const isBeyond =
+  // The only `end` that is a string is `pending`, whose sequence is unknown.
+  const startsAfterEnd =
     'time' in start
       ? isAfterLast(start.time, state)
       : typeof end !== 'string' && start.sequence > end!
-  return state.messages === 0 || isBeyond ? undefined : {...slice, state}
+  return state.messages === 0 || startsAfterEnd ? undefined : {...slice, state}
 }
 
 /** The headings in the help of `stream cat` and `grep`. */
-export const messageGroups = {
+export const messageHelpGroups = {
   'Choosing messages': [
     'subject',
     'from',
