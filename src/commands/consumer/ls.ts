@@ -10,7 +10,7 @@ import {
   findConsumers,
   listFlags,
   needsState,
-  refuseStream,
+  refuseStreamWithAllStreams,
 } from '#topics/consumer/list.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 
@@ -43,10 +43,11 @@ export default class ConsumerLs extends NatsCommand {
   /** Names, or objects with --all-streams. With --unhealthy, the objects include `problems`. */
   async run() {
     const {args, flags} = await this.parse(ConsumerLs)
-    refuseStream(args, flags)
-    const {all, names, unhealthy, 'all-streams': isAll} = flags
+    refuseStreamWithAllStreams(args, flags)
+    // --all adds the streams of buckets and object stores to --all-streams, and to the prompt.
+    const {all, names, unhealthy, 'all-streams': listsAllStreams} = flags
     const api = await this.jetstream()
-    const stream = isAll
+    const stream = listsAllStreams
       ? undefined
       : await pickStream(api, args.stream, {all, select: !flags['no-select']})
 
@@ -58,19 +59,26 @@ export default class ConsumerLs extends NatsCommand {
 
     const found = await findConsumers(api, stream, {all, unhealthy})
     const consumers = filterConsumers(found.consumers, flags)
+    // Consumers that could not be read are reported at the end, so "No Consumers" would be wrong.
     const other = found.missing.length > 0 ? 'other ' : ''
 
     if (names) {
-      for (const {stream_name, name} of consumers) this.log(isAll ? `${stream_name} ${name}` : name)
+      for (const {stream_name, name} of consumers) {
+        this.log(listsAllStreams ? `${stream_name} ${name}` : name)
+      }
     } else if (consumers.length === 0) {
       this.log(`No ${other}Consumers ${unhealthy ? 'with a problem' : 'defined'}`)
     } else {
-      this.log(() => styled`${renderConsumers(consumers, {streams: isAll, problems: unhealthy})}\n`)
+      this.log(
+        () =>
+          styled`${renderConsumers(consumers, {streams: listsAllStreams, problems: unhealthy})}\n`,
+      )
     }
 
+    // With --unhealthy: problems that belong to no single consumer, and what to do.
     if (!this.jsonOutput) found.notices?.forEach(this.reporter.report)
 
-    const result = isAll
+    const result = listsAllStreams
       ? consumers.map(({stream_name, name, problems}) => ({stream_name, name, problems}))
       : consumers.map(({name}) => name)
     checkComplete(found.missing, result)

@@ -13,14 +13,14 @@ import {pauseUntil} from '#topics/consumer/config/time.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
-  areConsumers,
   consumersArgs,
-  PATTERNS,
-  refuseAll,
+  PATTERNS_HELP,
+  refuseForcedWildcard,
   selectConsumers,
+  selectsMultipleConsumers,
 } from '#topics/stream/bulk/select.ts'
 
-const HOUR = 3_600_000
+const HOUR_MS = 3_600_000
 
 /** The server's response to a request to pause. */
 type Pause = {paused?: boolean; pause_until?: string; pause_remaining?: Integer}
@@ -29,7 +29,8 @@ type Paused = Pause & {stream: string; consumer: string; dry_run?: boolean}
 export default class ConsumerPause extends BulkCommand {
   readonly impact = 'writes'
   static override summary = 'Pause consumers'
-  static override description = `${PATTERNS} After the names, the last argument is always the time.`
+  static override description =
+    `${PATTERNS_HELP} After the names, the last argument is always the time.`
   static override examples = examples(
     'ORDERS DISPATCH 1h --force',
     'ORDERS DISPATCH 2030-01-01T00:00:00Z --force',
@@ -42,21 +43,23 @@ export default class ConsumerPause extends BulkCommand {
     }),
   }
   static override flags = {all: pickFromAllFlag, ...confirmationFlags}
+  // If only a time follows the stream, it is parsed as the argument `consumer`.
   static override goClient: GoCompatibility = {times: ['consumer', 'until']}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Paused | Paused[]> {
     const {args, flags} = await this.parse(ConsumerPause)
     const {consumer: words = [], until: given} = args
-    refuseAll(words, flags)
-    if (given) endOfPause(given)
+    refuseForcedWildcard(words, flags)
+    // Refuses an invalid or past time before connecting. `chooseEnd` reads the time again.
+    if (given) parseEndOfPause(given)
     const api = await this.jetstream()
 
-    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+    if (args.stream !== undefined && (await selectsMultipleConsumers(api, args.stream, words))) {
       const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
       const until = await this.chooseEnd(api, given)
-      const steps = consumers.map(({name}) => this.pause(api, stream, name, until))
+      const steps = consumers.map(({name}) => this.createPauseStep(api, stream, name, until))
       const effect = `pause ${counted(consumers.length, 'consumer')} of Stream ${stream} until ${dateTime(until)}`
       return this.changeSeveral({table: renderConsumers(consumers), effect, steps}, flags)
     }
@@ -69,19 +72,19 @@ export default class ConsumerPause extends BulkCommand {
 
     const until = await this.chooseEnd(api, given)
     const effect = `pause Consumer ${stream} > ${consumer} until ${dateTime(until)}`
-    return this.changeOne({effect}, this.pause(api, stream, consumer, until), flags)
+    return this.changeOne({effect}, this.createPauseStep(api, stream, consumer, until), flags)
   }
 
   /** Prompts for the end of the pause, unless it is given. */
   private async chooseEnd(api: JetStreamApi, given: string | undefined): Promise<Date> {
-    const inAnHour = dateTime(new Date(Date.now() + HOUR))
+    const inAnHour = dateTime(new Date(Date.now() + HOUR_MS))
     const answer =
       given ?? (await askText('Pause until (time or duration)', 'the argument UNTIL', inAnHour))
     await checkFeatures(api, [toRequirement('pausing a consumer', 'consumerPause')])
-    return endOfPause(answer)
+    return parseEndOfPause(answer)
   }
 
-  private pause(
+  private createPauseStep(
     api: JetStreamApi,
     stream: string,
     consumer: string,
@@ -90,7 +93,7 @@ export default class ConsumerPause extends BulkCommand {
     const request = {pause_until: until.toISOString()}
     return {
       name: consumer,
-      expected: {stream, consumer, paused: true, ...request},
+      dryRunResult: {stream, consumer, paused: true, ...request},
       run: async () => {
         const {type: _, ...paused} = await api.request<Pause & {type?: string}>(
           `CONSUMER.PAUSE.${stream}.${consumer}`,
@@ -103,9 +106,10 @@ export default class ConsumerPause extends BulkCommand {
           )
         }
 
-        const remaining = Math.round(Number(paused.pause_remaining ?? 0) / 1e9) * 1000
+        // The server gives nanoseconds, and whole seconds are shown.
+        const remainingMs = Math.round(Number(paused.pause_remaining ?? 0) / 1e9) * 1000
         this.log(
-          `Paused ${stream} > ${consumer} until ${dateTime(until)} (${goDuration(remaining)})`,
+          `Paused ${stream} > ${consumer} until ${dateTime(until)} (${goDuration(remainingMs)})`,
         )
         return {stream, consumer, ...paused}
       },
@@ -117,7 +121,7 @@ export default class ConsumerPause extends BulkCommand {
  * @throws UsageError for an invalid text; CliError for a time in the past, with which servers would
  *   resume the consumer
  */
-function endOfPause(text: string): Date {
+function parseEndOfPause(text: string): Date {
   const now = new Date()
   const until = pauseUntil(text, now)
   if (until <= now) throw new CliError(`cannot pause until ${dateTime(until)}: it is in the past`)

@@ -18,7 +18,7 @@ import {
   filterConsumers,
   findConsumers,
   listFlags,
-  refuseStream,
+  refuseStreamWithAllStreams,
 } from '#topics/consumer/list.ts'
 import {renderConsumerCsv, renderConsumerReport} from '#topics/consumer/report.ts'
 
@@ -53,7 +53,7 @@ export default class ConsumerReport extends NatsCommand {
   /** `problems` only with --unhealthy. */
   async run() {
     const {args, flags} = await this.parse(ConsumerReport)
-    refuseStream(args, flags)
+    refuseStreamWithAllStreams(args, flags)
     const api = await this.jetstream()
     const stream = flags['all-streams']
       ? undefined
@@ -79,18 +79,24 @@ export default class ConsumerReport extends NatsCommand {
   }
 }
 
-/** @param stream undefined for all streams */
+/**
+ * `warnings` follow a single report. --watch shows `notes` instead, which also name the `missing`
+ * consumers, because it does not end with an error about them.
+ *
+ * @param stream undefined for all streams
+ */
 async function createReport(
   api: JetStreamApi,
   stream: string | undefined,
   flags: FlagValues<typeof ConsumerReport.flags>,
 ) {
   const {all, raw, unhealthy} = flags
-  const [found, one] = await allInOrder([
+  // The requests run concurrently. If both fail, the error is that of the first.
+  const [found, singleStream] = await allInOrder([
     findConsumers(api, stream, {all, unhealthy}),
     stream === undefined ? undefined : streamInfo(api, stream),
   ])
-  const streams = one ? [one] : found.streams
+  const streams = singleStream ? [singleStream] : found.streams
   const consumers = filterConsumers(found.consumers, flags)
   const leaders = countLeaders(consumers.map(({cluster}) => cluster))
 
@@ -107,13 +113,15 @@ async function createReport(
     return styled`${join(tables, '\n\n')}\n`
   }
 
-  const problems = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
-  const warnings = found.notices ?? problems.map(toWarning)
+  // With --unhealthy, the table has the problems of each consumer, and `notices` has the others.
+  const problemTexts = unhealthy ? [] : shortList(consumers.flatMap(consumerWarnings))
+  const warnings = found.notices ?? problemTexts.map(toWarning)
   const notes = [
     ...warnings,
     ...shortList(found.missing).map((consumer) => ({text: `Not included: ${consumer}`})),
   ]
-  // JSON keeps the zeros of offline consumers.
+  // The server lists an offline consumer with a state of zeros, which the type of a listing hides.
+  // The JSON output has these zeros, so the cast gives it the full type.
   const result = consumers as ConsumerRow<ConsumerInfo>[]
   return {text, result, warnings, missing: found.missing, notes}
 }

@@ -47,10 +47,10 @@ export default class ConsumerReset extends NatsCommand {
     })
     await checkFeatures(api, [toRequirement('the reset of a consumer', 'consumerReset')])
     const title = `Consumer ${stream} > ${consumer}`
-    const next = flags.from
+    const nextSequence = flags.from
       ? await findSequence(api, stream, flags.from, this.reporter)
       : flags.sequence
-    if (next === 0) {
+    if (nextSequence === 0) {
       const flag = flags.from ? '--from' : '--sequence'
       this.warn(
         `${flag} 0 is ignored, so delivery continues after the ack floor; to start with the first message, use ${flag} 1`,
@@ -61,11 +61,14 @@ export default class ConsumerReset extends NatsCommand {
       stream,
       consumer,
       action: 'reset',
-      sequence: next,
+      sequence: nextSequence,
     } as const
+    // A real run leaves it to the server to refuse the reset.
     if (flags['dry-run']) await checkReset(api, reset, this.reporter)
     const forecasts = [await forecastLoss(api, title, reset)]
-    if (next) await this.warnOfSkipped(api, title, stream, next)
+    if (nextSequence) await this.warnOfSkipped(api, title, stream, nextSequence)
+    // Warns of the messages that the server will delete, and asks. With --dry-run, it ends the
+    // command. The request needs the announcement as proof of this step.
     const announcement = await this.changes.confirmLoss(
       {effect: `reset the ${title}`, forecasts},
       flags,
@@ -78,6 +81,7 @@ export default class ConsumerReset extends NatsCommand {
     return info
   }
 
+  /** Says nothing if the user may not read the stream, or with --minimal-requests. */
   private async warnOfSkipped(api: JetStreamApi, title: string, stream: string, next: Integer) {
     const last = (await api.optional((api) => streamInfo(api, stream)))?.state.last_seq
     if (last === undefined || minus(next, last) <= 1) return

@@ -7,11 +7,11 @@ import {counted, dateTime} from '#core/output/human.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
-  areConsumers,
   consumersArgs,
-  PATTERNS,
-  refuseAll,
+  PATTERNS_HELP,
+  refuseForcedWildcard,
   selectConsumers,
+  selectsMultipleConsumers,
 } from '#topics/stream/bulk/select.ts'
 
 type Resumed = {
@@ -26,7 +26,7 @@ export default class ConsumerResume extends BulkCommand {
   readonly impact = 'writes'
   static override summary = 'Resume paused consumers'
   static override description =
-    `${PATTERNS} Of several consumers, those that are not paused are left out.`
+    `${PATTERNS_HELP} Of several consumers, those that are not paused are left out.`
   static override examples = [
     'nats consumer pause ORDERS DISPATCH 1h -f && nats consumer resume ORDERS DISPATCH -f',
   ]
@@ -37,14 +37,14 @@ export default class ConsumerResume extends BulkCommand {
   async run(): Promise<Resumed | Resumed[]> {
     const {args, flags} = await this.parse(ConsumerResume)
     const words = args.consumer ?? []
-    refuseAll(words, flags)
+    refuseForcedWildcard(words, flags)
     const api = await this.jetstream()
 
-    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+    if (args.stream !== undefined && (await selectsMultipleConsumers(api, args.stream, words))) {
       const {stream} = args
       const paused = (await selectConsumers(api, stream, words)).filter((info) => info.paused)
       if (paused.length === 0) throw new CliError(`none of these consumers of ${stream} is paused`)
-      const steps = paused.map((info) => this.resume(api, stream, info))
+      const steps = paused.map((info) => this.createResumeStep(api, stream, info))
       const effect = `resume ${counted(paused.length, 'consumer')} of Stream ${stream}`
       return this.changeSeveral({table: renderConsumers(paused), effect, steps}, flags)
     }
@@ -57,16 +57,21 @@ export default class ConsumerResume extends BulkCommand {
     if (!info.paused) throw new CliError(`${stream} > ${consumer} is not paused`)
 
     const effect = `resume Consumer ${stream} > ${consumer}, paused until ${pausedUntil(info)}`
-    return this.changeOne({effect}, this.resume(api, stream, info), flags)
+    return this.changeOne({effect}, this.createResumeStep(api, stream, info), flags)
   }
 
-  private resume(api: JetStreamApi, stream: string, info: ConsumerInfo): BulkStep<Resumed> {
+  private createResumeStep(
+    api: JetStreamApi,
+    stream: string,
+    info: ConsumerInfo,
+  ): BulkStep<Resumed> {
     const {name, config} = info
     const resumed = {stream, consumer: name, paused: false, paused_until: config.pause_until}
     return {
       name,
-      expected: resumed,
+      dryRunResult: resumed,
       run: async () => {
+        // The API has no request to resume: a pause without an end time does that.
         await api.request(`CONSUMER.PAUSE.${stream}.${name}`)
         this.log(
           `Consumer ${stream} > ${name} was resumed while previously paused until ${pausedUntil(info)}`,

@@ -10,11 +10,11 @@ import {counted} from '#core/output/human.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
-  areConsumers,
   consumersArgs,
-  PATTERNS,
-  refuseAll,
+  PATTERNS_HELP,
+  refuseForcedWildcard,
   selectConsumers,
+  selectsMultipleConsumers,
 } from '#topics/stream/bulk/select.ts'
 
 type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: boolean}
@@ -22,7 +22,7 @@ type Removed = {stream: string; consumer: string; deleted: boolean; dry_run?: bo
 export default class ConsumerRm extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete consumers'
-  static override description = PATTERNS
+  static override description = PATTERNS_HELP
   static override aliases = ['consumer:delete', 'consumer:del']
   static override examples = examples(
     'ORDERS DISPATCH',
@@ -36,20 +36,21 @@ export default class ConsumerRm extends BulkCommand {
   async run(): Promise<Removed | Removed[]> {
     const {args, flags} = await this.parse(ConsumerRm)
     const words = args.consumer ?? []
-    refuseAll(words, flags)
+    refuseForcedWildcard(words, flags)
     if (flags.force && words.length === 0) {
       throw new UsageError('--force needs the names of the stream and of the consumer')
     }
 
     const api = await this.jetstream()
 
-    if (args.stream !== undefined && (await areConsumers(api, args.stream, words))) {
+    if (args.stream !== undefined && (await selectsMultipleConsumers(api, args.stream, words))) {
       const {stream} = args
       const consumers = await selectConsumers(api, stream, words)
+      // Interest streams delete the messages that no remaining consumer needs.
       const {info: parent} = await inspectForRemoval(api, stream)
       const forecasts = [forecastDeletedConsumers(stream, parent, consumers.length)]
       const steps = consumers.map((info) =>
-        this.removal(api, stream, info.name, flags.force ? undefined : info),
+        this.createRemovalStep(api, stream, info.name, flags.force ? undefined : info),
       )
       const effect = `delete ${counted(consumers.length, 'consumer')} of Stream ${stream}`
       return this.changeSeveral(
@@ -64,20 +65,26 @@ export default class ConsumerRm extends BulkCommand {
       pickOptions(flags),
     )
 
-    const read = async (api: JetStreamApi) =>
+    const readConsumer = async (api: JetStreamApi) =>
       (await ifOnline(consumerInfo(api, stream, consumer))) ?? ('offline' as const)
-    const found = flags.force && !flags['dry-run'] ? undefined : await api.ifPermitted(read)
-    const shown = found === 'offline' ? undefined : found
+    // Undefined if the user may not read the consumer, or if --force makes that unnecessary.
+    const infoOrOffline =
+      flags.force && !flags['dry-run'] ? undefined : await api.ifPermitted(readConsumer)
+    const shown = infoOrOffline === 'offline' ? undefined : infoOrOffline
     const {info: parent} = await inspectForRemoval(api, stream)
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
-    const status = found === 'offline' ? ' (offline, position unknown)' : ''
+    const status = infoOrOffline === 'offline' ? ' (offline, position unknown)' : ''
     const effect = `delete Consumer ${stream} > ${consumer}${status}`
+    // `isRemovable` sends no request: it tells whether the server has answered the one above.
     const change = {effect, forecasts, isChange: isRemovable(api, stream, consumer)}
-    return this.changeOne(change, this.removal(api, stream, consumer, shown), flags)
+    return this.changeOne(change, this.createRemovalStep(api, stream, consumer, shown), flags)
   }
 
-  /** @param shown the consumer as the user saw it before the question */
-  private removal(
+  /**
+   * @param shown the consumer as it was before the question. If it is given, the step fails if the
+   *   consumer was replaced meanwhile.
+   */
+  private createRemovalStep(
     api: JetStreamApi,
     stream: string,
     name: string,
@@ -86,7 +93,7 @@ export default class ConsumerRm extends BulkCommand {
     const removed = {stream, consumer: name, deleted: true}
     return {
       name,
-      expected: removed,
+      dryRunResult: removed,
       run: async (announcement) => {
         if (shown) checkSame(shown, await consumerInfo(api, stream, name))
         await deleteConsumer(api, stream, name, announcement)

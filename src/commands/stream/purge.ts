@@ -22,9 +22,9 @@ import {checkSubject} from '#core/message/subject.ts'
 import {counted, serverClock} from '#core/output/human.ts'
 import {BulkCommand} from '#topics/stream/bulk/command.ts'
 import {
-  matchAll,
-  PATTERNS,
-  refuseAll,
+  allInPatternsFlag,
+  PATTERNS_HELP,
+  refuseForcedWildcard,
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
@@ -32,11 +32,14 @@ import {
 import {renderStreamState} from '#topics/stream/info.ts'
 import {renderSelected} from '#topics/stream/selected.ts'
 
-/** A time that another machine has just printed may be this far ahead. */
-const CLOCK_MS = 60_000
+/** A time that another machine has just printed may be this far ahead of the server's clock. */
+const CLOCK_TOLERANCE_MS = 60_000
 
 type Options = FlagValues<typeof StreamPurge.flags>
-/** `count` is the number of selected messages, or 0 if they were not counted. */
+/**
+ * `count` is the number of selected messages. It is 0 if they were not counted, but is then not
+ * used: --force shows no question, and a dry run always counts.
+ */
 type Plan = {info: StreamInfo; selection: PurgeSelection; count: Integer}
 type Purged = StreamInfo & {purged: Integer; dry_run?: boolean}
 
@@ -44,7 +47,7 @@ export default class StreamPurge extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete messages, but keep the stream'
   static override description =
-    `${PATTERNS} --subject, --seq, --before and --keep apply to each stream.`
+    `${PATTERNS_HELP} --subject, --seq, --before and --keep apply to each stream.`
   static override examples = examples(
     'ORDERS --keep 100 --force',
     'ORDERS --subject "orders.eu.>" --force',
@@ -53,7 +56,7 @@ export default class StreamPurge extends BulkCommand {
   )
   static override args = {stream: streamsArg}
   static override flags = {
-    all: matchAll,
+    all: allInPatternsFlag,
     ...confirmationFlags,
     subject: textFlag('SUBJECT', 'Delete only messages on this subject (wildcards allowed)'),
     seq: sequenceFlag({summary: 'Delete messages below this sequence'}),
@@ -69,7 +72,7 @@ export default class StreamPurge extends BulkCommand {
   async run(): Promise<Purged | Purged[]> {
     const {args, flags} = await this.parse(StreamPurge)
     const words = args.stream ?? []
-    refuseAll(words, flags)
+    refuseForcedWildcard(words, flags)
     if (flags.subject !== undefined) checkSubject(flags.subject, '--subject', {wildcards: true})
     const api = await this.jetstream()
 
@@ -80,13 +83,14 @@ export default class StreamPurge extends BulkCommand {
   private async purgeOne(api: JetStreamApi, given: string | undefined, flags: Options) {
     const info = await streamInfo(api, await pickStream(api, given, pickOptions(flags)))
     const {name} = info.config
-    this.warnOfFuture(flags, info)
+    this.warnOfFutureTime(flags, info)
     // Counting can take long, and --force does not show the number.
     const isCounted = !flags.force || flags['dry-run'] === true
-    const plan = await this.plan(api, info, flags, {isCounted})
+    const plan = await this.planPurge(api, info, flags, {isCounted})
 
     const run = async (announcement: Announcement) => {
       const purged = await purge(api, plan, flags, announcement)
+      // In a terminal, this line comes last, after the state of the stream.
       this.changes.concludeDeletion(describePurged(name, purged))
       const result = {...(await streamInfo(api, name)), purged}
       this.log(`\n${renderStreamState(result)}`)
@@ -96,16 +100,16 @@ export default class StreamPurge extends BulkCommand {
     const effect = `purge ${counted(plan.count, 'message')} from ${name}`
     return this.changeOne<Purged>(
       {effect, streams: [name], isChange: plan.count > 0},
-      {name, expected: {...info, purged: plan.count}, run},
+      {name, dryRunResult: {...info, purged: plan.count}, run},
       flags,
     )
   }
 
   private async purgeSeveral(api: JetStreamApi, words: string[], flags: Options) {
     const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
-    this.warnOfFuture(flags, streams[0])
+    this.warnOfFutureTime(flags, streams[0])
     const plans = await mapConcurrently(streams, CONCURRENCY.scans, (info) =>
-      this.plan(api, info, flags, {isCounted: true}),
+      this.planPurge(api, info, flags, {isCounted: true}),
     )
 
     const steps = plans.map((plan) => {
@@ -115,7 +119,7 @@ export default class StreamPurge extends BulkCommand {
         this.changes.logDeletion(describePurged(name, purged))
         return {...(await streamInfo(api, name)), purged}
       }
-      return {name, expected: {...plan.info, purged: plan.count}, run}
+      return {name, dryRunResult: {...plan.info, purged: plan.count}, run}
     })
 
     const counts = plans.map(({count}) => count)
@@ -129,32 +133,42 @@ export default class StreamPurge extends BulkCommand {
   }
 
   /** Finds out which messages of a stream the flags select, and warns of surprises. */
-  private async plan(
+  private async planPurge(
     api: JetStreamApi,
     info: StreamInfo,
     flags: Options,
     {isCounted}: {isCounted: boolean},
   ): Promise<Plan> {
     const {subject: filter, before, keep} = flags
+    // Refuse before the user is asked, or in a dry run. Otherwise the server refuses by itself.
     if (isCounted) checkDeletable([info.config], 'deny_purge')
-    const end = {stream: info.config.name, last: info.state.last_seq}
-    const seq = before ? await findSequence(api, end.stream, before, this.reporter) : flags.seq
-    if (flags.seq) warnIfBeyond('--seq', flags.seq, end, this.reporter)
+    const streamEnd = {stream: info.config.name, last: info.state.last_seq}
+    const seq = before
+      ? await findSequence(api, streamEnd.stream, before, this.reporter)
+      : flags.seq
+    if (flags.seq) warnIfBeyond('--seq', flags.seq, streamEnd, this.reporter)
 
     const selection = {filter, seq, keep}
-    this.warnOfJump(end, selection)
+    this.warnOfSequenceJump(streamEnd, selection)
     const count = isCounted ? await countPurged(api, info, selection, this.reporter) : 0
+    // The count is for the selection of the user. The request gets one that older servers do not
+    // misread in a stream with deleted messages.
     return {info, selection: await correctSelection(api, info, selection), count}
   }
 
-  private warnOfFuture({before}: Options, info: StreamInfo | undefined) {
+  private warnOfFutureTime({before}: Options, info: StreamInfo | undefined) {
+    // An age (`2h`) is always in the past.
     if (!before || !('time' in before) || before.age !== undefined) return
-    if (before.time > serverClock(info) + CLOCK_MS) {
+    if (before.time > serverClock(info) + CLOCK_TOLERANCE_MS) {
       this.warn('--before is in the future, so even the newest messages are deleted')
     }
   }
 
-  private warnOfJump({stream, last}: {stream: string; last: Integer}, selection: PurgeSelection) {
+  /** Without a filter, a purge beyond the end of the stream makes its sequence skip ahead. */
+  private warnOfSequenceJump(
+    {stream, last}: {stream: string; last: Integer},
+    selection: PurgeSelection,
+  ) {
     const {filter = '>', seq = 0} = selection
     if (filter !== '>' || seq <= plus(last, 1)) return
     this.warn(

@@ -79,6 +79,7 @@ export default class StreamReport extends NatsCommand {
       if (usesStdout) this.warn('--csv and --dot both write to stdout; give a file name')
       this.log(renderReportCsv(result.streams).trimEnd())
     } else if (result.streams.length > 0 || unreachable.length === 0) {
+      // If --dot writes to stdout, the report goes to stderr.
       this.logBeside({usesStdout}, text)
     }
 
@@ -88,6 +89,11 @@ export default class StreamReport extends NatsCommand {
   }
 }
 
+/**
+ * `warnings` follow a single report. --watch shows `notes` instead, which also name the streams
+ * that are left out. `unreachable` describes these streams; `missing` and `offline` are the lists
+ * of the server, for JSON.
+ */
 async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamReport.flags>) {
   const listing = await listReachableStreams(api, flags.subject)
   const {items, missing, offline} = listing
@@ -112,17 +118,18 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
     return styled`${join(tables, '\n\n')}\n`
   }
 
-  const problems = [
+  const problemTexts = [
     ...streams.flatMap((info) => streamWarnings(info, findMirrorOrigin(info, items))),
     ...(await listConsumerWarnings(api, online)),
   ]
-  const warnings = shortList(problems).map(toWarning)
+  const warnings = shortList(problemTexts).map(toWarning)
   const notes = [
     ...warnings,
     ...shortList(unreachable).map((stream) => ({text: `Not included: ${stream}`})),
   ]
   const result = {
-    // JSON keeps the zeros of offline streams.
+    // The server lists an offline stream with a state of zeros, which the type of a listing hides.
+    // The JSON output has these zeros, so the cast gives it the full type.
     streams: streams as StreamInfo[],
     replication,
     leaders: leaders.map(({led, ...leader}) => ({...leader, streams: led})),

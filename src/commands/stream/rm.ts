@@ -17,9 +17,9 @@ import {
 } from '#core/jetstream/loss/remove.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
 import {
-  matchAll,
-  PATTERNS,
-  refuseAll,
+  allInPatternsFlag,
+  PATTERNS_HELP,
+  refuseForcedWildcard,
   selectStreams,
   selectsMultipleStreams,
   streamsArg,
@@ -33,17 +33,17 @@ type Remove = (announcement: Announcement) => Promise<StreamInfo | undefined>
 export default class StreamRm extends BulkCommand {
   readonly impact = 'deletes'
   static override summary = 'Delete streams'
-  static override description = PATTERNS
+  static override description = PATTERNS_HELP
   static override aliases = ['stream:delete', 'stream:del']
   static override examples = examples('ORDERS --force', "'TEST_*' OLD --dry-run")
   static override args = {stream: streamsArg}
-  static override flags = {all: matchAll, ...confirmationFlags}
+  static override flags = {all: allInPatternsFlag, ...confirmationFlags}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Removed | Removed[]> {
     const {args, flags} = await this.parse(StreamRm)
     const words = args.stream ?? []
-    refuseAll(words, flags)
+    refuseForcedWildcard(words, flags)
     if (flags.force && words.length === 0) {
       throw new UsageError('--force needs the name of the stream')
     }
@@ -54,7 +54,9 @@ export default class StreamRm extends BulkCommand {
       const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
       const steps = streams.map((info) => {
         const {name} = info.config
-        return this.removal(name, info, (announcement) =>
+        // `removeStream` reads the stream again before it deletes it. After a question, it also
+        // checks that the stream is still the one that was shown.
+        return this.createRemovalStep(name, info, (announcement) =>
           removeStream(api, name, flags.force ? undefined : info, announcement),
         )
       })
@@ -62,8 +64,10 @@ export default class StreamRm extends BulkCommand {
       const names = streams.map(({config}) => config.name)
       const [losses, copiers] = await Promise.all([
         mapConcurrently(streams, CONCURRENCY.scans, (info) => forecastDeletedStream(api, info)),
+        // The mirrors and sources that copy from these streams.
         forecastCopiers(api, names),
       ])
+      // Each stream has a forecast, so the announcement covers it without a list in `streams`.
       const forecasts = [...losses, ...copiers]
       return this.changeSeveral({table: renderSelected(streams), effect, forecasts, steps}, flags)
     }
@@ -77,33 +81,38 @@ export default class StreamRm extends BulkCommand {
     const forecasts = info ? [await forecastDeletedStream(api, info), ...copiers] : copiers
     const remove: Remove = async (announcement) => {
       if (!flags.force) return removeStream(api, stream, info, announcement)
-      // Without a question, the information is still current.
+      // Without a question, `info` is still current, so the stream is not read again.
       await deleteStream(api, stream, announcement)
       return info
     }
 
+    // `isRemovable` sends no request: it tells whether the server has shown the stream above.
     return this.changeOne(
       {effect, streams: [stream], forecasts, isChange: isRemovable(api, stream)},
-      this.removal(stream, info, remove),
+      this.createRemovalStep(stream, info, remove),
       flags,
     )
   }
 
   /** @param info undefined if it is not known */
-  private removal(name: string, info: StreamInfo | undefined, remove: Remove): BulkStep<Removed> {
+  private createRemovalStep(
+    name: string,
+    info: StreamInfo | undefined,
+    remove: Remove,
+  ): BulkStep<Removed> {
     return {
       name,
-      expected: removed(name, info),
+      dryRunResult: toRemoved(name, info),
       run: async (announcement) => {
-        const last = await remove(announcement)
-        this.changes.reportDeletion(`Deleted Stream ${name}${describeStreamContent(last)}`)
-        return removed(name, last)
+        const lastInfo = await remove(announcement)
+        this.changes.reportDeletion(`Deleted Stream ${name}${describeStreamContent(lastInfo)}`)
+        return toRemoved(name, lastInfo)
       },
     }
   }
 }
 
-const removed = (stream: string, info: StreamInfo | undefined): Removed => ({
+const toRemoved = (stream: string, info: StreamInfo | undefined): Removed => ({
   stream,
   deleted: true,
   messages: info?.state.messages,

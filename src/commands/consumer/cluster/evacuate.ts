@@ -34,14 +34,19 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     const {stream, consumer, info} = await pickConsumerInfo(api, args, pickOptions(flags))
     const group = consumerGroup(api, stream, consumer)
     const peer = await pickPeer(group.title, info.cluster, args.peer)
-    const begun = {stream, consumer, peer, evacuated: false}
-    const hasBegun = isLeaving(info.cluster, peer)
+    const evacuation = {stream, consumer, peer, evacuated: false}
+    const isAlreadyLeaving = isLeaving(info.cluster, peer)
 
     const hint = `a consumer can only move to a running server that hosts its stream; to move the stream too: ${shellLine`nats stream cluster evacuate ${stream} ${peer}`}`
-    const own = listServers(info.cluster)
-    const parent = await api.safetyCheck((api) => streamInfo(api, stream))
-    const available = listServers(parent?.cluster)
-    if (!hasBegun && available.length > 0 && available.every((name) => own.includes(name))) {
+    const consumerServers = listServers(info.cluster)
+    // Undefined without the permission, or with --minimal-requests. The server then decides.
+    const parentStream = await api.safetyCheck((api) => streamInfo(api, stream))
+    const streamServers = listServers(parentStream?.cluster)
+    if (
+      !isAlreadyLeaving &&
+      streamServers.length > 0 &&
+      streamServers.every((name) => consumerServers.includes(name))
+    ) {
       throw new CliError(
         `${group.title} already has a replica on every server that hosts the stream`,
         {
@@ -51,19 +56,24 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     }
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`
-    const forecasts = [await forecastMove(api, stream, parent)]
-    const announcement = await this.changes.confirmLoss({effect, forecasts, result: begun}, flags)
+    const forecasts = [await forecastMove(api, stream, parentStream)]
+    // Warns of the messages that the move can delete, and asks. With --dry-run, it ends the command
+    // with `result` as the JSON output. The request needs the announcement as proof of this step.
+    const announcement = await this.changes.confirmLoss(
+      {effect, forecasts, result: evacuation},
+      flags,
+    )
 
-    if (hasBegun) {
+    if (isAlreadyLeaving) {
       this.notice(`Consumer ${stream} > ${consumer} is already leaving "${peer}"`)
     } else {
-      await explainNoReplacement(evacuateConsumer(api, begun, announcement), hint)
+      await explainNoReplacement(evacuateConsumer(api, evacuation, announcement), hint)
       this.notice(`Requested evacuation of peer "${peer}"`)
     }
-    if (flags.wait === 0) return begun
+    if (flags.wait === 0) return evacuation
 
     const replicas = info.config.num_replicas
-    const result = await finishEvacuation(group, begun, {
+    const result = await finishEvacuation(group, evacuation, {
       timeout: flags.wait,
       signal: this.interrupt,
       replicas,

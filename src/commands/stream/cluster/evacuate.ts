@@ -34,21 +34,24 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const {name: stream, num_replicas: replicas} = info.config
     const group = streamGroup(api, stream)
     const peer = await pickPeer(group.title, info.cluster, args.peer)
-    const begun = {stream, peer, evacuated: false}
-    const hasBegun = isLeaving(info.cluster, peer)
+    const evacuation = {stream, peer, evacuated: false}
+    const isAlreadyLeaving = isLeaving(info.cluster, peer)
     const move = {kind: 'evacuate', server: peer} as const
-    const warnings = hasBegun ? [] : checkInterestMove(`Stream ${stream}`, info, move)
+    // Throws instead of warning if an interest stream would almost certainly lose messages.
+    const warnings = isAlreadyLeaving ? [] : checkInterestMove(`Stream ${stream}`, info, move)
     for (const warning of warnings) this.warn(warning)
 
     const replacement = describeReplacement(info)
     this.notice(`This needs ${replacement}`)
     const forecasts = [await forecastMove(api, stream, info)]
+    // Warns of the messages that the move can delete, and asks. With --dry-run, it ends the command
+    // with `result` as the JSON output. The request needs the announcement as proof of this step.
     const announcement = await this.changes.confirmLoss(
-      {effect: `evacuate "${peer}" from Stream ${stream}`, forecasts, result: begun},
+      {effect: `evacuate "${peer}" from Stream ${stream}`, forecasts, result: evacuation},
       flags,
     )
 
-    if (hasBegun) {
+    if (isAlreadyLeaving) {
       this.notice(`Stream ${stream} is already leaving "${peer}"`)
     } else {
       await explainNoReplacement(
@@ -57,9 +60,9 @@ export default class StreamClusterEvacuate extends NatsCommand {
       )
       this.notice(`Requested evacuation of peer "${peer}"`)
     }
-    if (flags.wait === 0) return begun
+    if (flags.wait === 0) return evacuation
 
-    const result = await finishEvacuation(group, begun, {
+    const result = await finishEvacuation(group, evacuation, {
       timeout: flags.wait,
       signal: this.interrupt,
       replicas,

@@ -41,24 +41,27 @@ export default class StreamClusterPeerRemove extends NatsCommand {
 
   async run() {
     const {args, flags} = await this.parse(StreamClusterPeerRemove)
-    const confirming = {...flags, force: flags.force || flags.yes}
+    // Both --force and --yes skip the question, but only --force removes the only copy.
+    const questionFlags = {...flags, force: flags.force || flags.yes}
     const api = await this.jetstream()
-    // With a peer, the forecast finds a missing stream, and waits longer for one without a leader.
-    const picking = args.peer === undefined ? pickOptions(confirming) : {}
+    // If the peer is given, `pickStream` need not check that the stream exists. The forecast does
+    // that, and waits longer for a stream without a leader.
+    const picking = args.peer === undefined ? pickOptions(questionFlags) : {}
     const stream = await pickStream(api, args.stream, picking)
     const peer = args.peer ?? (await this.pickPeer(stream))
     const result: Removed = {stream, peer, removed: true}
 
-    const check = async () => {
+    const forecastOrRefuse = async () => {
       const found = await forecastRemovedReplica(api, stream, peer, flags.force)
       if (flags['dry-run']) checkMember(found, peer)
       if (!found.isOnlyCopy || flags.force) return found
-      const refusal = this.refuse(found, peer)
+      const refusal = this.createOnlyCopyError(found, peer)
       if (!flags['dry-run']) throw refusal
       this.notice(`This needs --force: ${refusal.hint}`)
       return found
     }
-    const forecast = {...(await check()), recheck: check}
+    // `recheck` runs after the user has answered, because a replica can fail meanwhile.
+    const forecast = {...(await forecastOrRefuse()), recheck: forecastOrRefuse}
 
     const plan: LossPlan = {
       effect: `remove peer "${peer}" from Stream ${stream}`,
@@ -68,7 +71,8 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       result,
     }
 
-    const announcement = await this.changes.announceLoss(plan, confirming)
+    // Warns of the loss, and asks, but only in a terminal. With --dry-run, it ends the command.
+    const announcement = await this.changes.announceLoss(plan, questionFlags)
 
     this.notice(`Removing peer "${peer}"`)
     await explainNoReplacement(
@@ -80,8 +84,8 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     return result
   }
 
-  private refuse({stream, info, failure}: ReplicaForecast, peer: string): CliError {
-    const wait = `wait until ${shellLine`nats stream info ${stream}`} shows another replica as current`
+  private createOnlyCopyError({stream, info, failure}: ReplicaForecast, peer: string): CliError {
+    const waitAdvice = `wait until ${shellLine`nats stream info ${stream}`} shows another replica as current`
     if (!info?.cluster?.leader) {
       const text = `${peer} may have the only copy of Stream ${stream}: it ${failure ? 'cannot be reached' : 'has no leader'}`
       return new CliError(this.changes.withTarget(text), {
@@ -93,10 +97,10 @@ export default class StreamClusterPeerRemove extends NatsCommand {
     const {messages} = info.state
     const loss = messages > 0 ? `, with ${counted(messages, 'message')}` : ''
     const isAlone = listFollowers(info.cluster).length === 0
-    const copy = `run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or add replicas with ${shellLine`nats stream edit ${stream} --replicas 3`} and ${wait}`
+    const copyAdvice = `run ${shellLine`nats stream cluster evacuate ${stream} ${peer}`} (nats-server 2.15), or add replicas with ${shellLine`nats stream edit ${stream} --replicas 3`} and ${waitAdvice}`
     const text = `${peer} has the only ${isAlone ? 'copy' : 'current copy'} of Stream ${stream}${loss}`
     return new CliError(this.changes.withTarget(text), {
-      hint: `to keep the messages, ${isAlone ? copy : wait}; --force deletes the messages`,
+      hint: `to keep the messages, ${isAlone ? copyAdvice : waitAdvice}; --force deletes the messages`,
     })
   }
 
@@ -116,7 +120,9 @@ function listMembers({config, cluster}: StreamInfo): string[] {
   return listServers(cluster)
 }
 
+/** For a dry run. A real run leaves it to the server to refuse an unknown peer. */
 function checkMember({stream, info, failure}: ReplicaForecast, peer: string): void {
+  // A forecast without `info` has the `failure` of its request.
   if (!info) throw failure
   if (!listMembers(info).includes(peer)) {
     throw new NotFoundError(`stream "${stream}" has no replica on ${peer}`)

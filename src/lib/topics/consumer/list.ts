@@ -47,7 +47,7 @@ export const needsState = ({unhealthy, sort, reverse, top}: ListOptions): boolea
   Boolean(unhealthy || reverse) || sort !== 'name' || top !== undefined
 
 /** @throws UsageError for a stream together with --all-streams */
-export function refuseStream({stream}: {stream?: string}, flags: ListOptions): void {
+export function refuseStreamWithAllStreams({stream}: {stream?: string}, flags: ListOptions): void {
   if (flags['all-streams'] && stream !== undefined) {
     throw new UsageError(`--all-streams lists the consumers of all streams: leave out ${stream}`)
   }

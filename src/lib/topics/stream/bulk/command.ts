@@ -1,3 +1,7 @@
+// A command such as `stream rm` describes its change, and builds one step for each stream or
+// consumer. `BulkCommand` then previews the change for --dry-run, or confirms it and runs the
+// steps. The `forecasts` of a change say what else the server will delete, and may be absent.
+// Confirming gives an `Announcement`: the proof that a request which deletes something needs.
 import {CliError, describeError, Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import type {confirmationFlags, FlagValues} from '#core/flags/flags.ts'
@@ -13,13 +17,16 @@ import type {Text} from '#core/output/sanitize.ts'
 export type BulkStep<R extends object> = {
   name: string
   /** The output with --dry-run. */
-  expected: R
+  dryRunResult: R
   /** Makes the change, reports it, and returns the output. */
   run: (announcement: Announcement) => Promise<R>
 }
 
 type Change = LossPlan & {
-  /** As for `preview`. */
+  /**
+   * For --dry-run: whether anything would change, which gives the exit code 10. The default is
+   * true. `unknown` also gives 10, and means that the stream or consumer may not exist.
+   */
   isChange?: boolean | 'unknown'
 }
 
@@ -35,14 +42,14 @@ type Flags = FlagValues<typeof confirmationFlags>
 /** Base of the commands that can change several streams or consumers at once. */
 export abstract class BulkCommand extends NatsCommand {
   /**
-   * Asks for confirmation, and makes one change.
+   * Asks for confirmation, and makes one change. With --dry-run, it only says what it would do.
    *
-   * @throws as preview
+   * @throws Exit (10) if --dry-run finds something to change
    */
   protected async changeOne<R extends object>(change: Change, step: BulkStep<R>, flags: Flags) {
     if (!flags['dry-run']) return step.run(await this.changes.confirmLoss(change, flags))
     reportForecasts(change.forecasts ?? [], this.changes.reporter)
-    return this.changes.preview(change.effect, step.expected, change.isChange)
+    return this.changes.preview(change.effect, step.dryRunResult, change.isChange)
   }
 
   /**
@@ -52,11 +59,16 @@ export abstract class BulkCommand extends NatsCommand {
    */
   protected async changeSeveral<R extends object>(plan: Plan<R>, flags: Flags) {
     const {table, effect, forecasts = [], isChange = true, steps} = plan
+    // The flags tell whether a question follows, for which the table may have to go to stderr.
     this.changes.show(table, flags)
+    // Unlike `preview` in `changeOne`, this gives an array as the result.
     if (flags['dry-run']) {
       reportForecasts(forecasts, this.changes.reporter)
       this.log(`Would ${effect}`)
-      const planned = steps.map(({expected}) => ({...expected, dry_run: true as const}))
+      const planned = steps.map(({dryRunResult: expected}) => ({
+        ...expected,
+        dry_run: true as const,
+      }))
       if (isChange) throw new Exit(ExitCode.Different, planned)
       return planned
     }
@@ -80,10 +92,11 @@ export abstract class BulkCommand extends NatsCommand {
         done.push(await run(announcement))
       } catch (error) {
         const {message, hint, exitCode, stack} = describeError(error)
+        // Only unexpected errors have a stack, and they must keep it.
         if (stack) throw error
 
-        const later = steps.slice(done.length + 1).map((step) => step.name)
-        if (later.length > 0) this.inform(`Unchanged: ${shortList(later).join(', ')}`)
+        const skippedNames = steps.slice(done.length + 1).map((step) => step.name)
+        if (skippedNames.length > 0) this.inform(`Unchanged: ${shortList(skippedNames).join(', ')}`)
         const isPartial = done.length > 0 && !interrupt.aborted
         throw new CliError(`stopped after ${done.length} of ${steps.length}: ${name}: ${message}`, {
           exitCode: isPartial ? ExitCode.Partial : exitCode,

@@ -15,7 +15,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {isPattern, matches} from './pattern.ts'
 
 /** Help text of the commands that take several names. */
-export const PATTERNS =
+export const PATTERNS_HELP =
   "Takes several names, and patterns with * and ? in quotes ('TEST_*'). Shows what they select before it asks."
 
 export const streamsArg = Args.string({
@@ -24,7 +24,7 @@ export const streamsArg = Args.string({
 })
 
 /** The flag `--all` of commands that take patterns for streams. */
-export const matchAll = {
+export const allInPatternsFlag = {
   ...pickFromAllFlag,
   summary: 'Include the streams of buckets and object stores in patterns and in the prompt',
 }
@@ -43,7 +43,7 @@ export const consumersArgs = {
  *
  * @throws UsageError
  */
-export function refuseAll(words: string[], {force}: {force?: boolean}): void {
+export function refuseForcedWildcard(words: string[], {force}: {force?: boolean}): void {
   const word = words.find((word) => /^\*+$/.test(word))
   if (force && word) {
     throw new UsageError(
@@ -78,7 +78,8 @@ async function areSeveral(
 export const selectsMultipleStreams = (api: JetStreamApi, words: string[]): Promise<boolean> =>
   areSeveral(words, (name) => ifFound(streamInfo(api, name)))
 
-export const areConsumers = (
+/** Whether words must be resolved with `selectConsumers`, because they are not a single name. */
+export const selectsMultipleConsumers = (
   api: JetStreamApi,
   stream = '',
   words: string[] = [],
