@@ -67,9 +67,9 @@ export default class ConsumerRm extends BulkCommand {
 
     const readConsumer = async (api: JetStreamApi) =>
       (await ifOnline(consumerInfo(api, stream, consumer))) ?? ('offline' as const)
-    // Undefined if the user may not read the consumer, or if --force makes that unnecessary.
-    const infoOrOffline =
-      flags.force && !flags['dry-run'] ? undefined : await api.ifPermitted(readConsumer)
+    const needsInfo = !flags.force || flags['dry-run']
+    // Also undefined if the user may not read the consumer.
+    const infoOrOffline = needsInfo ? await api.ifPermitted(readConsumer) : undefined
     const shown = infoOrOffline === 'offline' ? undefined : infoOrOffline
     const {info: parent} = await inspectForRemoval(api, stream)
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]

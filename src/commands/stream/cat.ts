@@ -61,7 +61,8 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     const onMessage: Receiver['message'] = (frame, delivery) => {
       if (filter && !filter.matches(toStored(frame, delivery).message, delivery)) return false
       writer.writeFrame(frame, delivery)
-      return ++written >= limit
+      written++
+      return written >= limit
     }
 
     await writeMessages(writer.output, onMessage, read, {follow})

@@ -101,6 +101,7 @@ The exit code is 1 if nothing matches.`
 
     const before = flags['before-context'] ?? around
     const after = flags['after-context'] ?? around
+    const showsContext = before + after > 0
     const printing = await this.codecs.printing(flags, 'stored')
     const interrupt = flags.follow ? this.interrupt : undefined
     const sourceOptions = {
@@ -116,8 +117,9 @@ The exit code is 1 if nothing matches.`
     const {output} = writer
     const window = contextWindow(before, after, ({stored, match, gap}) => {
       if (flags.count) return
-      if (gap && before + after > 0 && form !== 'json') output.writeText('--\n')
-      writer.write(stored, before + after > 0 ? `,"match":${match}` : '')
+      if (gap && showsContext && form !== 'json') output.writeText('--\n')
+      const extraJson = showsContext ? `,"match":${match}` : ''
+      writer.write(stored, extraJson)
     })
 
     // A decoder lets the matcher search the decoded body.

@@ -23,6 +23,8 @@ import {
   sortStreams,
 } from '#topics/stream/report.ts'
 
+const STDOUT_DESCRIPTOR = 1
+
 export default class StreamReport extends NatsCommand {
   readonly impact = 'reads'
   static override summary = 'Report on all streams'
@@ -74,7 +76,9 @@ export default class StreamReport extends NatsCommand {
       writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
     }
     const usesStdout =
-      !this.jsonOutput && flags.dot !== undefined && findPipeOrDevice(flags.dot) === 1
+      !this.jsonOutput &&
+      flags.dot !== undefined &&
+      findPipeOrDevice(flags.dot) === STDOUT_DESCRIPTOR
     if (flags.csv) {
       if (usesStdout) this.warn('--csv and --dot both write to stdout; give a file name')
       this.log(renderReportCsv(result.streams).trimEnd())
@@ -101,9 +105,9 @@ async function createReport(api: JetStreamApi, flags: FlagValues<typeof StreamRe
     (['consumers', 'messages', 'name', 'storage'] as const).find((name) => flags[name]) ?? 'bytes'
   const isShown = (name: string) => flags.all || !isSystemStream(name)
   const unreachable = describeMissing(listing, (name) => (isShown(name) ? name : undefined))
+  const isInCluster = (name?: string) => flags.cluster === undefined || name === flags.cluster
   const streams = sortStreams(items, order).filter(
-    ({config, cluster}) =>
-      isShown(config.name) && (flags.cluster ?? cluster?.name) === cluster?.name,
+    ({config, cluster}) => isShown(config.name) && isInCluster(cluster?.name),
   )
   const online = streams.filter(isOnline)
   const replication = listReplications(online)

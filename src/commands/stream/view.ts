@@ -80,10 +80,11 @@ export default class StreamView extends NatsCommand<StoredRecord> {
 
     const start: Position =
       flags.since === undefined ? {sequence: flags.id ?? 1} : {time: Date.now() - flags.since}
+    const rangeOfFlags = {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
     // With --consumer: the subjects of its filters, from the first message after its ack floor.
     let {subject, from} =
       flags.consumer === undefined
-        ? {subject: flags.subject === undefined ? [] : [flags.subject], from: start}
+        ? rangeOfFlags
         : await findUnfinished(api, stream, flags.consumer, this.reporter)
     for (;;) {
       const {page, isFull} = await this.readPage(api, stream, {subject, from}, size)

@@ -42,17 +42,11 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
     // Undefined without the permission, or with --minimal-requests. The server then decides.
     const parentStream = await api.safetyCheck((api) => streamInfo(api, stream))
     const streamServers = listServers(parentStream?.cluster)
-    if (
-      !isAlreadyLeaving &&
-      streamServers.length > 0 &&
-      streamServers.every((name) => consumerServers.includes(name))
-    ) {
-      throw new CliError(
-        `${group.title} already has a replica on every server that hosts the stream`,
-        {
-          hint,
-        },
-      )
+    const hasNoFreeServer =
+      streamServers.length > 0 && streamServers.every((name) => consumerServers.includes(name))
+    if (!isAlreadyLeaving && hasNoFreeServer) {
+      const text = `${group.title} already has a replica on every server that hosts the stream`
+      throw new CliError(text, {hint})
     }
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`

@@ -90,7 +90,8 @@ export function consumerFilter(
   // at the end, so that the warning counts just the consumers that meet all other criteria.
   byState.add(idle, isIdle, (info, time) => !isIdle(info, time) || isIdleUnknown(info))
   // --idle finds unused consumers, but those of mirrors and sources are needed even while idle.
-  byState.add(idle !== undefined && !options.invert, ({name}) => !isConsumerOfCopy(name))
+  const findsIdle = idle !== undefined && !options.invert
+  byState.add(findsIdle, ({name}) => !isConsumerOfCopy(name))
   criteria.add(created, (info, age) => serverClock(info) - Date.parse(info.created) >= age)
   criteria.atMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)

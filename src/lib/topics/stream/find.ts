@@ -143,7 +143,8 @@ function buildCriteria(options: FindStreamOptions) {
   byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
   // Keep this after all other tests in `byState`. Those find unused streams, but MQTT clients need
   // theirs even if they are empty.
-  byState.add(!byState.isEmpty && !options.invert, ({config}) => !isMqttStream(config.name))
+  const findsUnused = !byState.isEmpty && !options.invert
+  byState.add(findsUnused, ({config}) => !isMqttStream(config.name))
   criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
