@@ -106,8 +106,10 @@ export async function selectStreams(
     all || isSystemStream(pattern) ? existing : usual,
   )
 
+  // A word that is an existing name was not used as a pattern.
+  const patterns = words.filter((word) => !names.includes(word))
   const isOmitted = (name: string) =>
-    !names.includes(name) && words.some((word) => matches(word, name))
+    !names.includes(name) && patterns.some((pattern) => matches(pattern, name))
   const omitted = existing.filter(isOmitted).length
   if (omitted > 0) {
     reporter.notice(
