@@ -1,7 +1,7 @@
 // A command such as `stream rm` describes its change, and builds one step for each stream or
 // consumer. `BulkCommand` then previews the change for --dry-run, or confirms it and runs the
 // steps. The `forecasts` of a change say what else the server will delete, and may be absent.
-// Confirming gives an `Announcement`: the proof that a request which deletes something needs.
+// Confirming gives an `Announcement`. Every request that deletes something needs one as proof.
 import {CliError, describeError, Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import type {confirmationFlags, FlagValues} from '#core/flags/flags.ts'
