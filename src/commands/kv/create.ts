@@ -3,7 +3,7 @@ import {examples} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
-import {newKeyArg, ttl, valueArg} from '#topics/kv/entry.ts'
+import {newKeyArg, ttlFlag, valueArg} from '#topics/kv/entry.ts'
 import {isLiteral, readValue} from '#topics/kv/input.ts'
 import {createExpiringValue} from '#topics/kv/ttl.ts'
 import {createValue, encodeValue} from '#topics/kv/write.ts'
@@ -18,7 +18,7 @@ export default class KvCreate extends NatsCommand {
     'CONFIG app.session token --ttl 30s',
   )
   static override args = {bucket: bucketArg, key: newKeyArg, value: valueArg}
-  static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
+  static override flags = {ttl: ttlFlag('Let the key expire'), ...encodeFlags}
   static override argumentAdvice = {missing: '`nats kv add BUCKET` creates a bucket'}
 
   /** Also printed with exit code 8: `revision` is then the existing one. */

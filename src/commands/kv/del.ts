@@ -8,7 +8,7 @@ import {isWhole, KV, removalFlags} from '#core/jetstream/bucket/kind.ts'
 import {counted} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {deleteBucket} from '#topics/bucket/delete.ts'
-import {checkMarker} from '#topics/kv/check.ts'
+import {checkAcceptsWrites} from '#topics/kv/check.ts'
 import {checkKey} from '#topics/kv/entry.ts'
 import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkRevision, deleteKey} from '#topics/kv/write.ts'
@@ -38,6 +38,7 @@ export default class KvDel extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(KvDel)
     const {bucket: name} = args
+    // Without a key, the whole bucket is deleted.
     if (isWhole(args.key, flags)) {
       if (flags.revision !== undefined) {
         throw new UsageError('--revision needs a key', 'give the key after the name of the bucket')
@@ -50,22 +51,29 @@ export default class KvDel extends NatsCommand {
     }
 
     const key = checkKey(args.key, PATTERN_HINT)
-    // With --revision, the error says that a key is missing.
+    // With --revision, the error says that a key is missing. Revision 0 expects a missing key, so
+    // there is no such error.
     const reporter = flags.revision ? SILENT : this.reporter
     const options = {isDryRun: flags['dry-run'], reporter}
-    const {bucket, hasValue, isSeen} = await inspectKey(await this.jetstream(), name, key, options)
+    const {bucket, mayHaveValue, isStateKnown} = await inspectKey(
+      await this.jetstream(),
+      name,
+      key,
+      options,
+    )
     if (flags['dry-run']) {
-      checkMarker(bucket)
+      checkAcceptsWrites(bucket)
       if (flags.revision !== undefined) await checkRevision(bucket, key, flags.revision)
-      const effect = `${hasValue ? 'delete' : 'write a delete marker for'} ${describeKey(bucket, key)}`
-      return this.changes.preview(effect, {bucket: name, key}, isSeen || 'unknown')
+      const effect = `${mayHaveValue ? 'delete' : 'write a delete marker for'} ${describeKey(bucket, key)}`
+      // The marker is a change even for a key without a value. `unknown` prints "if it exists".
+      return this.changes.preview(effect, {bucket: name, key}, isStateKnown || 'unknown')
     }
 
     await this.changes.confirm(`Delete ${describeKey(bucket, key)}?`, flags)
 
     const revision = await deleteKey(bucket, key, flags.revision)
 
-    if (hasValue) this.changes.reportDeletion(`Deleted ${describeKey(bucket, key)}`)
+    if (mayHaveValue) this.changes.reportDeletion(`Deleted ${describeKey(bucket, key)}`)
     return {bucket: name, key, revision}
   }
 

@@ -8,7 +8,7 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {MAX_FILE_SIZE} from '#core/os/files.ts'
 import {describesValue, type Entry, keyArg, TTL_NOTE} from '#topics/kv/entry.ts'
-import {currentValue} from '#topics/kv/read.ts'
+import {getValue} from '#topics/kv/read.ts'
 import {encodeValue, putValue} from '#topics/kv/write.ts'
 
 export default class KvEditValue extends NatsCommand {
@@ -25,20 +25,24 @@ ${TTL_NOTE}`
     const {args} = await this.parse(KvEditValue)
     const {key} = args
     const bucket = await Bucket.open(await this.jetstream(), args.bucket)
-    const entry = await currentValue(bucket, key)
+    const entry = await getValue(bucket, key)
     const {revision: expected} = entry
+    // The new value has the same compression as the old one, so it keeps its headers, such as
+    // Content-Type and Content-Encoding.
     const headers = entry.headers?.filter(describesValue)
     const encoder = await this.codecs.encoder({encode: readBodyKind(headers)?.compression})
     const value = await readEditableText(entry)
 
     // Editors end a file with a newline, which the value of a key seldom has.
-    const ending = value.at(-1) === NEWLINE ? '' : '\n'
-    const text = `${value}${ending}`
+    const addedNewline = value.at(-1) === NEWLINE ? '' : '\n'
+    const text = `${value}${addedNewline}`
     const {editText} = await import('#core/output/programs.ts')
     const revision = await editText(
       {file: `${key.replaceAll(/[^\w.-]/g, '_')}.txt`, text, what: `${bucket.name} > ${key}`},
       (edited) =>
-        edited.endsWith(ending) ? edited.slice(0, edited.length - ending.length) : edited,
+        edited.endsWith(addedNewline)
+          ? edited.slice(0, edited.length - addedNewline.length)
+          : edited,
       async (edited) => {
         const changed = Buffer.from(edited)
         if (changed.equals(value)) return expected
@@ -76,6 +80,7 @@ async function readEditableText({bucket, key, value, headers}: Entry): Promise<B
     })
   }
 
+  // Loads only the compression of this value, if it has one.
   const codec = (await loadCompressions((known) => known === compression)).get(compression)
   let text = value
   try {

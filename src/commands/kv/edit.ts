@@ -1,3 +1,6 @@
+// A mirror stores its keys under the prefix of its origin. So after --no-mirror has changed the
+// configuration, the keys are renamed: copied to the bucket's own prefix, and purged. Until that is
+// complete, the metadata has the old prefix (OLD_PREFIX), with which another run can continue.
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {confirmationFlags, examples, withGroups} from '#core/flags/flags.ts'
@@ -35,26 +38,31 @@ export default class KvEdit extends BucketEditCommand {
     const before = await bucketInfo(api, KV, args.bucket)
     const config = changeKvConfig(before.config, args.bucket, flags)
     const isDetaching = flags['no-mirror'] && before.mirror
-    const renaming = isDetaching ? await this.prepareRenaming(api, before, config) : undefined
-    if (renaming && !flags['dry-run']) {
-      config.metadata = {...config.metadata, [OLD_PREFIX]: renaming.prefix}
+    const prepared = isDetaching ? await this.prepareRenaming(api, before, config) : undefined
+    if (prepared && !flags['dry-run']) {
+      config.metadata = {...config.metadata, [OLD_PREFIX]: prepared.prefix}
     }
 
     const wanted = {config, bucket: KV}
     const {lag = 0} = (isDetaching && before.mirror) || {}
-    const isUnfinished = config.metadata?.[OLD_PREFIX] !== undefined
-    const renames = isUnfinished && flags['no-mirror']
+    // The prefix was added above, or by an earlier run that was stopped.
+    const hasKeysToRename = config.metadata?.[OLD_PREFIX] !== undefined
+    const shouldRename = hasKeysToRename && flags['no-mirror']
     const editing = this.editBucket(api, before, wanted, flags)
     const {info: changed, announcement} = await editing.catch((error) => {
-      if (!(error instanceof Exit && renames)) throw error
+      // `editBucket` ends a dry run by throwing `Exit`. The copying is a change even if the
+      // configuration stays the same.
+      if (!(error instanceof Exit && shouldRename)) throw error
       this.log('Would copy the remaining keys of its origin')
       throw new Exit(ExitCode.Different, error.result)
     })
-    const info = renames ? await this.renameKeys(api, args.bucket, renaming?.lifetimes) : changed
+    const info = shouldRename
+      ? await this.renameKeys(api, args.bucket, prepared?.lifetimes)
+      : changed
     if (lag > 0) {
       this.warn(`the mirror had not yet copied ${counted(lag, 'message')} from its origin`)
     }
-    if (isUnfinished && !renames) {
+    if (hasKeysToRename && !shouldRename) {
       const again = shellLine`nats kv edit ${args.bucket} --no-mirror`
       this.warn(
         `${args.bucket} may still be missing keys from its origin; to copy them, run: ${again}`,
@@ -63,7 +71,7 @@ export default class KvEdit extends BucketEditCommand {
 
     this.log(renderKvInfo(info))
     this.changes.conclude(
-      `Bucket ${args.bucket} ${announcement || renames ? 'was updated' : 'was not changed'}`,
+      `Bucket ${args.bucket} ${announcement || shouldRename ? 'was updated' : 'was not changed'}`,
     )
     return {bucket: args.bucket, ...info}
   }

@@ -9,8 +9,8 @@ import {describeKeptCopies} from '#core/jetstream/loss/copiers.ts'
 import {countMessages} from '#core/jetstream/read/subjects.ts'
 import {hasWildcard} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
-import {checkMarker, checkPurgeable} from '#topics/kv/check.ts'
-import {patternArg, ttl} from '#topics/kv/entry.ts'
+import {checkAcceptsWrites, checkPurgeable} from '#topics/kv/check.ts'
+import {patternArg, ttlFlag} from '#topics/kv/entry.ts'
 import {describeKey, inspectKey} from '#topics/kv/removal.ts'
 import {checkAllowsTtl, purgeKey, purgeMatching, refuseMirror} from '#topics/kv/write.ts'
 
@@ -21,47 +21,54 @@ export default class KvPurge extends NatsCommand {
     'The history is replaced by a marker, which watchers see. With a pattern all revisions of all matching keys are removed at once, without markers. Mirrors and buckets with this source then keep the values, and a mirror can answer gets for this bucket. If there are such copies, purge single keys instead. That also removes a key from those buckets if it is no longer found in this one.\n\nA copy that is a plain stream keeps the values in both cases. Find their subjects with `nats stream subjects COPY`, and remove them with `nats stream purge COPY --subject SUBJECT`. That works for the streams of buckets too.'
   static override examples = examples('CONFIG app.theme --force', 'CONFIG "app.>" --force')
   static override args = {bucket: bucketArg, key: patternArg}
-  static override flags = {...confirmationFlags, ttl: ttl('Let the marker expire')}
+  static override flags = {...confirmationFlags, ttl: ttlFlag('Let the marker expire')}
 
   /** `revision` is that of the delete marker. */
   async run() {
     const {args, flags} = await this.parse(KvPurge)
     const {key} = args
-    const all = hasWildcard(key)
-    if (all && flags.ttl) {
+    const isPattern = hasWildcard(key)
+    if (isPattern && flags.ttl) {
       throw new UsageError('--ttl cannot be used with wildcards')
     }
 
-    if (!all) return this.purgeOne(args.bucket, key, flags)
+    if (!isPattern) return this.purgeOne(args.bucket, key, flags)
     return this.purgeAll(await Bucket.open(await this.jetstream(), args.bucket), key, flags)
   }
 
   private async purgeOne(name: string, key: string, flags: LossFlags & {ttl?: Integer}) {
     const options = {isDryRun: flags['dry-run'], reporter: this.reporter}
     const api = await this.jetstream()
-    const {bucket, revisions, hasValue, isSeen} = await inspectKey(api, name, key, options)
-    const count = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
-    const purged = `${describeKey(bucket, key)} and its history${count}`
+    const {bucket, revisions, mayHaveValue, isStateKnown} = await inspectKey(
+      api,
+      name,
+      key,
+      options,
+    )
+    const countSuffix = revisions === undefined ? '' : ` (${counted(revisions, 'revision')})`
+    const keyAndHistory = `${describeKey(bucket, key)} and its history${countSuffix}`
     const result = {bucket: bucket.name, key}
     if (flags['dry-run']) {
+      // In a real run, the write reports these errors.
       if (flags.ttl) await checkAllowsTtl(bucket)
-      checkMarker(bucket, {isRollup: true})
+      checkAcceptsWrites(bucket, {isRollup: true})
+      // The marker is a change even for a key without a value. `unknown` prints "if it exists".
       return this.changes.preview(
-        `purge ${purged}`,
+        `purge ${keyAndHistory}`,
         {...result, purged: revisions},
-        isSeen || 'unknown',
+        isStateKnown || 'unknown',
       )
     }
 
     const question = `Purge ${describeKey(bucket, key)}?`
     const announcement = await this.changes.confirmLoss(
-      {effect: `purge ${purged}`, question, streams: [bucket.stream]},
+      {effect: `purge ${keyAndHistory}`, question, streams: [bucket.stream]},
       flags,
     )
 
     const revision = await purgeKey(bucket, key, flags, announcement)
 
-    if (hasValue) this.changes.reportDeletion(`Purged ${purged}`)
+    if (mayHaveValue) this.changes.reportDeletion(`Purged ${keyAndHistory}`)
     return {...result, revision}
   }
 
@@ -73,6 +80,7 @@ export default class KvPurge extends NatsCommand {
     const describe = (count: Integer) => `${counted(count, 'revision')} of keys that match ${key}`
     if (flags['dry-run']) {
       checkPurgeable(bucket)
+      // The information can save a request, but is missing if the user may not read it.
       const stream = bucket.info ?? bucket.stream
       const purged = await countMessages(bucket.api, stream, bucket.subject(key), this.reporter)
       return this.changes.preview(

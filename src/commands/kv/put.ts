@@ -3,7 +3,7 @@ import {examples} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
-import {possibleKeyArg, RENEWAL_NOTE, ttl, valueArg} from '#topics/kv/entry.ts'
+import {possibleKeyArg, RENEWAL_NOTE, ttlFlag, valueArg} from '#topics/kv/entry.ts'
 import {checkWritableKey, isLiteral, readValue} from '#topics/kv/input.ts'
 import {putExpiringValue} from '#topics/kv/ttl.ts'
 import {encodeValue, putValue} from '#topics/kv/write.ts'
@@ -14,7 +14,7 @@ export default class KvPut extends NatsCommand {
   static override description = RENEWAL_NOTE
   static override examples = examples('CONFIG app.theme dark', 'CONFIG app.order < order.json')
   static override args = {bucket: bucketArg, key: possibleKeyArg, value: valueArg}
-  static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
+  static override flags = {ttl: ttlFlag('Let the key expire'), ...encodeFlags}
 
   async run() {
     const {args, flags} = await this.parse(KvPut)

@@ -8,7 +8,7 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {describesValue, type Entry, keyArg, TTL_NOTE} from '#topics/kv/entry.ts'
 import {decodeEntry} from '#topics/kv/print.ts'
-import {currentValue, newestEntry} from '#topics/kv/read.ts'
+import {getValue, newestEntry} from '#topics/kv/read.ts'
 import {type HistoryRow, historyRow, renderHistory} from '#topics/kv/render.ts'
 import {readHistory} from '#topics/kv/scan.ts'
 import {putValue} from '#topics/kv/write.ts'
@@ -44,12 +44,13 @@ ${TTL_NOTE}`
       })
     }
 
-    const old = await currentValue(bucket, key, args.revision)
+    const old = await getValue(bucket, key, args.revision)
     const {value, headers} = old
     const expected = (await newestEntry(bucket, key))?.revision ?? 0
 
     if (!flags.force) {
       const shown = toTextOrBase64(decodeEntry(old, decoder).value)
+      // Unlike `log`, this also reaches a user who has redirected all output, with the question.
       this.changes.showOnStdout(`Revision: ${args.revision}\n\n${shown}\n`)
     }
 
@@ -62,10 +63,11 @@ ${TTL_NOTE}`
 
     const rows: HistoryRow[] = []
     if (!this.jsonOutput) {
-      const changed = await Bucket.open(bucket.api, bucket.name)
+      // The history is read up to the last revision at the time when the bucket was opened.
+      const reopened = await Bucket.open(bucket.api, bucket.name)
       const add = (entry: Entry) =>
         rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))
-      await readHistory(changed, key, {entry: add, reporter: this.reporter})
+      await readHistory(reopened, key, {entry: add, reporter: this.reporter})
     }
 
     this.log(() => renderHistory(bucket.name, key, rows))

@@ -3,7 +3,7 @@ import {examples, sequenceArg} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {encodeFlags} from '#core/message/encoding.ts'
-import {possibleKeyArg, RENEWAL_NOTE, ttl, valueArg} from '#topics/kv/entry.ts'
+import {possibleKeyArg, RENEWAL_NOTE, ttlFlag, valueArg} from '#topics/kv/entry.ts'
 import {checkWritableKey, isLiteral, readValue} from '#topics/kv/input.ts'
 import {putExpiringValue} from '#topics/kv/ttl.ts'
 import {encodeValue, putValue} from '#topics/kv/write.ts'
@@ -23,7 +23,7 @@ ${RENEWAL_NOTE}`
     revision: sequenceArg({required: true, description: 'Expected revision, as shown by `kv get`'}),
   }
 
-  static override flags = {ttl: ttl('Let the key expire'), ...encodeFlags}
+  static override flags = {ttl: ttlFlag('Let the key expire'), ...encodeFlags}
 
   /** Also printed with exit code 8: `revision` is then the existing one. */
   async run() {

@@ -8,8 +8,8 @@ import {
   checkPattern,
   type Entry,
   type EntryRecord,
-  entryLine,
   patternsArg,
+  toJsonLine,
 } from '#topics/kv/entry.ts'
 import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
 import {watchKeys} from '#topics/kv/render.ts'
@@ -56,7 +56,7 @@ export default class KvWatch extends NatsCommand<EntryRecord> {
       const isPut = operation === 'PUT'
       if (!isPut && !deletes) return
       if (format) return writer.output.write(formatEntry(format, entry))
-      if (jsonOutput) return writer.output.writeText(entryLine(entry))
+      if (jsonOutput) return writer.output.writeText(toJsonLine(entry))
 
       const place = `${name} > ${key}${marker ? ` (${marker})` : ''}`
       writer.write(created, operation, place, isPut ? value : undefined)

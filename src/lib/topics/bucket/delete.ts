@@ -16,6 +16,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 type Options = {
   changes: Changes
   reporter: Reporter
+  /** Called only if it is needed and the bucket can be read, because it counts keys or objects. */
   composeQuestion(): Promise<string>
 }
 
@@ -32,19 +33,23 @@ export async function deleteBucket(
   {changes, composeQuestion, reporter}: Options,
 ) {
   const stream = toStreamName(kind, bucket)
-  const [{info: shown, content, isDown}, copiers] = await Promise.all([
+  // `shown` is what the user confirms. It is missing if the stream is down, or the user may not
+  // read it. The forecasts warn of mirrors and sources that copy from this bucket.
+  const [{info: shown, content: contentSuffix, isDown}, copierForecasts] = await Promise.all([
     withBucketNotFound(kind, bucket, inspectForRemoval(api, stream)),
     forecastCopiers(api, [stream]),
   ])
-  reportForecasts(copiers, reporter)
-  const effect = `delete bucket ${bucket}${content}`
+  reportForecasts(copierForecasts, reporter)
+  const effect = `delete bucket ${bucket}${contentSuffix}`
   const result = {bucket, deleted: true, messages: shown?.state.messages}
   if (flags['dry-run']) return changes.preview(effect, result, isRemovable(api, stream))
 
   const isUnreadable = isDown || (shown && isLeaderless(shown))
+  // Without a question of its own, `confirmLoss` asks `Really EFFECT?`, unless --force is given.
   const question = flags.force || isUnreadable ? undefined : await composeQuestion()
   const announcement = await changes.confirmLoss({effect, question, streams: [stream]}, flags)
-  // Without a question, the information is still current.
+  // After a question, `removeStream` first checks that the bucket was not replaced or filled
+  // meanwhile. With --force, `shown` is still current.
   const removal = flags.force
     ? deleteStream(api, stream, announcement).then(() => shown)
     : removeStream(api, stream, shown, announcement)

@@ -10,9 +10,15 @@ import {editStream} from '#core/jetstream/change/save-stream.ts'
 import type {WantedStream} from '#core/jetstream/change/wanted.ts'
 import {describeChange} from '#topics/apply/report/render.ts'
 
-/** Base of the commands that edit buckets. Their dry runs print a line as `diff` does. */
+/** Base of the commands that edit buckets. Their dry runs print a line as `nats diff` does. */
 export abstract class BucketEditCommand extends NatsCommand {
-  /** @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as editStream */
+  /**
+   * Shows the differences, asks if they delete data, and saves the configuration. It does not
+   * return in a dry run.
+   *
+   * @returns no `announcement` if nothing differs, so that nothing was saved
+   * @throws Exit with --dry-run: 10 if anything differs, otherwise 0; as editStream
+   */
   protected async editBucket(
     api: JetStreamApi,
     existing: StreamInfo,
@@ -22,9 +28,12 @@ export abstract class BucketEditCommand extends NatsCommand {
     const edited = await editStream(this.changes, api, existing, wanted, flags)
     if (!flags['dry-run']) return edited
 
+    // In a dry run, `editStream` has only compared. `forecast` says what the edit would delete.
     const {differences, forecast} = edited
     const loss = forecast?.loss ?? NO_LOSS
     const [before, after] = [existing.config, wanted.config]
+    // The edit as a change of `nats diff`, where `fixed` lists fields that the server cannot
+    // change.
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const change = {...update, ...loss, differences, fixed: []}
     const isChange = differences.length > 0

@@ -31,15 +31,15 @@ export async function compact(
   const {api, stream, name} = bucket
   const {state, end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 
-  const oldest = serverClock(state) - age
-  const requests: {filter: string; seq: Integer}[] = []
-  const kept = new Set<string>()
+  const cutoffTime = serverClock(state) - age
+  const purges: {filter: string; seq: Integer}[] = []
+  const subjectsOfKeptMarkers = new Set<string>()
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (!entry || entry.operation === 'PUT') return
     const {revision, created} = entry
-    if (created >= oldest) kept.add(frame.subject)
-    requests.push({filter: frame.subject, seq: created < oldest ? plus(revision, 1) : revision})
+    if (created >= cutoffTime) subjectsOfKeptMarkers.add(frame.subject)
+    purges.push({filter: frame.subject, seq: created < cutoffTime ? plus(revision, 1) : revision})
   }
 
   const slice = {
@@ -50,27 +50,27 @@ export async function compact(
   }
   if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter})
   const counts = announcement
-    ? await purgeSubjects(api, KV, name, requests, announcement)
-    : await countRevisions(bucket, requests, kept)
+    ? await purgeSubjects(api, KV, name, purges, announcement)
+    : await countPurgeable(bucket, purges, subjectsOfKeptMarkers)
   return {keys: counts.filter((count) => count > 0).length, purged: counts.reduce(plus, 0)}
 }
 
 /** The number of revisions of each deleted key, without the markers that are kept. */
-async function countRevisions(
+async function countPurgeable(
   bucket: Bucket,
-  deleted: {filter: string}[],
-  kept: Set<string>,
+  purges: {filter: string}[],
+  subjectsOfKeptMarkers: Set<string>,
 ): Promise<Integer[]> {
-  if (deleted.length === 0) return []
+  if (purges.length === 0) return []
 
-  const filter = bucket.subject('>')
-  const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, filter)
+  const allKeys = bucket.subject('>')
+  const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, allKeys)
   // The same permissions were needed to find the deleted keys.
-  const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, filter))
+  const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, allKeys))
   if (!subjects) throw new CliError(`cannot count the revisions in bucket ${bucket.name}`)
 
   const counts = new Map(subjects.map(({name, messages}) => [name, messages]))
-  return deleted.map(({filter}) =>
-    maxInteger(0, minus(counts.get(filter) ?? 0, kept.has(filter) ? 1 : 0)),
+  return purges.map(({filter}) =>
+    maxInteger(0, minus(counts.get(filter) ?? 0, subjectsOfKeptMarkers.has(filter) ? 1 : 0)),
   )
 }

@@ -38,17 +38,20 @@ export const MAX_HISTORY = 64
 /** The server stores the limit in 32 bits. */
 const MAX_VALUE_SIZE = 2 ** 31 - 1
 
-const history = numberFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`, (text) => {
+const historyFlag = numberFlag('REVISIONS', `a number from 1 to ${MAX_HISTORY}`, (text) => {
   const value = Number(parseCount(text) ?? 0)
   return value >= 1 && value <= MAX_HISTORY ? value : undefined
 })
 
+// BUCKET_FIELDS says which field of the stream a flag sets. For a new flag, add its field there,
+// and list it in `kvGroups`.
 const kvFlags = {
-  history: history({summary: `Number of revisions to keep per key, at most ${MAX_HISTORY}`}),
+  history: historyFlag({summary: `Number of revisions to keep per key, at most ${MAX_HISTORY}`}),
   'marker-ttl': durationLimit({
     summary: 'Allow a TTL per key, and keep the markers of expired keys for this time',
     meaning: 'no markers',
   }),
+  // In the API, -1 means no limit.
   'max-value-size': sizeLimit(-1)({summary: 'Maximum size of a value'}),
   'republish-source': textOrNoneFlag(
     'SUBJECT',
@@ -80,7 +83,7 @@ type Options = FlagValues<typeof addFlags & typeof editFlags>
 const toKeysSubject = (bucket: string) => `$KV.${bucket}.>`
 
 /** Accepts the name of the stream of a bucket, too. */
-const bucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
+const parseBucketName = (text: string) => checkBucket(toBucketName(KV, text) ?? text)
 
 /**
  * The configuration of a new bucket (ADR-8).
@@ -115,21 +118,24 @@ export function changeKvConfig(
     throw new UsageError(`--max-value-size must be at most ${MAX_VALUE_SIZE} bytes`)
   }
 
-  const isDetached = options['no-mirror'] && before.mirror
-  const base = isDetached
+  const isDetaching = options['no-mirror'] && before.mirror
+  const base = isDetaching
     ? {...before, mirror: undefined, mirror_direct: false, subjects: [toKeysSubject(bucket)]}
     : before
 
+  // These functions convert the values of --mirror and --source to the fields `mirror` and
+  // `sources`. Each is called only if its flag is given.
   const config = applyBucketOptions(base, options, {
     mirror: (name: string): StreamSource => ({
-      name: toStreamName(KV, bucketName(name)),
+      name: toStreamName(KV, parseBucketName(name)),
       ...(domain === undefined ? {} : {external: {api: `$JS.${domain}.API`}}),
     }),
     sources: (names: string[]) => addSources(base, bucket, names),
   })
 
-  // A mirror has no duplicate window, and the server sets no default for a stream with sources.
-  return isDetached && config.sources?.length
+  // A mirror has no duplicate window. The server gives a former mirror the default one, unless the
+  // bucket has sources.
+  return isDetaching && config.sources?.length
     ? {...config, duplicate_window: defaultDuplicateWindow(config)}
     : config
 }
@@ -151,7 +157,7 @@ function addSources(
   }
 
   const all = [...(sources ?? [])]
-  for (const source of names.map(bucketName)) {
+  for (const source of names.map(parseBucketName)) {
     const stream = toStreamName(KV, source)
     if (all.some(({name, external}) => name === stream && !external)) continue
     all.push({
@@ -169,7 +175,7 @@ export function renderKvInfo(info: StreamInfo): string {
   return renderRecord(
     headline(KV, info),
     [
-      {title: 'Configuration', rows: configuration(info)},
+      {title: 'Configuration', rows: configurationRows(info)},
       {title: 'Metadata', rows: metadataRows(config)},
       {title: 'Mirror Information', rows: mirror ? originRows('Origin Bucket', mirror, state) : []},
       {
@@ -190,7 +196,7 @@ export function renderKvInfo(info: StreamInfo): string {
   )
 }
 
-function configuration({config, state}: StreamInfo): Row[] {
+function configurationRows({config, state}: StreamInfo): Row[] {
   const {republish} = config
   return [
     ['Bucket Name', toBucketName(KV, config.name)],

@@ -1,3 +1,5 @@
+// A bucket stores each revision of a key as a message on the subject of that key. An entry is such
+// a revision: a value, or a marker that says that the key was deleted or purged, or has expired.
 import {chooseEncoding, toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -17,7 +19,7 @@ import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 export const isStandardKey = (key: string): boolean => /^[-/=\w]+(\.[-/=\w]+)*$/.test(key)
 
 /**
- * Checks a key to be created.
+ * Checks a key to be created, which must be a standard key.
  *
  * @throws UsageError
  */
@@ -39,7 +41,11 @@ export function checkNewKey(key: string): string {
 export const checkKey = (key: string, patternHint = 'give one key'): string =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {patternHint})
 
-/** Checks a key that may exist. `checkWritableKey` decides on one like `user:42` later. */
+/**
+ * Checks a key to be written. One like `user:42` passes, because `checkWritableKey` later accepts
+ * it if it exists. One that cannot be a subject gets the error of `checkNewKey`, with the rules for
+ * keys.
+ */
 const checkPossibleKey = (key: string): string =>
   key.split('.').every((token) => /^[^\s*>]+$/.test(token)) ? checkKey(key) : checkNewKey(key)
 
@@ -47,18 +53,18 @@ const checkPossibleKey = (key: string): string =>
 export const checkPattern = (key: string) =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
 
-/** Empty keys are not checked here, because usage.ts refuses empty arguments of all commands. */
-const checked = (check: (key: string) => string, description: string) =>
+/** An empty key passes here, so that it gets the error of all commands for empty arguments. */
+const checkedKeyArg = (check: (key: string) => string, description: string) =>
   Args.string({
     required: true,
     description,
     parse: async (key) => (key.trim() === '' ? key : check(key)),
   })
 
-export const newKeyArg = checked(checkNewKey, 'Key')
-export const possibleKeyArg = checked(checkPossibleKey, 'Key')
-export const keyArg = checked(checkKey, 'Key')
-export const patternArg = checked(checkPattern, 'Key, or a pattern with wildcards')
+export const newKeyArg = checkedKeyArg(checkNewKey, 'Key')
+export const possibleKeyArg = checkedKeyArg(checkPossibleKey, 'Key')
+export const keyArg = checkedKeyArg(checkKey, 'Key')
+export const patternArg = checkedKeyArg(checkPattern, 'Key, or a pattern with wildcards')
 export const patternsArg = Args.string({
   multiple: true,
   description: 'Only these keys (wildcards allowed)',
@@ -69,7 +75,8 @@ export const valueArg = Args.string({
   description: "Value; read from stdin if missing, - or ''",
 })
 
-export const ttl = (what: string) =>
+/** @param what the start of the help text: `Let the marker expire` */
+export const ttlFlag = (what: string) =>
   durationNsFlag({summary: `${what} after this time, in whole seconds`})
 
 /** Help text of the commands that write a new value of an existing key. */
@@ -95,11 +102,11 @@ export function keyFilter(
   )
 
   // Servers before 2.10 do not send the time with the information about a stream.
-  const areSupported = Boolean(bucket.info?.ts)
+  const supportsSeveralSubjects = Boolean(bucket.info?.ts)
   const isDisjoint = needed.every(
     (one, i) => !needed.slice(i + 1).some((other) => overlap(one, other)),
   )
-  if (needed.length === 1 || (areSupported && isDisjoint)) {
+  if (needed.length === 1 || (supportsSeveralSubjects && isDisjoint)) {
     return {subjects: needed.map((pattern) => bucket.subject(pattern))}
   }
 
@@ -124,7 +131,10 @@ export type Entry = {
   decoded?: string
 }
 
-/** Reads an entry from a received message. Its value is only valid as long as the frame. */
+/**
+ * Reads an entry from a received message; undefined if its subject is not that of a key. The value
+ * is only valid as long as the frame.
+ */
 export function frameEntry(
   bucket: Bucket,
   frame: Frame,
@@ -149,9 +159,13 @@ export function frameEntry(
 /** Whether a message is a value, and not the marker of a deleted or expired key. */
 export function isValue(frame: Frame): boolean {
   const {chunk, headersStart, start} = frame
-  // Decoding all headers takes much longer.
+  // The header block is in `chunk` from `headersStart` to `start`, where the body begins. Decoding
+  // it is slow, so that is done only if a line begins with the name of a marker's header.
   for (let i = headersStart; i < start; i++) {
-    if (chunk[i] === LF && (hasBytes(chunk, i + 1, OPERATION) || hasBytes(chunk, i + 1, REASON))) {
+    if (
+      chunk[i] === LF &&
+      (hasBytes(chunk, i + 1, OPERATION_HEADER) || hasBytes(chunk, i + 1, REASON_HEADER))
+    ) {
       return readOperation(decodeHeaders(frame.headers)).operation === 'PUT'
     }
   }
@@ -159,9 +173,9 @@ export function isValue(frame: Frame): boolean {
 }
 
 const LF = 10
-const OPERATION = Buffer.from('KV-Operation')
-const REASON = Buffer.from('Nats-Marker-Reason')
-const SIZE = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
+const OPERATION_HEADER = Buffer.from('KV-Operation')
+const REASON_HEADER = Buffer.from('Nats-Marker-Reason')
+const SIZE_BLOCK_START = Buffer.from('NATS/1.0\r\nNats-Msg-Size: ')
 const END_OF_HEADERS = Buffer.from('\r\n\r\n').length
 
 /**
@@ -169,11 +183,11 @@ const END_OF_HEADERS = Buffer.from('\r\n\r\n').length
  * all headers.
  */
 function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined {
-  const digits = headersStart + SIZE.length
-  if (start <= digits || !hasBytes(chunk, headersStart, SIZE)) return undefined
+  const digitsStart = headersStart + SIZE_BLOCK_START.length
+  if (start <= digitsStart || !hasBytes(chunk, headersStart, SIZE_BLOCK_START)) return undefined
 
   let size = 0
-  for (let i = digits; i < start - END_OF_HEADERS; i++) {
+  for (let i = digitsStart; i < start - END_OF_HEADERS; i++) {
     const digit = chunk[i]! - 48
     if (digit < 0 || digit > 9) return undefined
     size = 10 * size + digit
@@ -184,6 +198,7 @@ function onlySizeHeader({chunk, headersStart, start}: Frame): number | undefined
 
 /** The size of a value in bytes, also if the consumer omits bodies (`headers_only`). */
 export function valueSize(frame: Frame): number {
+  // The body is [start, end). Only a message with headers and an empty body can have omitted it.
   if (frame.end > frame.start || frame.headersStart === frame.start) return frame.end - frame.start
   return onlySizeHeader(frame) ?? omittedSize(decodeHeaders(frame.headers)) ?? 0
 }
@@ -212,7 +227,7 @@ export type EntryRecord = {
 export function toRecord(entry: Entry): EntryRecord {
   const {bucket, key, revision, operation, marker, created, value, headers, decoded} = entry
   const encoding = chooseEncoding(value)
-  const own = headers?.filter(isKept)
+  const entryHeaders = headers?.filter(isEntryHeader)
   return {
     bucket,
     key,
@@ -224,7 +239,10 @@ export function toRecord(entry: Entry): EntryRecord {
     encoding,
     ...(decoded !== undefined && {decoded: parseJson(decoded)}),
     size: value.length,
-    ...(own?.length ? (parsePlainJson(`{${encodeHeaderMembers(own)}}`) as object) : {}),
+    // Adds `headers` and perhaps `hdrs`. Their encoder returns JSON text, not an object.
+    ...(entryHeaders?.length
+      ? (parsePlainJson(`{${encodeHeaderMembers(entryHeaders)}}`) as object)
+      : {}),
   }
 }
 
@@ -237,11 +255,11 @@ export const describesValue = ([name]: HeaderList[number]) =>
   !/^(Nats-|Nmqtt-|KV-Operation$)/.test(name)
 
 /** Whether a header belongs to an entry: those that describe the value, and its TTL (ADR-48). */
-export const isKept = (header: HeaderList[number]) =>
+export const isEntryHeader = (header: HeaderList[number]) =>
   header[0] === 'Nats-TTL' || describesValue(header)
 
 /** An entry as a line of JSON (docs/reference/output.md). */
-export const entryLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
+export const toJsonLine = (entry: Entry): string => `${toJson(toRecord(entry))}\n`
 
 export function renderEntry({bucket, key, revision, created, value}: Entry): string {
   const head = `${bucket} > ${key} revision: ${revision} created @ ${dateTime(new Date(created))}\n`

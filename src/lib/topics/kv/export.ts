@@ -9,7 +9,7 @@ import {chooseDraft, replaceWithDraft, watchReplacement} from '#core/os/output-f
 import {removeAbandoned} from '#core/os/partial-file.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {entryLine, frameEntry, keyFilter} from './entry.ts'
+import {frameEntry, keyFilter, toJsonLine} from './entry.ts'
 import {readRevisions, scanKeys} from './scan.ts'
 
 type ExportOptions = ReadContext & {
@@ -40,13 +40,16 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
   const {wanted} = keyFilter(bucket, keys)
   let count = 0
 
+  // `wanted` is set if the server cannot select the keys. `readRevisions` then delivers all of
+  // them.
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (!entry || wanted?.(entry.key) === false) return
-    output.writeText(entryLine(entry))
+    output.writeText(toJsonLine(entry))
     count++
   }
 
+  // The receiver calls `message`, and pauses the reading while the output is busy.
   await writeMessages<unknown>(output, message, (receiver) =>
     history ? readRevisions(bucket, keys, receiver, options) : scanKeys(bucket, receiver, options),
   )
@@ -59,20 +62,20 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
  * directly.
  */
 async function writeFileAtomically<T>(path: string, work: (fd: number) => Promise<T>): Promise<T> {
-  const stream = findPipeOrDevice(path)
-  if (typeof stream === 'number') return work(stream)
+  const pipeOrDevice = findPipeOrDevice(path)
+  if (typeof pipeOrDevice === 'number') return work(pipeOrDevice)
 
-  const target = stream ?? followLink(path)
-  if (!stream) removeAbandoned(target)
+  const target = pipeOrDevice ?? followLink(path)
+  if (!pipeOrDevice) removeAbandoned(target)
 
-  const written = stream ?? chooseDraft(target, 0o600).path
-  const fd = openOutput(written, stream ? 'w' : 'wx', path)
+  const written = pipeOrDevice ?? chooseDraft(target, 0o600).path
+  const fd = openOutput(written, pipeOrDevice ? 'w' : 'wx', path)
   try {
     const result = await work(fd).finally(() => closeSync(fd))
-    if (!stream) replaceWithDraft(written, target)
+    if (!pipeOrDevice) replaceWithDraft(written, target)
     return result
   } catch (error) {
-    if (!stream) rmSync(written, {force: true})
+    if (!pipeOrDevice) rmSync(written, {force: true})
     throw error
   }
 }

@@ -1,3 +1,8 @@
+// With --skip-existing, each entry expects a revision of its key: 0, or the one that this import
+// has stored. If the server reports a conflict, `resolveConflict` finds out who has written the
+// key. An entry can be sent twice in two ways. The publisher repeats the same message after a lost
+// acknowledgement (`wasRepeated`). And after a conflict with an entry that may be replaced, such as
+// a delete marker, a new message expects the revision of that entry (`isSecondTry`).
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minOfList} from '#core/base/integers.ts'
@@ -19,8 +24,8 @@ import {
   createEntryHeaders,
   isBlank,
   type NewEntry,
-  readEntries,
-  readEntryLine,
+  parseEntryBytes,
+  readLineBatches,
 } from './record.ts'
 import {revisionHeader} from './write.ts'
 
@@ -38,7 +43,7 @@ const ENTRY_ERRORS = new Set<number>([
 ])
 
 /** Servers store messages with the same ID once. */
-const ID = 'Nats-Msg-Id'
+const ID_HEADER = 'Nats-Msg-Id'
 
 const INEXACT_CONTINUATION =
   'another run with --skip-existing skips the keys that this one has stored: if the rest of the input has newer revisions of them, they keep an old value. If the bucket has no keys of its own to keep, continue without --skip-existing'
@@ -59,7 +64,7 @@ type ImportResult = {
   next_line?: number
 }
 
-type Pending = Outgoing & {key: string; line: number; isRetry?: boolean}
+type SentEntry = Outgoing & {key: string; line: number; isSecondTry?: boolean}
 
 /**
  * Stores entries, one JSON object per line, with many in flight.
@@ -73,20 +78,24 @@ export class BucketImport {
   refused = 0
   private readonly bucket: Bucket
   private readonly options: ImportOptions
-  private readonly publisher: StreamPublisher<Pending>
-  private readonly condition = new PublishCondition()
-  private readonly run = nuid.next()
+  private readonly publisher: StreamPublisher<SentEntry>
+  /** Woken when entries are settled: stored, skipped or refused. */
+  private readonly waiters = new PublishCondition()
+  private readonly runId = nuid.next()
   /** The keys of entries in flight, by their lines in ascending order. */
-  private readonly pending = new Map<number, string>()
+  private readonly pendingByLine = new Map<number, string>()
   private readonly pendingKeys = new Set<string>()
+  /** Aborted by `fail`. */
   private readonly stop = new AbortController()
+  /** Knows no key without `skipExisting`, because only conflicts make it list the keys. */
   private readonly existing: ReturnType<typeof existingKeys>
   /** With `skipExisting`, these keys do not count as existing until another client changes them. */
-  private readonly own = new OwnRevisions()
+  private readonly ownRevisions = new OwnRevisions()
+  /** The number of the line that was read last, from 1. */
   private line = 0
   /** The last line that was sent or skipped. */
-  private lastDone = 0
-  /** The first line that has to be repeated, and the reason. */
+  private lastDoneLine = 0
+  /** The first line that has to be repeated, and the reason. That is not always a CliError. */
   private failure: {line: number; error: CliError} | undefined
 
   constructor(bucket: Bucket, options: ImportOptions) {
@@ -98,7 +107,8 @@ export class BucketImport {
     this.publisher = new StreamPublisher(bucket.api, {
       signal: AbortSignal.any([options.signal, this.stop.signal]),
       outOfOrder: true,
-      // Values for a mirror are stored in its origin, whose configuration is unknown.
+      // The publisher repeats a message only within the duplicate window. Values for a mirror are
+      // stored in its origin, whose window the publisher has to look up.
       stream: bucket.info?.config.mirror ? undefined : {duplicateWindow: Number(window) / 1e6},
       onStored: (entry, ack) => this.confirm(entry, ack!.seq),
       onRefused: (entry, error, wasRepeated) => {
@@ -108,7 +118,7 @@ export class BucketImport {
           this.refuse(entry, error)
         }
       },
-      onBatchEnd: () => this.condition.wake(),
+      onBatchEnd: () => this.waiters.wake(),
     })
   }
 
@@ -122,33 +132,33 @@ export class BucketImport {
     const {signal} = this.options
     const ended = AbortSignal.any([signal, this.stop.signal])
     try {
-      await this.send(openInput(ended), ended)
+      await this.sendLines(openInput(ended), ended)
     } catch (error) {
       // Aborting the input causes an error, too.
-      if (!ended.aborted) this.fail(this.lastDone + 1, error as CliError)
+      if (!ended.aborted) this.fail(this.lastDoneLine + 1, error as CliError)
     }
 
-    const isSettled = () => this.pending.size === 0
-    if (!signal.aborted) await this.condition.until(() => isSettled() || signal.aborted)
-    if (signal.aborted) await this.condition.until(isSettled, LAST_WAIT_MS)
+    const isSettled = () => this.pendingByLine.size === 0
+    if (!signal.aborted) await this.waiters.until(() => isSettled() || signal.aborted)
+    if (signal.aborted) await this.waiters.until(isSettled, LAST_WAIT_MS)
     this.publisher.close()
-    return this.result()
+    return this.reportResult()
   }
 
-  private async send(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
-    const {publisher, condition, pendingKeys} = this
-    for await (const lines of readEntries(this.bucket, input, this.options.reporter)) {
+  private async sendLines(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
+    const {publisher, waiters, pendingKeys} = this
+    for await (const lines of readLineBatches(this.bucket, input, this.options.reporter)) {
       for (const bytes of lines) {
         const entry = this.readNextLine(bytes)
         // Wait only if necessary, because messages that are sent without a pause leave in one write.
         if (entry && pendingKeys.has(entry.key)) {
-          await condition.until(() => !pendingKeys.has(entry.key) || ended.aborted)
+          await waiters.until(() => !pendingKeys.has(entry.key) || ended.aborted)
         }
         if (entry && publisher.full) await publisher.ready()
         if (entry && !ended.aborted) this.sendEntry(entry)
 
         if (ended.aborted) return
-        this.lastDone = this.line
+        this.lastDoneLine = this.line
       }
     }
   }
@@ -158,10 +168,10 @@ export class BucketImport {
     this.line++
     if (this.line < this.options.fromLine || isBlank(bytes)) return undefined
 
-    const entry = readEntryLine(bytes)
+    const entry = parseEntryBytes(bytes)
     const {key} = entry
     const isOfOtherClient =
-      this.existing.has(key) && !this.pendingKeys.has(key) && !this.own.get(key)
+      this.existing.has(key) && !this.pendingKeys.has(key) && !this.ownRevisions.get(key)
     if (!isOfOtherClient) return entry
 
     this.skipped++
@@ -172,14 +182,14 @@ export class BucketImport {
     const {bucket, line} = this
     const {key, value: data} = entry
     const headers = createEntryHeaders(entry)
-    if (this.options.skipExisting) headers.unshift(revisionHeader(this.own.get(key) ?? 0))
-    const withId: HeaderList = [...headers, [ID, `${this.run}.${line}`]]
+    if (this.options.skipExisting) headers.unshift(revisionHeader(this.ownRevisions.get(key) ?? 0))
+    const withId: HeaderList = [...headers, [ID_HEADER, `${this.runId}.${line}`]]
 
     // The size limit of a bucket includes headers. Without the ID, the import stops at this line if
     // the connection is lost.
     const limit = Number(bucket.info?.config.max_msg_size ?? -1)
     const fits = limit < 0 || data.length + encodeHeaders(withId)!.length <= limit
-    this.pending.set(line, key)
+    this.pendingByLine.set(line, key)
     this.pendingKeys.add(key)
 
     this.publisher.send({
@@ -191,18 +201,18 @@ export class BucketImport {
     })
   }
 
-  private confirm(entry: Pending, revision: Integer): void {
+  private confirm(entry: SentEntry, revision: Integer): void {
     this.stored++
-    if (this.options.skipExisting) this.own.set(entry.key, revision)
+    if (this.options.skipExisting) this.ownRevisions.set(entry.key, revision)
     this.settle(entry)
   }
 
-  private settle({line, key}: Pending): void {
-    this.pending.delete(line)
+  private settle({line, key}: SentEntry): void {
+    this.pendingByLine.delete(line)
     this.pendingKeys.delete(key)
   }
 
-  private refuse(entry: Pending, error: CliError): void {
+  private refuse(entry: SentEntry, error: CliError): void {
     const {line, key} = entry
     this.settle(entry)
     this.refused++
@@ -226,23 +236,24 @@ export class BucketImport {
 
   /** Skips an entry if another client has written its key, and otherwise sends it again. */
   private async resolveConflict(
-    entry: Pending,
+    entry: SentEntry,
     conflict: CliError,
     wasRepeated = false,
   ): Promise<void> {
-    const {key, isRetry} = entry
-    const own = this.own.get(key)
+    const {key, isSecondTry} = entry
+    const ownRevision = this.ownRevisions.get(key)
     try {
-      const isTaken =
-        !wasRepeated && (isRetry || (!own && (await this.existing.hasAfterConflict(key))))
-      const last = isTaken ? undefined : await newestEntry(this.bucket, key)
-      const id = last && getMessageId(last)
+      const isKnownTaken =
+        !wasRepeated &&
+        (isSecondTry || (!ownRevision && (await this.existing.hasAfterConflict(key))))
+      const newest = isKnownTaken ? undefined : await newestEntry(this.bucket, key)
+      const newestId = newest && getMessageId(newest)
 
-      if (id && id === getMessageId(entry)) {
+      if (newestId && newestId === getMessageId(entry)) {
         // The server checks the revision before the ID, so a repeated entry conflicts with itself.
-        this.confirm(entry, last.revision)
-      } else if (!isTaken && !isRetry && mayReplace(last, own)) {
-        await this.sendAgain(entry, last?.revision ?? 0)
+        this.confirm(entry, newest.revision)
+      } else if (!isKnownTaken && !isSecondTry && mayReplace(newest, ownRevision)) {
+        await this.sendAgain(entry, newest?.revision ?? 0)
       } else {
         this.skipped++
         this.settle(entry)
@@ -250,31 +261,34 @@ export class BucketImport {
     } catch (error) {
       this.refuse(entry, error instanceof CliError ? error : conflict)
     }
-    this.condition.wake()
+    this.waiters.wake()
   }
 
-  private async sendAgain(entry: Pending, revision: Integer): Promise<void> {
+  private async sendAgain(entry: SentEntry, revision: Integer): Promise<void> {
     const {publisher} = this
     if (publisher.full) await publisher.ready()
     if (this.options.signal.aborted) return
 
+    // `sendEntry` has put the expected revision first. The ID must be new, because a replicated
+    // stream also remembers the ID of a message that it has refused.
     const [, ...others] = entry.headers!
     const headers = others.map(([name, value]): HeaderList[0] => [
       name,
-      name === ID ? `${value}.2` : value,
+      name === ID_HEADER ? `${value}.2` : value,
     ])
-    publisher.send({...entry, isRetry: true, headers: [revisionHeader(revision), ...headers]})
+    publisher.send({...entry, isSecondTry: true, headers: [revisionHeader(revision), ...headers]})
   }
 
   /** The line to continue from; undefined if all are done. */
   private get nextLine(): number | undefined {
-    const [pending] = this.pending.keys()
-    const unfinished = [pending, this.failure?.line].filter((line) => line !== undefined)
+    const [firstPending] = this.pendingByLine.keys()
+    const unfinished = [firstPending, this.failure?.line].filter((line) => line !== undefined)
     if (unfinished.length > 0) return minOfList(unfinished)
-    return this.options.signal.aborted ? this.lastDone + 1 : undefined
+    return this.options.signal.aborted ? this.lastDoneLine + 1 : undefined
   }
 
-  private result(): ImportResult {
+  /** Says where to continue, and returns the result only if every line was stored or skipped. */
+  private reportResult(): ImportResult {
     const {stored, skipped, refused, failure, nextLine} = this
     const {signal, reporter} = this.options
     const result = {bucket: this.bucket.name, stored, skipped, refused, next_line: nextLine}
@@ -304,6 +318,7 @@ export class BucketImport {
     const {line, error} = failure
     if (!(error instanceof CliError)) throw error
 
+    // If the server has refused nothing, a general failure comes from reading the input.
     const isInvalidInput = error.exitCode === ExitCode.Failed && refused === 0
     const exitCode = isInvalidInput ? ExitCode.Usage : error.exitCode
     throw new CliError(`line ${formatNumber(line)}: ${error.message}`, {
@@ -316,11 +331,13 @@ export class BucketImport {
 }
 
 /**
- * Whether --skip-existing allows a write after the newest entry of a key.
+ * Whether --skip-existing allows a write after the newest entry of a key. Once this import has
+ * written a key, a later change by another client stays, even a deletion. An expiry (`MaxAge`) is
+ * not the change of a client.
  *
- * @param own the revision that this import has stored for the key, if any
+ * @param ownRevision the revision that this import has stored for the key, if any
  */
-function mayReplace(last: Entry | undefined, own: Integer | undefined): boolean {
-  if (!last || last.marker === 'MaxAge') return true
-  return own ? last.revision === own : last.operation !== 'PUT'
+function mayReplace(newest: Entry | undefined, ownRevision: Integer | undefined): boolean {
+  if (!newest || newest.marker === 'MaxAge') return true
+  return ownRevision ? newest.revision === ownRevision : newest.operation !== 'PUT'
 }

@@ -17,6 +17,7 @@ type Arguments = {key: string; value?: string}
 export async function checkWritableKey(bucket: Bucket, key: string): Promise<void> {
   if (isStandardKey(key)) return
   const entry = await bucket.api.ifPermitted((api) => newestEntry({...bucket, api}, key))
+  // The key is not a standard one, so this throws.
   if (!entry) checkNewKey(key)
 }
 
@@ -30,6 +31,7 @@ export const isLiteral = (value: string | undefined): value is string =>
  * @throws CliError if the input is larger than the server accepts
  */
 export async function readValue(bucket: Bucket, args: Arguments, reporter: Reporter) {
+  // For a value such as `@order.json`, this advises to pass the file on stdin.
   warnOfFileBody(args.value, 'stdin', reporter)
   if (isLiteral(args.value)) return Buffer.from(args.value)
 
@@ -45,15 +47,15 @@ function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: nu
   // stdin. Neither applies if stdin is /dev/null or a terminal.
   if ((value === '' || followsGoClient()) && fstatSync(0).isCharacterDevice()) return undefined
 
-  const forEmpty = "'' < /dev/null for an empty value"
+  const emptyValueAdvice = "'' < /dev/null for an empty value"
   if (size > 0) {
     if (value !== '' || followsGoClient()) return undefined
-    return `the argument is empty, so the value for ${name} > ${key} was read from stdin (${counted(size, 'byte')}); use - for stdin, or ${forEmpty}`
+    return `the argument is empty, so the value for ${name} > ${key} was read from stdin (${counted(size, 'byte')}); use - for stdin, or ${emptyValueAdvice}`
   }
 
   const pair = value === undefined ? /^([^=]+)=([^=].*)$/.exec(key)?.slice(1) : undefined
   const hint = pair
     ? `key and value are separate arguments: ${pair.map(quoteForShell).join(' ')}`
-    : `to avoid this warning, use ${forEmpty}`
+    : `to avoid this warning, use ${emptyValueAdvice}`
   return `stdin was empty, so the value for ${name} > ${key} is empty; ${hint}`
 }

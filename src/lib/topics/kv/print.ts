@@ -3,13 +3,18 @@ import type {Format} from '#core/message/format.ts'
 import type {Message} from '#core/message/headers.ts'
 import type {Entry} from './entry.ts'
 
+/** `inspect` gives `{{Field}}` in --format the decoded value, with fields that are not printed. */
 type DecodedEntry = Entry & Pick<Message, 'inspect'>
 
-/** Decodes the value of an entry. Markers of deleted keys have none. */
+/**
+ * Applies --decode to an entry. For --json, `value` stays and `decoded` is added. Otherwise,
+ * `value` becomes the decoded text. Markers of deleted keys have no value.
+ */
 export function decodeEntry(entry: Entry, decoder: Decoder | undefined): DecodedEntry {
   if (!decoder || entry.operation !== 'PUT') return entry
 
   const message = toMessage(entry)
+  // This changes the message.
   decoder.apply(message)
   return {
     ...entry,

@@ -14,28 +14,28 @@ import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type Entry, frameEntry} from './entry.ts'
 
-/** The newest entry of a key, perhaps a delete marker. */
+/** The newest entry of a key, perhaps a delete marker; undefined if it has none. */
 export const newestEntry = (bucket: Bucket, key: string) =>
-  find(bucket, {last_by_subj: bucket.subject(key)})
+  getEntry(bucket, {last_by_subj: bucket.subject(key)})
 
 /**
- * The newest value of a key, or its value at a revision.
+ * The value of a key at a revision, or its newest value for revision 0.
  *
  * @throws NotFoundError (3) if there is none, it was deleted or expired, or the revision belongs to
  *   another key
  */
-export const currentValue = async (
+export const getValue = async (
   bucket: Bucket,
   key: string,
   revision: Integer = 0,
 ): Promise<Entry> =>
-  checkValue(bucket, await find(bucket, buildQuery(bucket, key, revision)), key, revision)
+  requireValue(bucket, await getEntry(bucket, buildQuery(bucket, key, revision)), key, revision)
 
 /**
- * Like `currentValue`, for commands that only show the value: without a leader, it is read from a
+ * Like `getValue`, for commands that only show the value: without a leader, it is read from a
  * replica, with a warning that it may be old.
  *
- * @throws as Bucket.open and currentValue
+ * @throws as Bucket.open and getValue
  */
 export async function readShownValue(
   api: JetStreamApi,
@@ -43,31 +43,36 @@ export async function readShownValue(
   key: string,
   {revision = 0, reporter}: {revision?: Integer; reporter: Reporter},
 ): Promise<Entry> {
+  // To save a round trip, the get is sent together with the request for the bucket's information.
+  // So it has to assume that the keys have the prefix of an ordinary bucket.
   const assumed = Bucket.assume(api, name)
   const query = buildQuery(assumed, key, revision)
 
   try {
     const {info, get} = await withBucketNotFound(KV, name, prepareGet(api, assumed.stream, query))
+    // `info` is missing if the user may not read it.
     const bucket = info ? Bucket.of(api, info) : assumed
-    // A mirror has the subjects of its origin.
-    if (bucket.prefix !== assumed.prefix) return await currentValue(bucket, key, revision)
-    return checkValue(bucket, await readEntry(bucket, get()), key, revision)
+    // A mirror has the subjects of its origin, so the get that was sent is of no use.
+    if (bucket.prefix !== assumed.prefix) return await getValue(bucket, key, revision)
+    return requireValue(bucket, await awaitEntry(bucket, get()), key, revision)
   } catch (error) {
+    // A stream without a leader does not respond. A response that is too large for a leaf node also
+    // ends in a timeout, but has nothing to do with the leader.
     if (!(error instanceof CliError) || error.exitCode !== ExitCode.Timeout) throw error
     if (error instanceof LargeResponseError) throw error
-    const found = await readEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
+    const found = await awaitEntry(assumed, getFromReplica(api, assumed.stream, query)).catch(
       () => undefined,
     )
     if (!found) throw error
     warnOfReplica(reporter, error)
-    return checkValue(assumed, found, key, revision)
+    return requireValue(assumed, found, key, revision)
   }
 }
 
 const buildQuery = (bucket: Bucket, key: string, revision: Integer): MessageQuery =>
   revision > 0 ? {seq: revision} : {last_by_subj: bucket.subject(key)}
 
-function checkValue(
+function requireValue(
   bucket: Bucket,
   entry: Entry | undefined,
   key: string,
@@ -77,7 +82,7 @@ function checkValue(
   if (entry?.key !== key) {
     throw revision > 0
       ? new NotFoundError(`${notFound} at revision ${revision}`)
-      : noKey(bucket, key)
+      : createNoKeyError(bucket, key)
   }
 
   const {operation, marker} = entry
@@ -88,14 +93,17 @@ function checkValue(
   throw new NotFoundError(`${notFound} ${reason} at revision ${entry.revision}`)
 }
 
-export const noKey = (bucket: Bucket, key: string): NotFoundError =>
+export const createNoKeyError = (bucket: Bucket, key: string): NotFoundError =>
   new NotFoundError(
     `key not found: ${bucket.name} > ${key}`,
     `\`${shellLine`nats kv ls ${bucket.name}`}\` lists the keys`,
     () => suggestKey(bucket, key),
   )
 
-/** The key may be a deleted one: this user may lack the permission to get other keys. */
+/**
+ * Suggests a similar key. That can be a deleted one: only a get would tell, and the user may not be
+ * permitted to get other keys.
+ */
 async function suggestKey(bucket: Bucket, key: string): Promise<string | undefined> {
   const {api, info} = bucket
   if (!info) return undefined
@@ -105,18 +113,18 @@ async function suggestKey(bucket: Bucket, key: string): Promise<string | undefin
   return near && near !== key ? `did you mean ${near}?` : undefined
 }
 
-/** A getter remembers which requests work, for commands that read many keys. */
+/** A getter remembers whether to send direct gets or to ask the leader, so all keys share one. */
 const getters = new WeakMap<Bucket, Getter>()
 
-function find(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
+function getEntry(bucket: Bucket, query: MessageQuery): Promise<Entry | undefined> {
   const {api, stream, info} = bucket
   const getter =
     getters.get(bucket) ?? new Getter({api, stream, state: info && toStreamSummary(info)})
   getters.set(bucket, getter)
-  return readEntry(bucket, getter.get(query))
+  return awaitEntry(bucket, getter.get(query))
 }
 
-async function readEntry(bucket: Bucket, getting: Promise<Fetched | undefined>) {
+async function awaitEntry(bucket: Bucket, getting: Promise<Fetched | undefined>) {
   const found = await withBucketNotFound(KV, bucket.name, getting)
   return found && frameEntry(bucket, found.frame, found.delivered)
 }

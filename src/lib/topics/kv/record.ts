@@ -1,3 +1,4 @@
+// The input of `kv import`: one JSON object for each entry, as `kv export` writes them.
 import {isUtf8} from 'node:buffer'
 import {toUtf8} from '#core/base/decode-text.ts'
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -12,7 +13,7 @@ import {readLines} from '#core/message/stdin.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {isKept} from './entry.ts'
+import {isEntryHeader} from './entry.ts'
 
 export type NewEntry = {key: string; operation: KeyOperation; value: Buffer; headers: HeaderList}
 
@@ -25,7 +26,7 @@ const LINE_FORMAT =
  *
  * @throws CliError that describes the problem
  */
-export function readEntry(line: string): NewEntry {
+export function parseEntry(line: string): NewEntry {
   const {
     key,
     operation = 'PUT',
@@ -45,10 +46,11 @@ export function readEntry(line: string): NewEntry {
     throw new CliError('"operation" must be "PUT", "DELETE" or "PURGE"')
   }
 
-  const kept = (readHeaders(headers, hdrs) ?? []).filter(isKept)
-  if (operation !== 'PUT') return {key, operation, value: Buffer.alloc(0), headers: kept}
+  // `hdrs` is the header block in base64, for headers that JSON cannot represent exactly.
+  const entryHeaders = (readHeaders(headers, hdrs) ?? []).filter(isEntryHeader)
+  if (operation !== 'PUT') return {key, operation, value: Buffer.alloc(0), headers: entryHeaders}
   if (value === undefined) throw new CliError('"value" is missing')
-  return {key, operation, value: decodeRecordBody('value', value, encoding), headers: kept}
+  return {key, operation, value: decodeRecordBody('value', value, encoding), headers: entryHeaders}
 }
 
 export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList => [
@@ -57,17 +59,20 @@ export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList =
 ]
 
 /**
- * The lines of an input in UTF-8. In a JSON array, each object counts as a line.
+ * The lines of an input in UTF-8, in batches and not yet parsed. In a JSON array, each object
+ * counts as a line.
  *
  * @throws CliError for a line that is too long, or whose `decoded` was edited
  */
-export async function* readEntries(
+export async function* readLineBatches(
   bucket: Bucket,
   input: AsyncIterable<Uint8Array>,
   reporter: Reporter,
 ): AsyncGenerator<Buffer[]> {
   let check: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
+    // Few inputs have this field, and its check has to load the codecs. So it is done here, and the
+    // callers can parse each line without waiting.
     for (const line of lines.filter((one) => one.includes('"decoded"'))) {
       check ??= await (await import('#core/codecs/edited.ts')).openDecodedCheck(
         {},
@@ -83,14 +88,15 @@ export async function* readEntries(
 const EDIT_HINT = 'to store "decoded", use nats kv put --encode FORMAT'
 
 /**
- * Entries of `kv get --json --decode` have the value twice.
+ * Entries of `kv get --json --decode` have the value twice, but only `value` is imported. `check`
+ * decodes `value` again, and compares the result with `decoded`.
  *
  * @throws CliError if only `decoded` was edited
  */
 function checkDecoded({name}: Bucket, line: string, check: DecodedCheck): void {
   let entry: NewEntry
   try {
-    entry = readEntry(line)
+    entry = parseEntry(line)
   } catch {
     // The import reports this line when it gets there.
     return
@@ -117,38 +123,38 @@ async function* splitInput(
   // JSON needs up to six characters for a byte, plus the names of the members.
   const maxLength = 6 * getServerInfo(bucket.api.connection).max_payload + 64 * 1024
   const chunks = toUtf8(input)
-  const start: Uint8Array[] = []
-  let first = ''
+  const peeked: Uint8Array[] = []
+  let firstCharacter = ''
 
-  while (first === '') {
+  while (firstCharacter === '') {
     const {value, done} = await chunks.next()
     if (done) break
-    start.push(value)
-    first = Buffer.from(value).toString('latin1').trimStart().slice(0, 1)
+    peeked.push(value)
+    firstCharacter = Buffer.from(value).toString('latin1').trimStart().slice(0, 1)
   }
 
-  const whole = (async function* () {
-    yield* start
+  const wholeInput = (async function* () {
+    yield* peeked
     yield* chunks
   })()
 
-  if (first !== '[') {
-    yield* readLines(whole, maxLength)
+  if (firstCharacter !== '[') {
+    yield* readLines(wholeInput, maxLength)
   } else {
-    for await (const texts of readObjects(whole, maxLength)) {
+    for await (const texts of readObjects(wholeInput, maxLength)) {
       yield texts.map((text) => Buffer.from(text))
     }
   }
 }
 
 /**
- * Reads one line.
+ * Like `parseEntry`, for a line that may not be valid UTF-8.
  *
  * @throws CliError that describes the problem
  */
-export function readEntryLine(line: Buffer): NewEntry {
+export function parseEntryBytes(line: Buffer): NewEntry {
   if (!isUtf8(line)) throw new CliError('it is not valid UTF-8', {hint: 'save the file as UTF-8'})
-  return readEntry(line.toString())
+  return parseEntry(line.toString())
 }
 
 /**
@@ -165,14 +171,14 @@ export async function checkEntries(
 ) {
   let line = 0
   let entries = 0
-  for await (const lines of readEntries(bucket, input, reporter)) {
+  for await (const lines of readLineBatches(bucket, input, reporter)) {
     for (const bytes of lines) {
       if (++line < fromLine || isBlank(bytes)) continue
 
       entries++
       let entry: NewEntry
       try {
-        entry = readEntryLine(bytes)
+        entry = parseEntryBytes(bytes)
       } catch (error) {
         if (!(error instanceof CliError)) throw error
         throw new CliError(`line ${formatNumber(line)}: ${error.message}`, {
@@ -189,6 +195,7 @@ export async function checkEntries(
 
 const SPACE = 0x20
 
+/** Tests the first byte first, so that ordinary lines are not decoded. */
 export const isBlank = (line: Buffer) =>
   line.length === 0 || (line[0]! <= SPACE && line.toString().trim() === '')
 

@@ -7,10 +7,18 @@ import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.
 import {countSubject, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
-import {currentValue, noKey} from './read.ts'
+import {createNoKeyError, getValue} from './read.ts'
 
-/** `revisions` is undefined if the user may not read the state of the bucket, and for a mirror. */
+/** `revisions` is undefined if the user may not read the state of the bucket. */
 type CountedKey = {bucket: Bucket; revisions?: Integer}
+
+/** `revisions` is also undefined for a mirror. */
+type InspectedKey = CountedKey & {
+  /** False only if the key is known to be missing, deleted or expired. */
+  mayHaveValue: boolean
+  /** Whether the server has shown revisions of the key, or that it has no value. */
+  isStateKnown: boolean
+}
 
 /**
  * Looks up a key that is to be deleted, and prints a notice if it has no value. A writer may lack
@@ -23,19 +31,21 @@ export async function inspectKey(
   name: string,
   key: string,
   {isDryRun, reporter}: {isDryRun?: boolean; reporter: Reporter},
-): Promise<CountedKey & {hasValue: boolean; isSeen: boolean}> {
+): Promise<InspectedKey> {
   const {bucket, revisions} = await countRevisions(api, name, key)
   // A mirror does not show what its origin has.
-  if (bucket.info?.config.mirror) return {bucket, hasValue: true, isSeen: false}
+  if (bucket.info?.config.mirror) return {bucket, mayHaveValue: true, isStateKnown: false}
   try {
-    if (revisions === 0) throw noKey(bucket, key)
-    const value = isDryRun && (await api.optional((api) => currentValue({...bucket, api}, key)))
-    return {bucket, revisions, hasValue: true, isSeen: Boolean(revisions || value)}
+    // The `catch` prints this error as the notice, like those of `getValue`.
+    if (revisions === 0) throw createNoKeyError(bucket, key)
+    const value = isDryRun && (await api.optional((api) => getValue({...bucket, api}, key)))
+    return {bucket, revisions, mayHaveValue: true, isStateKnown: Boolean(revisions || value)}
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error
+    // Finding a hint costs requests, which are wasted if stderr is /dev/null.
     const hint = !isStderrDiscarded() && (await error.findHint?.().catch(() => undefined))
     reporter.notice(hint ? `${error.message}; ${hint}` : error.message)
-    return {bucket, revisions, hasValue: false, isSeen: true}
+    return {bucket, revisions, mayHaveValue: false, isStateKnown: true}
   }
 }
 
@@ -48,6 +58,7 @@ export function describeKey({name, info}: Bucket, key: string): string {
 }
 
 async function countRevisions(api: JetStreamApi, name: string, key: string): Promise<CountedKey> {
+  // One request opens the bucket and counts the key, if that has the subject of an ordinary bucket.
   const assumed = Bucket.assume(api, name)
   const request = api.ifPermitted((api) =>
     infoWithSubject(api, assumed.stream, assumed.subject(key)),
@@ -57,7 +68,9 @@ async function countRevisions(api: JetStreamApi, name: string, key: string): Pro
 
   const bucket = Bucket.of(api, info)
   // A mirror has the subjects of its origin.
-  const isCounted = bucket.prefix === assumed.prefix
-  const counted = isCounted ? info : await infoWithSubject(api, bucket.stream, bucket.subject(key))
+  const hasAssumedSubject = bucket.prefix === assumed.prefix
+  const counted = hasAssumedSubject
+    ? info
+    : await infoWithSubject(api, bucket.stream, bucket.subject(key))
   return {bucket, revisions: countSubject(counted)}
 }

@@ -18,10 +18,10 @@ import {type Span, styled} from '#core/output/sanitize.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {
   type Entry,
-  entryLine,
   frameEntry,
   keyFilter,
   renderEntry,
+  toJsonLine,
   toRecord,
   valueSize,
 } from './entry.ts'
@@ -32,15 +32,17 @@ import {scanKeys, withBucketErrors} from './scan.ts'
 export type HistoryRow = string[]
 
 /** Characters that are shown of each end of a long value. */
-const SHOWN = 15
+const SHOWN_AT_EACH_END = 15
 
-const MAX_DECODED = 200
+/** Characters that are shown of a value with --decode. */
+const MAX_DECODED_LENGTH = 200
 
 /** Shortens a text without splitting characters that consist of two UTF-16 units. */
 function shorten(text: string): string {
   if (text.length <= 40) return text
-  const start = [...text.slice(0, 2 * SHOWN)].slice(0, SHOWN)
-  const end = [...text.slice(-2 * SHOWN)].slice(-SHOWN)
+  // A character has at most two units, so the rest of a long text need not be split.
+  const start = [...text.slice(0, 2 * SHOWN_AT_EACH_END)].slice(0, SHOWN_AT_EACH_END)
+  const end = [...text.slice(-2 * SHOWN_AT_EACH_END)].slice(-SHOWN_AT_EACH_END)
   return `${start.join('')}...${end.join('')}`
 }
 
@@ -55,7 +57,9 @@ export function historyRow(
     marker ? `${operation} (${marker})` : operation,
     dateTime(new Date(created)),
     formatNumber(value.length),
-    decoded ? truncate(toTextOrBase64(decoded.value), MAX_DECODED) : shorten(toTextOrBase64(value)),
+    decoded
+      ? truncate(toTextOrBase64(decoded.value), MAX_DECODED_LENGTH)
+      : shorten(toTextOrBase64(value)),
   ]
 }
 
@@ -75,12 +79,13 @@ export async function writeValues(
   printing: Printing,
   reporter: Reporter,
 ) {
+  // `format` is the template of --format. Without one, `form` says whether to print JSON.
   const {form, format, decoder} = printing
   const output = new OutputStream()
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = decodeEntry(frameEntry(bucket, frame, delivered)!, decoder)
     if (format) output.write(formatEntry(format, entry))
-    else output.writeText(form === 'json' ? entryLine(entry) : `${renderEntry(entry)}\n`)
+    else output.writeText(form === 'json' ? toJsonLine(entry) : `${renderEntry(entry)}\n`)
   }
 
   const options = {keys: [pattern], reporter}
@@ -103,7 +108,7 @@ export function writeKeys(
   {keys, json, values, reporter}: ListOptions & {json: boolean},
 ): Promise<number> {
   const output = new OutputStream()
-  const prefix = Buffer.byteLength(bucket.prefix)
+  const prefixLength = Buffer.byteLength(bucket.prefix)
   const message: Receiver['message'] = json
     ? (frame, delivered) => {
         const {value, encoding, headers, hdrs, ...record} = toRecord(
@@ -114,7 +119,7 @@ export function writeKeys(
       }
     : // The key is copied from the socket to the output without decoding.
       ({chunk, subjectStart, subjectEnd}) =>
-        output.write(chunk, subjectStart + prefix, subjectEnd, true)
+        output.write(chunk, subjectStart + prefixLength, subjectEnd, true)
 
   const options = {keys, headersOnly: !(json && values), namesOnly: !json, reporter}
   return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
@@ -134,6 +139,7 @@ export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListO
     rows.set(key, values ? [...row, toTextOrBase64(value)] : row)
   }
 
+  // Called for a key that changes during the scan. If it has a new value, its row moves to the end.
   const withdraw = (key: string) => rows.delete(key)
   const count = await scanKeys(bucket, {message}, {keys, headersOnly: !values, withdraw, reporter})
   const head = ['Key', 'Created', 'Delta', 'Revision', ...(values ? ['Value'] : [])]
@@ -189,5 +195,6 @@ export async function watchKeys(
 
   const read = (receiver: Receiver) =>
     withBucketErrors(bucket, readSlice(api, {stream, subjects, start, state}, receiver, options))
+  // With `follow`, the watch also ends if the reader of stdout exits while nothing is written.
   await writeMessages(output, message, read, {follow: true})
 }

@@ -1,3 +1,8 @@
+// A value can have a TTL. Its lifetime, after which the server really removes it, can differ: the
+// maximum age of the bucket shortens it, and in a bucket with a history, the server raises it to
+// the marker TTL. That is the time for which the bucket keeps the marker of an expired key.
+// The server removes only the revision that has expired. So an older value that lasts longer comes
+// back, and an older marker that lasts longer hides the expiry from watchers.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -17,10 +22,13 @@ import {createValue, putValue, type WriteOptions} from './write.ts'
 const MAX_ATTEMPTS = 20
 type ExpiringOptions = WriteOptions & {ttl: Integer}
 
-const roundUp = (ttl: Integer) => Math.ceil(Number(ttl) / NS_PER_SECOND) * NS_PER_SECOND
+const roundUpToSeconds = (ttl: Integer) => Math.ceil(Number(ttl) / NS_PER_SECOND) * NS_PER_SECOND
 const getMaxAge = ({info}: Bucket) => Number(info?.config.max_age ?? 0) || Infinity
 
-/** After how many nanoseconds the server removes a revision with this TTL, or without one. */
+/**
+ * After how many nanoseconds the server removes a revision with this TTL, or without one. The TTL
+ * `never` (Infinity) also exempts a revision from the maximum age.
+ */
 const getLifetime = (bucket: Bucket, ttl: number | undefined) =>
   ttl === Infinity ? ttl : Math.min(ttl ?? Infinity, getMaxAge(bucket))
 
@@ -28,10 +36,12 @@ const getLifetime = (bucket: Bucket, ttl: number | undefined) =>
 async function findNewLifetime(bucket: Bucket, ttl: Integer): Promise<number> {
   const {subject_delete_marker_ttl: markerTtl = 0, max_msgs_per_subject: history = 1} =
     bucket.info?.config ?? {}
-  const least = Math.floor(Number(markerTtl) / NS_PER_SECOND) * NS_PER_SECOND
+  const minTtl = Math.floor(Number(markerTtl) / NS_PER_SECOND) * NS_PER_SECOND
   const isRaised =
-    roundUp(ttl) < least && history !== 1 && (await jetstreamHas(bucket.api, 'raisesTtlToMarker'))
-  return getLifetime(bucket, isRaised ? least : roundUp(ttl))
+    roundUpToSeconds(ttl) < minTtl &&
+    history !== 1 &&
+    (await jetstreamHas(bucket.api, 'raisesTtlToMarker'))
+  return getLifetime(bucket, isRaised ? minTtl : roundUpToSeconds(ttl))
 }
 
 /** Whether a revision is still stored when a new value with this lifetime expires. */
@@ -40,6 +50,7 @@ function outlasts(bucket: Bucket, {created, headers}: Entry, lifetime: number): 
 
   const now = serverClock(bucket.info)
   const age = Math.max(0, now - created) * 1e6
+  // `findTtl` reads a header block, not a list.
   const block = encodeHeaders(headers ?? [])
   return getLifetime(bucket, block && findTtl(Buffer.from(block))) - age > lifetime
 }
@@ -88,18 +99,20 @@ export async function putExpiringValue(
 
   const {ttl} = options
   const lifetime = await findNewLifetime(opened, ttl)
-  // Without `allow_msg_ttl`, the value is refused.
+  // Without a history, nothing can come back. Without `allow_msg_ttl`, `putValue` throws.
   if (info && (info.config.max_msgs_per_subject === 1 || !info.config.allow_msg_ttl)) {
     const revision = await putValue(opened, key, value, options)
     warnOfExpiry(opened, key, {ttl, lifetime, markers: []}, reporter)
     return revision
   }
 
+  // The write expects the newest revision that was inspected, and all is repeated after a conflict.
   for (let attempt = 1; ; attempt++) {
     const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
-    const {newest, returning, markers} = await checkHistory(bucket, key, lifetime, reporter)
+    const {newest, returning, markers} = await inspectHistory(bucket, key, lifetime, reporter)
     const {expected = newest} = options
-    // A wrong revision is the error that scripts expect.
+    // If the caller expects another revision, `putValue` fails with the conflict that scripts
+    // check.
     if (returning !== undefined && expected === newest) throw createRefusal(name, key, returning)
 
     try {
@@ -107,28 +120,32 @@ export async function putExpiringValue(
       warnOfExpiry(bucket, key, {ttl, lifetime, markers}, reporter)
       return revision
     } catch (error) {
-      const isChanged = error instanceof CliError && error.exitCode === ExitCode.Conflict
-      if (!isChanged || options.expected !== undefined || attempt === MAX_ATTEMPTS) throw error
+      const isConflict = error instanceof CliError && error.exitCode === ExitCode.Conflict
+      if (!isConflict || options.expected !== undefined || attempt === MAX_ATTEMPTS) throw error
     }
   }
 }
 
 /**
- * The newest revision of a key, the value that it would have after a new one has expired, and the
- * markers that stay in its history.
+ * Reads the history of a key before it gets a new value with this lifetime.
+ *
+ * @returns `newest`: its newest revision, or 0. `returning`: the revision of the value that would
+ *   come back when the new one expires. `markers`: those that stay in its history.
  */
-async function checkHistory(bucket: Bucket, key: string, lifetime: number, reporter: Reporter) {
+async function inspectHistory(bucket: Bucket, key: string, lifetime: number, reporter: Reporter) {
   const entries: Entry[] = []
   let returning: Integer | undefined
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (entry) entries.push(entry)
+    // The last revision with a longer lifetime decides, whatever its age is.
     if (getLifetime(bucket, findTtl(frame.headers)) > lifetime) {
       returning = isValue(frame) ? delivered.sequence : undefined
     }
   }
   await readRevisions(bucket, [key], {message}, {reporter})
 
+  // The new value pushes the oldest revision out of a full history.
   const isFull = entries.length === bucket.info?.config.max_msgs_per_subject
   const markers = entries.slice(isFull ? 1 : 0).filter(({operation}) => operation !== 'PUT')
   return {newest: entries.at(-1)?.revision ?? 0, returning, markers}
@@ -173,7 +190,7 @@ function warnOfExpiry(bucket: Bucket, key: string, expiry: Expiry, reporter: Rep
 
 function explainLifetime({name}: Bucket, {ttl, lifetime}: Expiry): string {
   if (lifetime < ttl) return 'the TTL of the bucket applies to all keys'
-  if (lifetime <= roundUp(ttl)) return 'a TTL is rounded up to whole seconds'
+  if (lifetime <= roundUpToSeconds(ttl)) return 'a TTL is rounded up to whole seconds'
   return `in a bucket with a history, the server raises a TTL to the marker TTL; lower that: ${shellLine`nats kv edit ${name} --marker-ttl 1s`}`
 }
 

@@ -108,10 +108,17 @@ export const deleteKey = (bucket: Bucket, key: string, expected?: Integer): Prom
 /** @throws ConflictError (8) unless the key is at this revision */
 export async function checkRevision(bucket: Bucket, key: string, expected: Integer): Promise<void> {
   const newest = await newestEntry(bucket, key)
-  if ((newest?.revision ?? 0) !== expected) throw wrongRevision(bucket, key, newest, expected)
+  if ((newest?.revision ?? 0) !== expected) {
+    throw createWrongRevisionError(bucket, key, newest, expected)
+  }
 }
 
-function wrongRevision(bucket: Bucket, key: string, newest: Entry | undefined, expected?: Integer) {
+function createWrongRevisionError(
+  bucket: Bucket,
+  key: string,
+  newest: Entry | undefined,
+  expected?: Integer,
+) {
   const state = newest ? `is at revision ${newest.revision}` : 'does not exist'
   const message = `wrong revision: ${bucket.name} > ${key} ${state}, not at ${expected}`
   return new ConflictError(bucket, key, newest, message)
@@ -120,6 +127,8 @@ function wrongRevision(bucket: Bucket, key: string, newest: Entry | undefined, e
 /**
  * Writes a purge marker, which replaces the history, and returns its revision. The marker can have
  * a TTL.
+ *
+ * @param announcement the proof that the user has agreed to a loss in this bucket
  */
 export function purgeKey(
   bucket: Bucket,
@@ -133,7 +142,8 @@ export function purgeKey(
 
 async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
   const {jetstreamHas} = await import('#core/jetstream/api/requirements.ts')
-  // With a history, no key can expire sooner than the marker TTL.
+  // A long marker TTL gives watchers time to see an expiry. But in a bucket with a history, no key
+  // can expire sooner than the marker TTL, so a short one is suggested there.
   const markerTtl = info?.config.max_msgs_per_subject === 1 ? '1h' : '1s'
   const hint = (await jetstreamHas(api, 'messageTtl').catch(() => true))
     ? `allow it: ${shellLine`nats kv edit ${name} --marker-ttl ${markerTtl}`}`
@@ -143,7 +153,7 @@ async function createNoTtlError({api, name, info}: Bucket): Promise<CliError> {
 
 const refusesTtl = ({info}: Bucket): boolean => info !== undefined && !info.config.allow_msg_ttl
 
-/** @throws CliError if the bucket is known to take no TTL for single keys */
+/** @throws CliError if the bucket is known not to allow a TTL per key */
 export async function checkAllowsTtl(bucket: Bucket): Promise<void> {
   if (refusesTtl(bucket)) throw await createNoTtlError(bucket)
 }
@@ -161,27 +171,31 @@ async function write(
   const headers = [...operationHeaders(operation), ...given]
   if (expected !== undefined) headers.push(revisionHeader(expected))
   if (ttl) headers.push(['Nats-TTL', `${(BigInt(ttl) + 999_999_999n) / 1_000_000_000n}s`])
+  // For a mirror or another domain, this differs from the subject under which the key is stored.
   const message = {subject: bucket.targetSubject(key), headers, data}
   const publish = () =>
     publishOne(api, message, {statusCommand: shellLine`nats kv history ${name} ${key}`})
 
   let newest: Entry | undefined
-  const revision = async () => {
+  const refreshNewest = async () => {
     newest = await newestEntry(bucket, key)
     return newest?.revision ?? 0
   }
 
   try {
-    return (await compareAndSet(expected, publish, revision)).seq
+    // A replicated stream also reports a conflict while another write is under way. So this reads
+    // the key after a conflict, and publishes again as long as it has the expected revision.
+    return (await compareAndSet(expected, publish, refreshNewest)).seq
   } catch (error) {
     if (error instanceof ApiError && error.errCode === ErrorCode.MessageTTLDisabled) {
       throw await createNoTtlError(bucket)
     }
     if (!isWrongSequence(error)) throw error
 
-    // Usually, `compareAndSet` has just read the entry to find out whether the conflict is real.
-    if (!newest || newest.revision === expected) await revision()
-    throw wrongRevision(bucket, key, newest, expected)
+    // The error names the entry that has caused the conflict. Usually, `compareAndSet` has just
+    // read that. If it has found nothing or the expected revision, the entry may be stored by now.
+    if (!newest || newest.revision === expected) await refreshNewest()
+    throw createWrongRevisionError(bucket, key, newest, expected)
   }
 }
 

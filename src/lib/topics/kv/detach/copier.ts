@@ -1,3 +1,8 @@
+// An original is an entry that a former mirror still stores under the prefix of its origin. Its
+// copy is the same entry under the bucket's own prefix. A copy has two extra headers: a condition
+// (the expected revision), so that it does not replace what an application writes meanwhile, and a
+// mark with the revision of its original, so that a second run knows where to continue. If the size
+// limit leaves no room for these, the mark is omitted first, and then the condition.
 import {hash} from 'node:crypto'
 import {deferredRejection} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -20,15 +25,15 @@ import {createMark, readMark} from './marks.ts'
 import {createTtlReader, type Lifetimes, readEntries, TTL} from './originals.ts'
 
 const RETRY_MS = 20
-/** The headers of two copies of one entry can differ by this much, in their digits. */
-const DIGIT_BYTES = 30
+/** How much longer the headers of a copy can be in another run, with other revisions and TTLs. */
+const HEADER_VARIATION_BYTES = 30
 
 /** The newest entry of a key under its new name. */
-type Newest = {
+type NewestEntry = {
   revision: Integer
-  /** The revision of the original that it is a copy of. */
+  /** The revision of the original that it is a copy of; undefined if it is not known as a copy. */
   original?: Integer
-  /** Of an entry without a mark. */
+  /** Only for an entry without a mark, to compare it with the originals. */
   digest?: string
 }
 
@@ -37,17 +42,21 @@ type Copy = Outgoing & {resolve(revision: Integer): void; reject(error: Error): 
 /**
  * Copies entries to the keys of their bucket. It continues a key only if that has no entry, or its
  * newest entry is a copy. Everything else was written by an application, and is newer.
+ *
+ * Call `readExistingEntries`, then `recognizeUnmarkedCopy` for each original, and then `copyAll`.
  */
 export class Copier {
   stored = 0
+  /** Whether copies get a TTL. A caller that enables TTLs in the bucket must set this. */
   allowsTtl: boolean
   private readonly bucket: Bucket
   private readonly context: ReadContext
-  private readonly newest = new Map<string, Newest>()
+  private readonly newest = new Map<string, NewestEntry>()
+  /** Open only during `copyAll`. */
   private publisher!: StreamPublisher<Copy>
   private readonly getSecondsLeft: ReturnType<typeof createTtlReader>
   /** The maximum size of a value with its headers. */
-  private readonly limit: number
+  private readonly maxMessageBytes: number
 
   constructor(bucket: Bucket, context: ReadContext) {
     const {max_msg_size: size = -1, allow_msg_ttl: allowsTtl = false} = bucket.info!.config
@@ -56,81 +65,87 @@ export class Copier {
     this.context = context
     this.allowsTtl = allowsTtl
     this.getSecondsLeft = createTtlReader(bucket)
-    this.limit = size > 0 ? Math.min(Number(size), payload) : payload
+    this.maxMessageBytes = size > 0 ? Math.min(Number(size), payload) : payload
   }
 
   /** Reads what an earlier run or an application has written. */
-  readKeys(): Promise<void> {
+  readExistingEntries(): Promise<void> {
     return readEntries(this.bucket, this.context, (entry) => this.remember(entry))
   }
 
-  /** Recognizes the copy of an original that had no room for a mark. */
-  readonly recognize = (original: Entry): void => {
+  /**
+   * Takes the newest entry of a key for the copy of this original, if it has the same content and a
+   * mark may not have fitted. Where a mark fits, an entry without one is from an application.
+   */
+  readonly recognizeUnmarkedCopy = (original: Entry): void => {
     const newest = this.newest.get(original.key)
     if (!newest?.digest || newest.digest !== digestOf(original)) return
-    const marked = [...this.listHeaders(original), revisionHeader(0), createMark(original)]
-    if (!this.fits(original, marked, DIGIT_BYTES)) newest.original = original.revision
+    const marked = [...this.listRequiredHeaders(original), revisionHeader(0), createMark(original)]
+    if (!this.fits(original, marked, HEADER_VARIATION_BYTES)) newest.original = original.revision
   }
 
-  /** The headers that a copy needs. */
-  listHeaders(entry: Entry): HeaderList {
+  /** The headers that every copy needs: its operation, those of its value, and the TTL left. */
+  listRequiredHeaders(entry: Entry): HeaderList {
     const headers = [
       ...operationHeaders(entry.operation),
       ...(entry.headers ?? []).filter(describesValue),
     ]
-    const left = this.allowsTtl ? this.getSecondsLeft(entry) : undefined
-    if (left !== undefined) {
-      headers.push([TTL, left === Infinity ? 'never' : `${Math.max(1, left)}s`])
+    const secondsLeft = this.allowsTtl ? this.getSecondsLeft(entry) : undefined
+    if (secondsLeft !== undefined) {
+      headers.push([TTL, secondsLeft === Infinity ? 'never' : `${Math.max(1, secondsLeft)}s`])
     }
     return headers
   }
 
-  /** The headers of a copy, with the condition and the mark if they fit. */
-  completeHeaders(entry: Entry, expected: Integer): {headers: HeaderList; isConditional: boolean} {
-    const needed = this.listHeaders(entry)
-    const conditional = [...needed, revisionHeader(expected)]
+  /** All headers of a copy: the required ones, with the condition and the mark if they fit. */
+  chooseHeaders(entry: Entry, expected: Integer): {headers: HeaderList; isConditional: boolean} {
+    const required = this.listRequiredHeaders(entry)
+    const conditional = [...required, revisionHeader(expected)]
     const marked = [...conditional, createMark(entry)]
     const headers = [marked, conditional].find((one) => this.fits(entry, one))
-    return {headers: headers ?? needed, isConditional: headers !== undefined}
+    return {headers: headers ?? required, isConditional: headers !== undefined}
   }
 
-  /** Without a history, a delete marker adds nothing. */
-  isWanted(entry: Entry): boolean {
+  /** False for an expired entry, and for a marker in a bucket without a history. */
+  isWorthCopying(entry: Entry): boolean {
     const hasHistory = Number(this.bucket.info!.config.max_msgs_per_subject) !== 1
     return (hasHistory || entry.operation === 'PUT') && (this.getSecondsLeft(entry) ?? 1) > 0
   }
 
   /**
-   * Copies the entries in order, with many keys in flight.
+   * Copies the entries in order, with many keys in flight. The entries from one read of the socket
+   * are queued, and reading pauses until they are copied.
    *
    * @returns the revision of the last original
    */
   async copyAll(originals: Bucket, {expired}: Lifetimes): Promise<Integer> {
     const {failed, fail} = deferredRejection()
-    const waiting: Entry[] = []
-    let last: Integer = 0
-    let working: Promise<void> | undefined
+    const queue: Entry[] = []
+    let lastRead: Integer = 0
+    /** Pending while entries are being copied. */
+    let draining: Promise<void> | undefined
 
     const message: Receiver['message'] = (frame, delivered) => {
       const entry = frameEntry(originals, frame, delivered)!
-      last = entry.revision
-      if (entry.revision <= (expired.get(entry.key) ?? 0) || !this.isWanted(entry)) return
-      waiting.push({...entry, value: Buffer.from(entry.value)})
+      lastRead = entry.revision
+      if (entry.revision <= (expired.get(entry.key) ?? 0) || !this.isWorthCopying(entry)) return
+      // The value is only valid during this call.
+      queue.push({...entry, value: Buffer.from(entry.value)})
     }
-    const work = async () => {
-      while (waiting.length > 0) await this.copyBatch(waiting.splice(0))
-      working = undefined
+    const drainQueue = async () => {
+      while (queue.length > 0) await this.copyBatch(queue.splice(0))
+      draining = undefined
     }
-    const chunk = () => {
-      if (waiting.length > 0) working ??= work()
-      working?.catch(fail)
+    const startDraining = () => {
+      if (queue.length > 0) draining ??= drainQueue()
+      draining?.catch(fail)
     }
 
     const receiver = {
       message,
-      chunk,
+      chunk: startDraining,
       get busy() {
-        return working
+        return draining
       },
     }
     this.publisher = new StreamPublisher<Copy>(this.bucket.api, {
@@ -140,16 +155,17 @@ export class Copier {
     })
     try {
       await Promise.race([readRevisions(originals, [], receiver, this.context), failed])
-      chunk()
-      await working
+      startDraining()
+      await draining
     } finally {
       this.publisher.close()
     }
 
     this.context.interrupt?.throwIfAborted()
-    return last
+    return lastRead
   }
 
+  /** Keeps the order within each key: an entry waits until the one before it is stored. */
   private async copyBatch(entries: Entry[]): Promise<void> {
     const inFlight = new Map<string, Promise<unknown>>()
     for (const entry of entries) {
@@ -157,7 +173,7 @@ export class Copier {
       if (inFlight.size >= CONCURRENCY.messages) await inFlight.values().next().value
 
       // A failed copy stays in the map, and its error is thrown when it is awaited.
-      const copying = this.copy(entry).then(() => inFlight.delete(entry.key))
+      const copying = this.copyWithRetries(entry).then(() => inFlight.delete(entry.key))
       copying.catch(() => {})
       inFlight.set(entry.key, copying)
     }
@@ -165,10 +181,10 @@ export class Copier {
   }
 
   /** After a conflict or a lost acknowledgement, the newest entry shows who has written it. */
-  private copy(entry: Entry): Promise<void> {
+  private copyWithRetries(entry: Entry): Promise<void> {
     const {interrupt} = this.context
     interrupt?.throwIfAborted()
-    return retry((attempt) => this.write(entry, attempt > 1), {
+    return retry((attempt) => this.copyOnce(entry, attempt > 1), {
       timeout: ELECTION_MS,
       interval: RETRY_MS,
       minAttempts: 2,
@@ -177,15 +193,17 @@ export class Copier {
     })
   }
 
-  private async write(entry: Entry, readsFirst: boolean): Promise<void> {
+  /** @param refreshesFirst whether to get the newest entry of the key from the server first */
+  private async copyOnce(entry: Entry, refreshesFirst: boolean): Promise<void> {
     const {bucket, newest, publisher} = this
     const {key, revision, value} = entry
-    if (readsFirst) await this.readAgain(entry)
+    if (refreshesFirst) await this.refreshNewest(entry)
 
     const {revision: expected = 0, original} = newest.get(key) ?? {original: 0}
     if (original === undefined || original >= revision) return
-    const {headers, isConditional} = this.completeHeaders(entry, expected)
-    if (!isConditional && !readsFirst) return this.write(entry, true)
+    const {headers, isConditional} = this.chooseHeaders(entry, expected)
+    // Without the condition, only a new lookup shows that no application has written the key.
+    if (!isConditional && !refreshesFirst) return this.copyOnce(entry, true)
 
     while (publisher.full) await publisher.ready()
     const seq = await new Promise<Integer>((resolve, reject) =>
@@ -195,14 +213,14 @@ export class Copier {
     this.stored++
   }
 
-  private async readAgain(original: Entry): Promise<void> {
+  private async refreshNewest(original: Entry): Promise<void> {
     const {key} = original
     const found = await newestEntry(this.bucket, key)
     if (!found) {
       this.newest.delete(key)
     } else if (found.revision !== this.newest.get(key)?.revision) {
       this.remember(found)
-      this.recognize(original)
+      this.recognizeUnmarkedCopy(original)
     }
   }
 
@@ -213,7 +231,7 @@ export class Copier {
   }
 
   private fits({value}: Entry, headers: HeaderList, spare = 0): boolean {
-    return value.length + (encodeHeaders(headers)?.length ?? 0) + spare <= this.limit
+    return value.length + (encodeHeaders(headers)?.length ?? 0) + spare <= this.maxMessageBytes
   }
 }
 

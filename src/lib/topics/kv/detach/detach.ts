@@ -1,5 +1,8 @@
-// A mirror stores keys under the name of its origin. When it stops mirroring, they are copied to
-// its own name, and then removed. Meanwhile, its metadata has the old prefix.
+// A mirror COPY of the bucket CONFIG stores its keys under `$KV.CONFIG.`, but clients look for the
+// keys of an ordinary bucket COPY under `$KV.COPY.`. So when a mirror is detached, its keys are
+// renamed: the entries under the old prefix (the originals) are copied, and then purged. Until that
+// is complete, the metadata of the bucket has the old prefix. `Bucket.of` derives a prefix from a
+// configuration, so two `Bucket` objects give both views of the one stream.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
@@ -28,14 +31,14 @@ const OVERHEAD = {memory: 16, file: 30}
 /** How long an interrupted renaming may take to stop. */
 const STOP_MS = 500
 
-const announceTtl = (name: string) =>
+const describeTtlChange = (name: string) =>
   `${name} will allow a TTL per key, because a key has one; this cannot be undone`
 
 /**
  * Inspects a mirror before it is detached.
  *
  * @param config its next configuration
- * @returns undefined if its keys have the right names already
+ * @returns the old prefix, and which keys expire; undefined if they have the right names already
  * @throws CliError if the copies cannot fit beside the originals
  */
 export async function prepareRenaming(
@@ -44,25 +47,27 @@ export async function prepareRenaming(
   config: StreamConfig,
   context: ReadContext,
 ): Promise<{prefix: string; lifetimes: Lifetimes} | undefined> {
-  const mirrored = Bucket.of(api, before)
-  const own = Bucket.of(api, {...before, config})
-  if (own.prefix === mirrored.prefix) return undefined
+  const originals = Bucket.of(api, before)
+  const detached = Bucket.of(api, {...before, config})
+  if (detached.prefix === originals.prefix) return undefined
 
-  const copier = new Copier(own, context)
+  const copier = new Copier(detached, context)
   const overhead = OVERHEAD[config.storage === 'memory' ? 'memory' : 'file']
-  const sizes = new Map<string, number>()
-  const lifetimes = await readLifetimes(mirrored, context, (entry) => {
-    if (!copier.isWanted(entry)) return
-    const headers = encodeHeaders(copier.completeHeaders(entry, 0).headers)?.length ?? 0
-    checkValueSize(config, entry, headers + entry.value.length)
-    const size = overhead + own.subject(entry.key).length + headers + entry.value.length
-    sizes.set(entry.key, (sizes.get(entry.key) ?? 0) + size)
+  const copyBytesByKey = new Map<string, number>()
+  const lifetimes = await readLifetimes(originals, context, (entry) => {
+    if (!copier.isWorthCopying(entry)) return
+    const headerBytes = encodeHeaders(copier.chooseHeaders(entry, 0).headers)?.length ?? 0
+    checkValueSize(config, entry, headerBytes + entry.value.length)
+    const size = overhead + detached.subject(entry.key).length + headerBytes + entry.value.length
+    copyBytesByKey.set(entry.key, (copyBytesByKey.get(entry.key) ?? 0) + size)
   })
 
-  for (const key of lifetimes.expired.keys()) sizes.delete(key)
-  checkRoom(own.name, before, config, sizes.values())
-  if (lifetimes.needsTtl && !config.allow_msg_ttl) context.reporter.warn(announceTtl(own.name))
-  return {prefix: mirrored.prefix, lifetimes}
+  for (const key of lifetimes.expired.keys()) copyBytesByKey.delete(key)
+  checkRoom(detached.name, before, config, copyBytesByKey.values())
+  if (lifetimes.needsTtl && !config.allow_msg_ttl) {
+    context.reporter.warn(describeTtlChange(detached.name))
+  }
+  return {prefix: originals.prefix, lifetimes}
 }
 
 function checkValueSize(
@@ -77,7 +82,7 @@ function checkValueSize(
 }
 
 function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes: Iterable<number>) {
-  // Another history or TTL can remove originals.
+  // Another history or TTL can remove originals, and it is unknown how much room that releases.
   const keepsOriginals =
     after.max_msgs_per_subject === before.config.max_msgs_per_subject &&
     after.max_age === before.config.max_age
@@ -87,11 +92,11 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
   const needed = Number(before.state.bytes) + copied
   if (limit <= 0 || needed <= limit || !keepsOriginals) return
 
-  const enough = `${Math.ceil((1.1 * needed) / 1024)}KiB`
+  const limitWithReserve = `${Math.ceil((1.1 * needed) / 1024)}KiB`
   throw new CliError(
     `${name} is still a mirror: copying its keys to its own subjects needs ${bytes(needed)}, but its limit is ${bytes(limit)}`,
     {
-      hint: `add --max-bucket-size ${enough}; the copies keep their headers, and will use ${bytes(copied)}`,
+      hint: `add --max-bucket-size ${limitWithReserve}; the copies keep their headers, and will use ${bytes(copied)}`,
     },
   )
 }
@@ -100,18 +105,19 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
  * Renames the keys of a former mirror whose metadata has the old prefix. It can be stopped at any
  * step, and run again.
  *
- * @param earlier what `prepareRenaming` has found and announced
+ * @param announced what `prepareRenaming` has found; undefined if an earlier run has detached it
  * @returns the numbers of stored entries and of removed messages
  */
 export async function renameKeys(
   api: JetStreamApi,
   name: string,
   context: ReadContext & {interrupt: AbortSignal},
-  earlier?: Lifetimes,
+  announced?: Lifetimes,
 ): Promise<{stored: number; removed: Integer}> {
   try {
-    const renaming = copyAndPurge(api, name, context, earlier)
-    // After a signal, a server that does not answer must not keep the user from seeing the hint.
+    const renaming = copyAndPurge(api, name, context, announced)
+    // Waits without a limit, but after a signal only for STOP_MS: a server that does not answer
+    // must not keep the user from seeing the hint.
     await untilAborted(renaming, context.interrupt)
     const result = await waitAtMost(STOP_MS, renaming)
     if (!result) throw context.interrupt.reason
@@ -132,40 +138,45 @@ async function copyAndPurge(
   api: JetStreamApi,
   name: string,
   context: ReadContext,
-  earlier?: Lifetimes,
+  announced?: Lifetimes,
 ) {
   // Only now is the last sequence of the originals final.
   const info = await bucketInfo(api, KV, name)
-  const own = Bucket.of(api, info)
-  const prefix = info.config.metadata?.[OLD_PREFIX]
-  if (!prefix || !/^\$KV\.[\w-]+\.$/.test(prefix) || prefix === own.prefix) {
+  const detached = Bucket.of(api, info)
+  const oldPrefix = info.config.metadata?.[OLD_PREFIX]
+  // Anybody can edit metadata. A prefix such as `$KV.` or the bucket's own would purge its keys.
+  if (!oldPrefix || !/^\$KV\.[\w-]+\.$/.test(oldPrefix) || oldPrefix === detached.prefix) {
     return {stored: 0, removed: 0}
   }
 
-  const originals = Bucket.of(api, info, prefix)
-  const copier = new Copier(own, context)
-  await copier.readKeys()
-  const lifetimes = await readLifetimes(originals, context, copier.recognize)
-  // With --marker-ttl, the server has removed expired entries by now, but not their history.
-  lifetimes.expired = new Map([...(earlier?.expired ?? []), ...lifetimes.expired])
+  const originals = Bucket.of(api, info, oldPrefix)
+  const copier = new Copier(detached, context)
+  await copier.readExistingEntries()
+  const lifetimes = await readLifetimes(originals, context, copier.recognizeUnmarkedCopy)
+  // If this edit has enabled TTLs (--marker-ttl), the server has removed the expired entries by
+  // now, and only the first reading has seen them. The older values of their keys are still stored,
+  // and must not be copied.
+  lifetimes.expired = new Map([...(announced?.expired ?? []), ...lifetimes.expired])
 
-  const announcement = Announcement.forOwnData(own.stream)
+  // The user is not asked, because only expired and copied entries are purged.
+  const announcement = Announcement.forOwnData(detached.stream)
   let removed: Integer = 0
   if (lifetimes.needsTtl && !copier.allowsTtl) {
-    if (!earlier?.needsTtl) context.reporter.warn(announceTtl(name))
-    // The server will remove expired entries, and a second run must not find the older values.
+    if (!announced?.needsTtl) context.reporter.warn(describeTtlChange(name))
+    // Once TTLs are enabled, the server removes the expired entries. A second run would then copy
+    // the older values of their keys, so those are purged first.
     const requests = [...lifetimes.expired].map(([key, revision]) => ({
       filter: originals.subject(key),
       seq: plus(revision, 1),
     }))
     removed = (await purgeSubjects(api, KV, name, requests, announcement)).reduce(plus, 0)
-    await update(own, (config) => ({...config, allow_msg_ttl: true}))
+    await updateConfig(detached, (config) => ({...config, allow_msg_ttl: true}))
     copier.allowsTtl = true
   }
 
   await checkAllRead(originals, await copier.copyAll(originals, lifetimes))
-  const purged = await purgeStream(api, own.stream, {filter: `${prefix}>`}, announcement)
-  await update(own, (config) => {
+  const purged = await purgeStream(api, detached.stream, {filter: `${oldPrefix}>`}, announcement)
+  await updateConfig(detached, (config) => {
     const {[OLD_PREFIX]: _, ...metadata} = config.metadata ?? {}
     return {...config, metadata}
   })
@@ -181,7 +192,10 @@ async function checkAllRead({api, stream, prefix}: Bucket, lastRead: Integer): P
 }
 
 /** Changes the present configuration, which somebody may have edited meanwhile. */
-async function update({api, name, stream}: Bucket, change: (config: StreamConfig) => StreamConfig) {
+async function updateConfig(
+  {api, name, stream}: Bucket,
+  change: (config: StreamConfig) => StreamConfig,
+) {
   const {config} = await bucketInfo(api, KV, name)
   const wanted = {config: change(config), bucket: KV}
   await updateStream(api, config, wanted, Announcement.forOwnData(stream))

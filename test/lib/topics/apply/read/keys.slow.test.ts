@@ -15,7 +15,7 @@ import {planChanges} from '#topics/apply/plan/plan.ts'
 import {readManifests} from '#topics/apply/read/read.ts'
 import {renderMarkdown} from '#topics/apply/report/markdown.ts'
 import {renderChange, toRecord} from '#topics/apply/report/render.ts'
-import {currentValue} from '#topics/kv/read.ts'
+import {getValue} from '#topics/kv/read.ts'
 import {deleteKey, putValue} from '#topics/kv/write.ts'
 
 const SECRET = 'x7Qhunter2'
@@ -64,7 +64,7 @@ describe('with a server', async () => {
   const plan = async (text: string) => planChanges(api, await read(text), {})
   const apply = async (text: string) => applyPlanned(api, await plan(text))
   const storedIn = async (bucket: string, key: string) =>
-    String((await currentValue(Bucket.assume(api, bucket), key)).value)
+    String((await getValue(Bucket.assume(api, bucket), key)).value)
 
   test('the output of a plan contains no values', async () => {
     const old = 'buckets: [{name: PLAN, keys: {a: {env: SECRET}, b: x}}]'
