@@ -32,11 +32,11 @@ import {
   ABANDONED,
   findOrphanedChunks,
   readContents,
-  refuseBroken,
   removeOrphans,
+  throwIfBrokenMetadata,
 } from '#topics/object/contents.ts'
 import {findMeta} from '#topics/object/find.ts'
-import {orphanedChunks, renderObjectStoreInfo} from '#topics/object/render.ts'
+import {formatOrphanTotals, renderObjectStoreInfo} from '#topics/object/render.ts'
 
 export default class ObjectDel extends NatsCommand {
   readonly impact = 'deletes'
@@ -69,6 +69,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       {'older-than': '24h'},
     ),
   }
+  // --whole is one of `removalFlags`.
   static override contradictions = [{markers: ['whole', 'orphans'], orphans: ['whole']}]
 
   async run() {
@@ -82,7 +83,8 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       )
     }
 
-    // A sealed store can only be deleted as a whole.
+    // All of these purge messages, which a sealed store refuses: it can only be deleted as a whole.
+    // In a real run, the server reports that.
     if (flags['dry-run'] && (markers || orphans || args.file !== undefined)) {
       checkDeletable(
         [(await bucketInfo(await this.jetstream(), OBJECT, bucket)).config],
@@ -103,7 +105,11 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     return this.removeOne(bucket, args.file, flags)
   }
 
-  private confirmIn(bucket: string, plan: LossPlan, flags: LossFlags): Promise<Announcement> {
+  private confirmLossInBucket(
+    bucket: string,
+    plan: LossPlan,
+    flags: LossFlags,
+  ): Promise<Announcement> {
     return this.changes.confirmLoss({...plan, streams: [toStreamName(OBJECT, bucket)]}, flags)
   }
 
@@ -123,12 +129,14 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const effect = `remove ${bucket} > ${name}`
     if (flags['dry-run']) return this.changes.preview(effect, {bucket, name, deleted: true})
     const question = `Delete ${bytes(before.meta.size)} byte file ${bucket} > ${name}?`
-    const announcement = await this.confirmIn(bucket, {effect, question}, flags)
+    const announcement = await this.confirmLossInBucket(bucket, {effect, question}, flags)
 
     const {revision} = await removeObject(api, bucket, before, announcement)
 
+    // A terminal shows this line last, after the information about the bucket.
     this.changes.concludeDeletion(`Removed ${bucket} > ${name}`)
-    // A user who may delete objects is not always permitted to read the state of the bucket.
+    // A user who may delete objects is not always permitted to read the state of the bucket. Other
+    // errors are ignored too, because the object is deleted.
     const info = this.jsonOutput
       ? undefined
       : await api.optional((api) => bucketInfo(api, OBJECT, bucket)).catch(() => undefined)
@@ -144,7 +152,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       return this.changes.preview(effect, {bucket, markers: deleted.length}, deleted.length > 0)
     }
     const question = `Remove the markers of ${counted(deleted.length, 'deleted object')} of bucket ${bucket}?`
-    const announcement = await this.confirmIn(bucket, {effect, question}, flags)
+    const announcement = await this.confirmLossInBucket(bucket, {effect, question}, flags)
 
     const removed = await removeMarkers(api, bucket, deleted, announcement)
 
@@ -159,7 +167,8 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
   ) {
     const api = await this.jetstream()
     const {contents, orphans, now} = await findOrphanedChunks(api, bucket, this.reporter)
-    refuseBroken(bucket, contents, undefined)
+    // Any chunks could belong to an object whose metadata cannot be read.
+    throwIfBrokenMetadata(bucket, contents, undefined)
     const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= now - age)
 
     const recent = orphans.length - abandoned.length
@@ -174,12 +183,12 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
       return {bucket, orphans: []}
     }
 
-    const chunks = `orphaned chunks of bucket ${bucket}: ${orphanedChunks(abandoned)}`
+    const chunks = `orphaned chunks of bucket ${bucket}: ${formatOrphanTotals(abandoned)}`
     if (flags['dry-run']) {
       return this.changes.preview(`remove ${chunks}`, {bucket, orphans: abandoned})
     }
 
-    const announcement = await this.confirmIn(
+    const announcement = await this.confirmLossInBucket(
       bucket,
       {effect: `remove ${chunks}`, question: `Remove ${chunks}?`},
       flags,
@@ -188,7 +197,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const removed = await removeOrphans(api, bucket, abandoned, announcement, this.reporter)
 
     this.changes.reportDeletion(
-      `Removed orphaned chunks of bucket ${bucket}: ${orphanedChunks(removed)}`,
+      `Removed orphaned chunks of bucket ${bucket}: ${formatOrphanTotals(removed)}`,
     )
     return {bucket, orphans: removed}
   }

@@ -24,6 +24,7 @@ export default class ObjectEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, OBJECT, args.bucket)
     const config = applyBucketOptions(before.config, flags)
+    // A dry run ends here: `editBucket` throws an `Exit` with the preview.
     const {info, announcement} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
 
     this.log(renderObjectStoreInfo(info))

@@ -6,7 +6,7 @@ import {isLeaderless, requireLeader} from '#core/jetstream/api/stream-state.ts'
 import {chosenBucketArg} from '#core/jetstream/bucket/flags.ts'
 import {bucketInfo, OBJECT, pickBucket} from '#core/jetstream/bucket/kind.ts'
 import {streamWarnings} from '#core/jetstream/health/stream.ts'
-import {findOrphanedChunks, refuseBroken} from '#topics/object/contents.ts'
+import {findOrphanedChunks, throwIfBrokenMetadata} from '#topics/object/contents.ts'
 import {findMeta} from '#topics/object/find.ts'
 import {renderObject, renderObjectStoreInfo} from '#topics/object/render.ts'
 
@@ -41,12 +41,14 @@ export default class ObjectInfo extends NatsCommand {
       interval: 100,
       until: (info) => !isLeaderless(info),
     })
-    const read = async () => {
+    // `findOrphanedChunks` also returns all objects. With `asOptional`, --minimal-requests omits
+    // its requests, which then throw like refused ones.
+    const readObjects = async () => {
       requireLeader(info)
       return findOrphanedChunks(api.asOptional, bucket, this.reporter)
     }
-    const {contents, orphans} = await read().catch((error) => {
-      // Show the configuration even if the objects cannot be read.
+    const {contents, orphans} = await readObjects().catch((error) => {
+      // Without a leader or the permission, the configuration is still shown, with the reason.
       if (!isLeaderless(info) && !api.isDeniedOrNotImported(error)) throw error
       this.inform(`Cannot count the objects: ${error.message}`)
       return {contents: undefined, orphans: undefined}
@@ -68,7 +70,9 @@ export default class ObjectInfo extends NatsCommand {
       )
     }
 
-    if (contents) refuseBroken(bucket, contents, result)
+    // Objects with broken metadata are missing in the counts, so the command fails after its
+    // output.
+    if (contents) throwIfBrokenMetadata(bucket, contents, result)
     return result
   }
 }

@@ -5,7 +5,7 @@ import {listedBucketArg} from '#core/jetstream/bucket/flags.ts'
 import {OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {listBuckets} from '#core/jetstream/bucket/render.ts'
 import {styled} from '#core/output/sanitize.ts'
-import {readContents, refuseBroken} from '#topics/object/contents.ts'
+import {readContents, throwIfBrokenMetadata} from '#topics/object/contents.ts'
 import {renderContents} from '#topics/object/render.ts'
 
 export default class ObjectLs extends NatsCommand {
@@ -34,7 +34,7 @@ export default class ObjectLs extends NatsCommand {
 
     if (!names) this.log(live.length > 0 ? styled`${renderContents(live)}\n` : 'No entries found')
     else if (found.length > 0) this.log(found.join('\n'))
-    refuseBroken(bucket, contents, result)
+    throwIfBrokenMetadata(bucket, contents, result)
     return result
   }
 }

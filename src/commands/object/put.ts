@@ -57,10 +57,11 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     const {description} = flags
     const bucket = args.bucket
     const file = readsStdin(args.file, false) ? undefined : args.file
-    const wanted = flags.name ?? (file === undefined ? undefined : nameOfFile(file))
-    if (wanted === undefined) throw new UsageError('--name is needed to store stdin')
+    const givenName = flags.name ?? (file === undefined ? undefined : nameOfFile(file))
+    if (givenName === undefined) throw new UsageError('--name is needed to store stdin')
 
-    const name = checkObjectName(followsGoClient() ? nameOfFile(wanted) : wanted)
+    // With NATS_COMPAT=go, --name is normalized like a path, too.
+    const name = checkObjectName(followsGoClient() ? nameOfFile(givenName) : givenName)
     const headers = flags.header && toObject(valuesByName(parseHeaders(flags.header)))
     const metadata = metadataMap(flags.metadata ?? [])
 
@@ -70,16 +71,21 @@ An existing object is replaced atomically. If two uploads use one name at the sa
     try {
       const api = await this.jetstream()
       const chunkSize = resolveChunkSize(api, flags['chunk-size'])
+      // `before` can also be a delete marker or broken metadata. The upload expects its revision,
+      // but only a readable object counts as replaced.
       const before = await findStored(api, bucket, name, {mayBeNew: true})
-      const old = before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
-      if (old && !flags.force && shouldAsk('required')) {
-        this.changes.showOnStdout(`${renderObject(old)}\n`)
+      const replaced =
+        before?.meta && !before.meta.deleted ? {...before, meta: before.meta} : undefined
+      if (replaced && !flags.force && shouldAsk('required')) {
+        this.changes.showOnStdout(`${renderObject(replaced)}\n`)
       }
+      // Only a replacement is confirmed, and needs --force without a terminal. A new object needs
+      // an announcement too, because a failed upload removes its chunks.
       const plan: LossPlan = {
         effect: `store ${bucket} > ${name}`,
         question: `Replace existing file ${bucket} > ${name}?`,
         streams: [toStreamName(OBJECT, bucket)],
-        asks: old && 'required',
+        asks: replaced && 'required',
       }
       const announcement = await this.changes.announceLoss(plan, flags)
 
@@ -95,8 +101,10 @@ An existing object is replaced atomically. If two uploads use one name at the sa
       }
       const stored = await putObject(api, source, object, hooks).finally(() => bar?.finish())
 
-      if (old) {
-        this.changes.reportDeletion(`Replaced ${bucket} > ${name} (${formatBytes(old.meta.size)})`)
+      if (replaced) {
+        this.changes.reportDeletion(
+          `Replaced ${bucket} > ${name} (${formatBytes(replaced.meta.size)})`,
+        )
       }
       this.log(`\n${renderObject(stored)}`)
       this.changes.conclude(`Stored ${bucket} > ${name}`)

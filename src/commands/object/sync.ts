@@ -13,19 +13,24 @@ import {refuseStdout} from '#core/os/files.ts'
 import {isAbandoned} from '#core/os/partial-file.ts'
 import {bytes, counted, shortList} from '#core/output/human.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
-import {type Contents, forDeletion, readContents, refuseBroken} from '#topics/object/contents.ts'
+import {
+  type Contents,
+  readContents,
+  throwIfBrokenMetadata,
+  withoutMinimalRequests,
+} from '#topics/object/contents.ts'
 import {compileExcludes} from '#topics/object/exclude.ts'
 import {
-  carryOut,
   listFiles,
+  performActions,
   planDownload,
   planUpload,
-  RefusedName,
   type SyncAction,
   type SyncPlan,
   summarize,
+  UnusableNameError,
 } from '#topics/object/sync.ts'
-import {findRefused} from '#topics/object/sync-check.ts'
+import {predictBucketRefusals} from '#topics/object/sync-check.ts'
 
 export default class ObjectSync extends NatsCommand<
   Pick<SyncAction, 'action' | 'name' | 'size'> & {dry_run?: boolean; error?: string}
@@ -61,6 +66,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
   /** One line per object. */
   async run() {
     const {args, flags} = await this.parse(ObjectSync)
+    // The work is completed even if the reader of stdout exits.
     this.changes.begin()
     const {down, 'dry-run': isDry} = flags
     const bucket = args.bucket
@@ -71,8 +77,14 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
 
     const api = await this.jetstream()
     const {reporter, interrupt: signal} = this
-    const contents = await readContents(flags.delete ? forDeletion(api) : api, bucket, reporter)
-    if (!down) refuseBroken(bucket, contents, undefined)
+    const contents = await readContents(
+      flags.delete ? withoutMinimalRequests(api) : api,
+      bucket,
+      reporter,
+    )
+    // An upload could overwrite an object whose metadata cannot be read, so it does not begin. A
+    // download gets the other objects, and fails at the end.
+    if (!down) throwIfBrokenMetadata(bucket, contents, undefined)
 
     const plan = await this.compare(api, contents, {folder, isExcluded}, flags)
     const noun = down ? 'file' : 'object'
@@ -87,22 +99,23 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     }
 
     if (isDry) {
-      await predict(api, bucket, plan.actions, {down, report})
+      await reportDryRun(api, bucket, plan.actions, {down, report})
     } else {
-      const question = this.listDeletions(plan, noun, place, flags)
+      const questionFields = this.showDeletions(plan, noun, place, flags)
       const change = {
         effect: `synchronize ${place}`,
         streams: [toStreamName(OBJECT, bucket)],
-        ...question,
+        ...questionFields,
       }
 
       const announcement = await this.changes.announceLoss(change, flags)
-      await carryOut(api, {folder, bucket}, plan.actions, {
+      await performActions(api, {folder, bucket}, plan.actions, {
         announcement,
         signal,
         reporter,
-        done: report,
-        unchanged: () => plan.unchanged++,
+        onDone: report,
+        // Another client has made the same change since the plan was made.
+        onDoneAlready: () => plan.unchanged++,
       })
 
       const deleted = done.filter(({action}) => action === 'delete').length
@@ -111,7 +124,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
 
     const failed = errors.length
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
-    refuseBroken(bucket, contents, undefined)
+    throwIfBrokenMetadata(bucket, contents, undefined)
     if (failed > 0) {
       throw new CliError(`${failed} of ${plan.actions.length} failed`, {
         exitCode: ExitCode.Partial,
@@ -135,18 +148,24 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
       reporter.inform('Skipping --delete, because some objects cannot be read')
     }
 
-    const onPartial = (path: string) => {
+    const onPartialFile = (path: string) => {
       if (flags.down && !flags['dry-run'] && isAbandoned(path)) rmSync(path, {force: true})
     }
-    const links = new Set<string>()
+    const specialFiles = new Set<string>()
     const files = isFolder(folder)
-      ? await listFiles(folder, reporter, isExcluded, onPartial, (name) => links.add(name))
+      ? await listFiles(folder, reporter, isExcluded, onPartialFile, (name) =>
+          specialFiles.add(name),
+        )
       : new Map()
-    const isLinked = (name: string) =>
-      name.split('/').some((_, i, parts) => links.has(parts.slice(0, i + 1).join('/')))
+    const isAtOrBelowSpecialFile = (name: string) =>
+      name.split('/').some((_, i, parts) => specialFiles.has(parts.slice(0, i + 1).join('/')))
+    // An upload has to know the markers of deleted objects too, because it expects their revisions.
+    // It ignores the objects of symbolic links, so that --delete keeps them.
     const objects = new Map(
       [...contents.deleted, ...contents.live]
-        .filter(({meta}) => !isExcluded(meta.name) && (flags.down || !isLinked(meta.name)))
+        .filter(
+          ({meta}) => !isExcluded(meta.name) && (flags.down || !isAtOrBelowSpecialFile(meta.name)),
+        )
         .map((stored) => [stored.meta.name, stored]),
     )
     return flags.down
@@ -167,16 +186,17 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     }
 
     this.inform(`${isDry ? 'Would fail' : 'Failed'}: ${action} ${name}: ${problem}`)
-    if (error instanceof RefusedName) {
+    if (error instanceof UnusableNameError) {
       this.inform(shellLine`To get it: nats object get --output FILE -- ${bucket} ${name}`)
     }
   }
 
   /**
-   * Shows what will be deleted, and returns the question about it. Without a terminal, it only
-   * refuses to delete everything, because scripts for earlier versions do not pass --force.
+   * Shows what will be deleted, and returns the question about it. Without a terminal, an
+   * `optional` question is skipped, and a `required` one fails. Only deleting everything requires
+   * an answer, because scripts for earlier versions do not pass --force.
    */
-  private listDeletions(
+  private showDeletions(
     {actions, unchanged}: SyncPlan,
     noun: string,
     place: string,
@@ -185,14 +205,14 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     const deletions = actions.filter(({action}) => action === 'delete')
     if (deletions.length === 0 || flags.force) return {}
 
-    const isEverything = unchanged + actions.length === deletions.length
-    const asks = isEverything ? 'required' : 'optional'
+    const deletesEverything = unchanged + actions.length === deletions.length
+    const asks = deletesEverything ? 'required' : 'optional'
     if (shouldAsk(asks)) {
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)
       this.changes.show(shortList(lines).join('\n'), flags)
     }
 
-    if (isEverything) {
+    if (deletesEverything) {
       const except = flags.exclude ? ' (apart from what is excluded)' : ''
       return {
         question: `Delete everything in ${place}, as the other side is empty${except}?`,
@@ -208,13 +228,13 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
 }
 
 /** Reports each action of a dry run, with the error that it would have. */
-async function predict(
+async function reportDryRun(
   api: JetStreamApi,
   bucket: string,
   actions: SyncAction[],
   {down, report}: {down?: boolean; report(action: SyncAction, error?: unknown): void},
 ): Promise<void> {
-  const refused = down ? undefined : await findRefused(api, bucket, actions)
+  const refused = down ? undefined : await predictBucketRefusals(api, bucket, actions)
   for (const action of actions) {
     report(action, 'problem' in action ? action.problem : refused?.get(action))
   }

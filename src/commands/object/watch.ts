@@ -4,8 +4,8 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {ChangeWriter} from '#core/jetstream/read/output.ts'
-import {isRead, watchObjects} from '#topics/object/contents.ts'
-import type {ObjectMeta, StoredObject} from '#topics/object/meta.ts'
+import {isReadable, watchObjects} from '#topics/object/contents.ts'
+import type {ObjectMeta, StoredMetaOrBroken} from '#topics/object/meta.ts'
 import {describeContent} from '#topics/object/render.ts'
 
 export default class ObjectWatch extends NatsCommand<
@@ -25,8 +25,8 @@ export default class ObjectWatch extends NatsCommand<
     const api = await this.jetstream()
     const writer = await ChangeWriter.open()
 
-    const show = (stored: StoredObject) => {
-      if (!isRead(stored)) {
+    const show = (stored: StoredMetaOrBroken) => {
+      if (!isReadable(stored)) {
         reporter.inform(`The metadata on ${stored.subject} cannot be read`)
         return
       }

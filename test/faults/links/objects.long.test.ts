@@ -13,7 +13,7 @@ import {findObject} from '#topics/object/find.ts'
 import {findTarget, getFile} from '#topics/object/get.ts'
 import {putObject} from '#topics/object/put.ts'
 import {openUploadSource} from '#topics/object/source.ts'
-import {carryOut, listFiles, planDownload, planUpload} from '#topics/object/sync.ts'
+import {listFiles, performActions, planDownload, planUpload} from '#topics/object/sync.ts'
 
 /** More than a sync transfers at a time. */
 const FILES = 6
@@ -50,7 +50,12 @@ const sync =
     const errors: unknown[] = []
     const done = (_: unknown, error?: unknown) => error && errors.push(error)
     const announcement = Announcement.forOwnData(name)
-    await carryOut(api, {folder, bucket}, actions, {announcement, signal, reporter, done})
+    await performActions(api, {folder, bucket}, actions, {
+      announcement,
+      signal,
+      reporter,
+      onDone: done,
+    })
     if (errors.length > 0) throw errors[0]
   }
 

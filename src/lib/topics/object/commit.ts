@@ -1,3 +1,6 @@
+// An object exists once its metadata is stored, and is deleted once a marker has replaced that.
+// Both writes expect the revision that the command has seen, so of two concurrent changes only one
+// wins.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -11,17 +14,17 @@ import {UnclearAnswerError, UnknownOutcomeError} from '#core/jetstream/publish/o
 import type {HeaderList} from '#core/message/headers.ts'
 import {
   chunkSubject,
-  getChunkSubject,
+  getCheckedChunkSubject,
   getMetaBySubject,
   metaSubject,
   type ObjectMeta,
   removeChunks,
   type StoredMeta,
-  type StoredObject,
+  type StoredMetaOrBroken,
 } from './meta.ts'
 
 /** It is unknown whether the metadata is stored, so the chunks must be kept. */
-export class UncommittedError extends CliError {}
+export class UnknownCommitError extends CliError {}
 
 /**
  * How often to send metadata without an acknowledgement. The expected revision prevents a second
@@ -34,13 +37,13 @@ const ATTEMPTS = 2
  * meantime.
  *
  * @param before what was stored under the name; undefined for nothing
- * @throws CliError (8) with the current revision if the name has changed; UncommittedError;
+ * @throws CliError (8) with the current revision if the name has changed; UnknownCommitError;
  *   ApiError if the stream refuses it
  */
 export async function commit(
   api: JetStreamApi,
   meta: ObjectMeta,
-  before: Pick<StoredObject, 'subject' | 'revision'> | undefined,
+  before: Pick<StoredMetaOrBroken, 'subject' | 'revision'> | undefined,
 ): Promise<StoredMeta> {
   const {bucket, name} = meta
   const expected = before?.revision ?? 0
@@ -51,28 +54,33 @@ export async function commit(
   ]
 
   const message = {subject, headers, data: Buffer.from(toJson(meta))}
+  // With `isInDomain`, an acknowledgement from a bucket of the same name in another domain is
+  // ignored.
   const publish = () => publishOne(api, message, {isInDomain: true})
-  const current = async () => (await getMetaBySubject(api, bucket, subject))?.revision ?? 0
-  let unknown: UnknownOutcomeError | undefined
+  const readRevision = async () => (await getMetaBySubject(api, bucket, subject))?.revision ?? 0
+  /** Set once any attempt may have stored the message. Only then is there another attempt. */
+  let unknownOutcome: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {
     try {
-      const {seq} = await compareAndSet(expected, publish, current)
+      // This publishes again after a conflict, as long as the revision is still the expected one.
+      const {seq} = await compareAndSet(expected, publish, readRevision)
       return {subject, meta, revision: seq, time: new Date().toISOString()}
     } catch (error) {
-      unknown = toUnknownOutcome(error) ?? unknown
+      unknownOutcome = toUnknownOutcome(error) ?? unknownOutcome
       // After an attempt with an unknown outcome, a plain failure proves nothing.
       const isConflict = (error as CliError).exitCode === ExitCode.Conflict
-      if (!isConflict && !unknown) throw error
+      if (!isConflict && !unknownOutcome) throw error
     }
 
     const found = await getMetaBySubject(api, bucket, subject).catch(() => undefined)
     // It was stored, but the acknowledgement was lost.
     if (found?.meta && isSameVersion(found.meta, meta)) return {...found, meta}
 
-    // A replica that is behind does not show whether an earlier attempt has caused the conflict.
+    // Without an unknown outcome, the error was a conflict with another client. With one, only a
+    // newer revision proves that: a replica that is behind may not show our own message yet.
     const hasChanged = (found?.revision ?? 0) > expected
-    if (!unknown || hasChanged) throw createConflictError(meta, expected, found)
-    if (attempt === ATTEMPTS) throw createUncommittedError(meta, unknown)
+    if (!unknownOutcome || hasChanged) throw createConflictError(meta, expected, found)
+    if (attempt === ATTEMPTS) throw createUnknownCommitError(meta, unknownOutcome)
   }
 }
 
@@ -84,15 +92,16 @@ const isSameVersion = (one: ObjectMeta, other: ObjectMeta): boolean =>
 function toUnknownOutcome(error: unknown): UnknownOutcomeError | undefined {
   if (error instanceof UnknownOutcomeError) return error
   if (!(error instanceof UnclearAnswerError)) return undefined
+  // Another subscriber has responded first, and the stream may have stored the message too.
   return new UnknownOutcomeError('the response did not come from the stream', error.exitCode)
 }
 
-function createUncommittedError(
+function createUnknownCommitError(
   {bucket, name, nuid}: ObjectMeta,
   {why, exitCode}: UnknownOutcomeError,
 ): CliError {
   const chunks = chunkSubject(bucket, nuid)
-  return new UncommittedError(`${bucket} > ${name} may or may not be stored: ${why}`, {
+  return new UnknownCommitError(`${bucket} > ${name} may or may not be stored: ${why}`, {
     exitCode,
     hint: `if \`nats object info\` does not show the object, remove its chunks on ${chunks} with \`${shellLine`nats stream purge OBJ_${bucket} --subject ${chunks}`}\``,
   })
@@ -101,7 +110,7 @@ function createUncommittedError(
 function createConflictError(
   {bucket, name, deleted}: ObjectMeta,
   expected: Integer,
-  found: StoredObject | undefined,
+  found: StoredMetaOrBroken | undefined,
 ): CliError {
   const state = found?.meta?.deleted ? ', deleted' : ''
   const now = found ? `revision ${found.revision}${state}` : 'nothing'
@@ -128,27 +137,27 @@ export async function removeObject(
   announcement: Announcement,
 ): Promise<StoredMeta> {
   const {meta} = before
-  const chunks = getChunkSubject(meta)
-  const purge = async () => {
+  const chunks = getCheckedChunkSubject(meta)
+  const purgeChunks = async () => {
     if (chunks) await removeChunks(api, bucket, chunks, announcement)
   }
 
-  const mark = () =>
+  const storeMarker = () =>
     commit(api, {...meta, deleted: true, size: 0, chunks: 0, digest: undefined}, before)
   let marker = before
 
   try {
-    if (!meta.deleted) marker = await mark()
+    if (!meta.deleted) marker = await storeMarker()
   } catch (error) {
     if (!(error instanceof ApiError) || error.errCode !== ErrorCode.StreamStoreFailed || !chunks) {
       throw error
     }
     // A full bucket only accepts the marker after the chunks are removed.
-    await purge()
-    return mark()
+    await purgeChunks()
+    return storeMarker()
   }
 
-  await purge()
+  await purgeChunks()
   return marker
 }
 
@@ -162,6 +171,7 @@ export async function removeMarkers(
   markers: StoredMeta[],
   announcement: Announcement,
 ): Promise<Integer> {
+  // A purge ends before `seq`, so it leaves the metadata of a newer object with the same name.
   const requests = markers.map(({subject, revision}) => ({filter: subject, seq: plus(revision, 1)}))
   return (await purgeSubjects(api, OBJECT, bucket, requests, announcement)).reduce(plus, 0)
 }

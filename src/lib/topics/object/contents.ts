@@ -23,14 +23,15 @@ import {
   readMeta,
   removeChunks,
   type StoredMeta,
-  type StoredObject,
+  type StoredMetaOrBroken,
 } from './meta.ts'
 
 export type Contents = {
   /** Objects and links, in the order in which they were stored. */
   live: StoredMeta[]
   deleted: StoredMeta[]
-  broken: StoredObject[]
+  /** Messages whose metadata cannot be read. */
+  broken: StoredMetaOrBroken[]
 }
 
 /**
@@ -43,35 +44,40 @@ export async function readContents(
   bucket: string,
   reporter: Reporter,
 ): Promise<Contents> {
-  const found = new Map<string, StoredObject>()
+  const found = new Map<string, StoredMetaOrBroken>()
   const message: Receiver['message'] = (frame, delivered) => {
     const stored = readStored(bucket, frame, delivered)
+    // A subject can arrive again. Deleting it first moves it to the end of the map.
     found.delete(stored.subject)
     found.set(stored.subject, stored)
   }
 
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
+  // Tells `readNewest` for which subjects it needs no get.
   const isKnown = (subject: string) => found.has(subject)
   await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {reporter}))
   const all = [...found.values()]
-  const read = all.filter(isRead)
+  const readable = all.filter(isReadable)
 
   return {
-    live: read.filter(({meta}) => !meta.deleted),
-    deleted: read.filter(({meta}) => meta.deleted),
-    broken: all.filter((stored) => !isRead(stored)),
+    live: readable.filter(({meta}) => !meta.deleted),
+    deleted: readable.filter(({meta}) => meta.deleted),
+    broken: all.filter((stored) => !isReadable(stored)),
   }
 }
 
-/** For a list that decides what is deleted, the leader is asked even with --minimal-requests. */
-export const forDeletion = (api: JetStreamApi): JetStreamApi =>
+/**
+ * For a list that decides what is deleted: the leader must be asked, even with --minimal-requests.
+ * That setting is part of `Permissions`, and new ones do not have it.
+ */
+export const withoutMinimalRequests = (api: JetStreamApi): JetStreamApi =>
   api.isMinimal ? api.with({permissions: new Permissions()}) : api
 
 function readStored(
   bucket: string,
   {subject, body}: Frame,
   {sequence, time}: Delivered,
-): StoredObject {
+): StoredMetaOrBroken {
   return {
     subject,
     meta: readMeta(body, bucket),
@@ -80,10 +86,14 @@ function readStored(
   }
 }
 
-export const isRead = (stored: StoredObject): stored is StoredMeta => stored.meta !== undefined
+export const isReadable = (stored: StoredMetaOrBroken): stored is StoredMeta =>
+  stored.meta !== undefined
 
-/** @throws CliError (9) that names the broken metadata; `result` is the readable part */
-export function refuseBroken(bucket: string, {broken}: Contents, result: unknown): void {
+/**
+ * @param result what --json prints with the error
+ * @throws CliError (9) that names the objects whose metadata cannot be read, if there are any
+ */
+export function throwIfBrokenMetadata(bucket: string, {broken}: Contents, result: unknown): void {
   const [first, ...others] = broken
   if (first) throw brokenMetadata(bucket, [first, ...others], result)
 }
@@ -122,9 +132,11 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
 
   const contents = await readContents(api, bucket, reporter)
   if (contents.broken.length > 0) return {contents, orphans: [], now}
-  if (!list.subjects && explainsState(contents, list)) return {contents, orphans: [], now}
+  // `list.subjects` is missing if the list may be too large for a response. The subjects must then
+  // be collected from message headers, unless the totals already rule out orphans.
+  if (!list.subjects && accountsForAllMessages(contents, list)) return {contents, orphans: [], now}
 
-  // This ends at the last sequence from before the metadata was read.
+  // This reads only up to the last sequence in `list.info`, so it finds no newer upload either.
   const subjects =
     list.subjects ?? (await countSubjectsInHeaders(api, list.info, filter, {lastPerSubject: true}))
   if (!subjects) {
@@ -144,6 +156,7 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
       orphan.newest = new Date(time).toISOString()
     }
 
+    // The end is requested again, so that `newest` shows whether the upload is still running.
     const {end} = await currentEnd(api, stream, reporter)
     if (end === 0) continue
 
@@ -155,11 +168,11 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
   return {contents, orphans, now}
 }
 
-/** Whether the objects account for all subjects and messages of the stream. */
-function explainsState({live, deleted}: Contents, {info, total}: SubjectList): boolean {
-  const chunks = live.map(({meta}) => Number(meta.chunks)).filter((count) => count > 0)
-  const messages = chunks.reduce((sum, count) => sum + count, live.length + deleted.length)
-  return total === chunks.length && info.state.messages === messages
+/** Whether the objects account for all chunk subjects (`total`) and messages of the stream. */
+function accountsForAllMessages({live, deleted}: Contents, {info, total}: SubjectList): boolean {
+  const chunkCounts = live.map(({meta}) => Number(meta.chunks)).filter((count) => count > 0)
+  const messages = chunkCounts.reduce((sum, count) => sum + count, live.length + deleted.length)
+  return total === chunkCounts.length && info.state.messages === messages
 }
 
 /**
@@ -174,7 +187,7 @@ export async function removeOrphans(
   announcement: Announcement,
   reporter: Reporter,
 ): Promise<Orphan[]> {
-  const {orphans} = await findOrphanedChunks(forDeletion(api), bucket, reporter)
+  const {orphans} = await findOrphanedChunks(withoutMinimalRequests(api), bucket, reporter)
   const unchanged = orphans.filter(({subject, newest}) =>
     found.some((before) => before.subject === subject && before.newest === newest),
   )
@@ -192,7 +205,7 @@ export async function watchObjects(
   api: JetStreamApi,
   bucket: string,
   output: OutputStream,
-  show: (stored: StoredObject) => void,
+  show: (stored: StoredMetaOrBroken) => void,
   context: ReadContext,
 ): Promise<void> {
   const stream = toStreamName(OBJECT, bucket)

@@ -30,27 +30,30 @@ export function compileExcludes(patterns: string[], dir: string): IsExcluded {
     refuseFolderPrefix(pattern, dir)
     return compilePattern(pattern)
   })
+  // `fileKey` ignores case and the form of accents on systems whose file names do.
   return (name) => expressions.some((expression) => expression.test(fileKey(name)))
 }
 
 function compilePattern(pattern: string): RegExp {
   const start = /\/[^/]/.test(pattern) ? '^' : '(?:^|/)'
   const end = pattern.endsWith('/') ? '' : '(?:/|$)'
-  const path = fileKey(posix.normalize(pattern))
+  const glob = fileKey(posix.normalize(pattern))
     .replace(/^\//, '')
-    // A last wildcard must not match the empty name after the slash of a folder.
+    // `tmp/*` becomes `tmp/?*`. Otherwise it would match `tmp/`, and exclude the folder itself.
     .replace(/(^|\/)\*+(\/?)$/, '$1?*$2')
   try {
-    return new RegExp(`${start}${path.replace(TOKEN, translateToken)}${end}`, 'su')
+    return new RegExp(`${start}${glob.replace(TOKEN, translateToken)}${end}`, 'su')
   } catch {
     throw invalidPattern(pattern)
   }
 }
 
+/** Translates a TOKEN of a pattern to a part of a regular expression. */
 function translateToken(token: string): string {
   const literal = token.replace(/[$()*+.?[\]^{|}]/g, '\\$&')
   if (!/^\[.+\]$/s.test(token)) return WILDCARDS[token] ?? literal
-  // Brackets can also be part of a name: `[id].js`.
+  // A set never matches a slash, and `[!a]` is written `[^a]`. Its brackets can also be part of a
+  // name, such as `[id].js`, so it matches its own text too.
   return `(?:(?!/)${token.replace(/^\[!/, '[^')}|${literal})`
 }
 
@@ -60,7 +63,10 @@ const invalidPattern = (pattern: string): UsageError =>
     'give a name or a path inside the folder, with *, **, ? or [a-z]; repeat --exclude for several',
   )
 
-/** The completion of a shell writes `site/tmp` for `tmp` in the folder `site`. */
+/**
+ * Refuses a pattern that begins with the path of the folder: the completion of a shell writes
+ * `site/tmp` for `tmp` in the folder `site`. `site/` alone is accepted, as the name of a subfolder.
+ */
 function refuseFolderPrefix(pattern: string, dir: string): void {
   const path = posix.normalize(pattern)
   const prefix = [dir, resolve(dir)]
@@ -68,6 +74,7 @@ function refuseFolderPrefix(pattern: string, dir: string): void {
     .find((folder) => folder !== '/' && folder !== path && path.startsWith(folder))
   if (prefix === undefined) return
 
+  // For `site/tmp`, the hint offers `/tmp`, and `/site/tmp` in case there is a subfolder `site`.
   const inside = quoteForShell(`/${path.slice(prefix.length)}`)
   const nested = quoteForShell(path.startsWith('/') ? `.${path}` : `/${path}`)
   throw new UsageError(

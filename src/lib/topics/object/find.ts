@@ -6,8 +6,8 @@ import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
 import {
   brokenMetadata,
   decodeName,
-  exists,
   findStored,
+  isNameInUse,
   metaSubjects,
   nameOfFile,
   type StoredMeta,
@@ -27,7 +27,7 @@ async function findByName(
   {mayBePath}: FindOptions,
 ) {
   const stored = await findStored(api, bucket, name)
-  if (exists(stored) || !mayBePath || nameOfFile(name) === name) return stored
+  if (isNameInUse(stored) || !mayBePath || nameOfFile(name) === name) return stored
 
   return (await api.ifPermitted((api) => findStored(api, bucket, nameOfFile(name)))) ?? stored
 }

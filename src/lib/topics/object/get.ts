@@ -1,3 +1,6 @@
+// A download is written to a temporary file, which replaces the target once it is verified. That is
+// a draft, which is removed after a failure, or with --continue a part, which is kept for the next
+// download. Pipes and devices cannot be replaced, so they are written directly.
 import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats, writeSync} from 'node:fs'
 import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
@@ -12,13 +15,13 @@ import {findNullDevice, nameFault} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
 import {OutputClosed} from '#core/output/stdout.ts'
 import {findObject} from './find.ts'
-import {getChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {getCheckedChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {Part} from './part.ts'
 import {
   type ChunkSink,
   CorruptError,
-  completeChunks,
   DeletedError,
+  findResumePoint,
   type ReadHooks,
   ReplacedError,
   readObject,
@@ -93,6 +96,7 @@ export async function getFile(
 ): Promise<StoredMeta> {
   const {path, stats} = target
   const {ignoreDigest} = options
+  // Only the null device of Windows has no status although it exists.
   const isReplaceable = stats ? stats.isFile() : path !== findNullDevice('NUL')
   let stored = found
 
@@ -108,7 +112,7 @@ export async function getFile(
       return stored
     } catch (error) {
       if (!(error instanceof ReplacedError) || attempt === ATTEMPTS || !isReplaceable) {
-        throw withPath(path, error)
+        throw toWriteError(path, error)
       }
       hooks.reporter.inform(`Starting over: ${error.message}`)
       stored = await findObject(api, stored.meta.bucket, stored.meta.name)
@@ -133,29 +137,30 @@ async function download(
   // A symbolic link is kept, and its target replaced.
   const path = await realpath(target.path).catch(() => target.path)
   // Checks the nuid, which becomes part of a file name.
-  getChunkSubject(meta)
+  getCheckedChunkSubject(meta)
   const draft = chooseDraft(path, 0o666)
-  const isBeside = dirname(draft.path) === dirname(path)
-  if (resume && !isBeside) {
+  // If only the file itself can be written, the draft is in the system's temporary folder.
+  const isFolderWritable = dirname(draft.path) === dirname(path)
+  if (resume && !isFolderWritable) {
     hooks.reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
   }
   const part =
-    resume && isBeside && meta.nuid ? new Part(path, meta.nuid, hooks.reporter) : undefined
-  const written = part?.path ?? draft.path
+    resume && isFolderWritable && meta.nuid ? new Part(path, meta.nuid, hooks.reporter) : undefined
+  const temporaryPath = part?.path ?? draft.path
 
   // A signal can end the program without running `catch`.
-  const onExit = () => (part ? part.release() : rmSync(written, {force: true}))
+  const onExit = () => (part ? part.release() : rmSync(temporaryPath, {force: true}))
   process.once('exit', onExit)
   try {
-    const file = await open(written, part ? O_RDWR | O_CREAT : 'wx', draft.mode)
+    const file = await open(temporaryPath, part ? O_RDWR | O_CREAT : 'wx', draft.mode)
     try {
       const resumed = part && (await resumePart(api, stored, file, hooks))
       let position = resumed?.progress.size ?? 0
       // Writing in another thread would need a copy, which takes longer.
-      const write = (bytes: Uint8Array) => {
+      const write = (chunk: Uint8Array) => {
         const start = position
-        while (position < start + bytes.length) {
-          const rest = bytes.subarray(position - start)
+        while (position < start + chunk.length) {
+          const rest = chunk.subarray(position - start)
           // Bun ignores a position without a length.
           position += writeSync(file.fd, rest, 0, rest.length, position)
         }
@@ -166,23 +171,24 @@ async function download(
       await file.close()
     }
 
-    if (part && !statIfExists(written)) {
+    // A later download takes over the part of a running one by renaming it.
+    if (part && !statIfExists(temporaryPath)) {
       throw new CliError(`another download is now writing to ${path}`, {
         exitCode: ExitCode.Conflict,
       })
     }
-    await restoreTime(written, meta)
-    replaceWithDraft(written, path)
+    await restoreTime(temporaryPath, meta)
+    replaceWithDraft(temporaryPath, path)
     part?.removeAll()
   } catch (error) {
-    const isUseless = [CorruptError, ReplacedError, DeletedError].some(
+    const isContentUseless = [CorruptError, ReplacedError, DeletedError].some(
       (type) => error instanceof type,
     )
-    const kept = isUseless ? undefined : part?.release()
+    const kept = isContentUseless ? undefined : part?.release()
     if (kept) {
       hooks.reporter.inform(`Kept ${bytes(kept.size)} in ${kept.path}: use --continue to resume`)
     } else {
-      rmSync(written, {force: true})
+      rmSync(temporaryPath, {force: true})
     }
     throw error
   } finally {
@@ -190,7 +196,7 @@ async function download(
   }
 }
 
-/** Hashes the complete chunks of a partial download. */
+/** Finds where a partial download continues, and hashes it up to there; undefined if empty. */
 async function resumePart(
   api: JetStreamApi,
   stored: StoredMeta,
@@ -200,7 +206,7 @@ async function resumePart(
   const {size} = await file.stat()
   if (size === 0) return undefined
 
-  const progress = await completeChunks(api, stored, size, hooks)
+  const progress = await findResumePoint(api, stored, size, hooks)
   const hash = createHash('sha256')
   const buffer = Buffer.allocUnsafe(READ_BYTES)
   for (let at = 0; at < progress.size; ) {
@@ -220,7 +226,7 @@ async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> 
   const text = metadata?.[MODIFIED] ?? ''
   const time = parseTime(text)
   if (!time) return
-  // A Date only has milliseconds.
+  // A Date only has milliseconds, so the fraction of the second is taken from the text.
   const seconds = Math.floor(time.getTime() / 1000) + Number(`0${/\.\d+/.exec(text)?.[0] ?? ''}`)
   await utimes(path, new Date(), seconds).catch(() => {})
 }
@@ -229,7 +235,7 @@ async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> 
  * Replaces the path in a system error, which may be that of a temporary file, by the path that the
  * user knows.
  */
-function withPath(path: string, error: unknown): unknown {
+function toWriteError(path: string, error: unknown): unknown {
   if (error instanceof OutputClosed) {
     return new CliError(`cannot write ${path}: its reader has exited`)
   }

@@ -1,3 +1,6 @@
+// An object store is a stream (ADR-20). Each object has one message with its metadata, on a subject
+// that encodes its name, and its content in chunks, on a subject with the random ID (nuid) of its
+// upload. Clients differ in how they encode names and fields, so reading accepts all their forms.
 import {posix} from 'node:path'
 import {allInOrder} from '#core/base/concurrent.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
@@ -52,7 +55,7 @@ export type StoredMeta = {
 }
 
 /** The same, without `meta` if it cannot be read. */
-export type StoredObject = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
+export type StoredMetaOrBroken = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
 
 const toBase64Url = (bytes: Uint8Array): string =>
   Buffer.from(bytes).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
@@ -69,6 +72,7 @@ export const metaSubject = (
 
 export const metaSubjects = (bucket: string): string => `$O.${bucket}.M.>`
 
+/** To read or purge the chunks that stored metadata names, use `getCheckedChunkSubject`. */
 export const chunkSubject = (bucket: string, nuid: string): string => `$O.${bucket}.C.${nuid}`
 
 const isText = (value: unknown) => typeof value === 'string'
@@ -77,7 +81,7 @@ const isMissing = (value: unknown) => value === undefined || value === null
 const isLink = (link: unknown) =>
   isObject(link) && isText(link.bucket) && (isMissing(link.name) || isText(link.name))
 
-/** The fields that say what the content of an object is. */
+/** The fields that say what the content of an object is. They are checked after CONVERSIONS. */
 const CHECKS: {[field: string]: (value: unknown) => boolean} = {
   nuid: isText,
   size: isCount,
@@ -87,9 +91,11 @@ const CHECKS: {[field: string]: (value: unknown) => boolean} = {
 }
 
 const toText = (value: unknown) => (isText(value) ? value : toJson(value))
-const listGiven = (object: Json) => Object.entries(object).filter(([, value]) => value !== null)
+const listNonNull = (object: Json) => Object.entries(object).filter(([, value]) => value !== null)
 const convertMap = (map: unknown, convert: (value: unknown) => unknown) =>
-  isObject(map) ? toObject(listGiven(map).map(([key, value]) => [key, convert(value)])) : undefined
+  isObject(map)
+    ? toObject(listNonNull(map).map(([key, value]) => [key, convert(value)]))
+    : undefined
 
 /** Some clients store these fields as they are given, such as a header without a list in Python. */
 const CONVERSIONS: {[field: string]: (value: unknown) => unknown} = {
@@ -110,8 +116,9 @@ export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefin
   const value = tryJson(Buffer.from(body).toString())
   if (!isObject(value) || typeof value.name !== 'string') return undefined
 
+  // `bucket` is among the defaults only for its position, if the stored metadata lacks it.
   const defaults = Object.entries({bucket, nuid: '', size: 0, chunks: 0})
-  const meta = toObject([...defaults, ...listGiven(value)])
+  const meta = toObject([...defaults, ...listNonNull(value)])
   meta.bucket = bucket
   for (const [field, convert] of Object.entries(CONVERSIONS)) {
     if (meta[field] !== undefined) meta[field] = convert(meta[field])
@@ -123,7 +130,8 @@ export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefin
   return isValid ? (meta as ObjectMeta) : undefined
 }
 
-export const exists = (stored: StoredObject | undefined) =>
+/** Whether there is metadata that is not a delete marker. Broken metadata counts. */
+export const isNameInUse = (stored: StoredMetaOrBroken | undefined) =>
   stored !== undefined && !stored.meta?.deleted
 
 /**
@@ -137,16 +145,18 @@ export async function findStored(
   bucket: string,
   name: string,
   {mayBeNew = false} = {},
-): Promise<StoredObject | undefined> {
+): Promise<StoredMetaOrBroken | undefined> {
   const findOthers = () => findOnOtherSubjects(api, bucket, name)
-  const [usual, early] = await allInOrder([
+  const [usual, othersInAdvance] = await allInOrder([
     getMetaBySubject(api, bucket, metaSubject(bucket, name)),
     mayBeNew ? findOthers() : undefined,
   ])
-  if (exists(usual)) return usual
+  if (isNameInUse(usual)) return usual
 
-  const others = early ?? (await findOthers())
-  return others.find(exists) ?? usual ?? others[0]
+  const others = othersInAdvance ?? (await findOthers())
+  // An object on another subject comes first, then a delete marker on the usual one, then any
+  // other.
+  return others.find(isNameInUse) ?? usual ?? others[0]
 }
 
 /** Looks for the name without padding, in standard base64, with underscores, and in Latin-1. */
@@ -164,6 +174,7 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
     try {
       const {total} = await requestSubjects(api.asOptional, toStreamName(OBJECT, bucket), subject)
       const stored = total > 0 ? await getMetaBySubject(api.asOptional, bucket, subject) : undefined
+      // The subject can belong to another name: `a_b` instead of `a.b`.
       return stored?.meta?.name === name ? stored : undefined
     } catch (error) {
       if (!isDeniedOrAbsent(api, error)) throw error
@@ -181,19 +192,22 @@ export async function getMetaBySubject(
   api: JetStreamApi,
   bucket: string,
   subject: string,
-): Promise<StoredObject | undefined> {
+): Promise<StoredMetaOrBroken | undefined> {
   const prepared = prepareGet(api, toStreamName(OBJECT, bucket), {last_by_subj: subject})
   const {state, get} = await withBucketNotFound(OBJECT, bucket, prepared)
   const stored = await withBucketNotFound(OBJECT, bucket, get())
   return stored && {...toStored(bucket, subject, stored), state}
 }
 
-/** Like `findStored` for ASCII names, with a single request. It suits commands that send many. */
+/**
+ * Like `findStored`, for commands that send many requests: it tries only the usual subject, and
+ * does not request the state of the stream. Without that, a `Getter` asks the leader.
+ */
 export async function findStoredAtLeader(
   api: JetStreamApi,
   bucket: string,
   name: string,
-): Promise<StoredObject | undefined> {
+): Promise<StoredMetaOrBroken | undefined> {
   const subject = metaSubject(bucket, name)
   const getter = new Getter({api, stream: toStreamName(OBJECT, bucket)})
   const stored = await withBucketNotFound(OBJECT, bucket, getter.get({last_by_subj: subject}))
@@ -215,7 +229,7 @@ export const decodeName = (subject: string) =>
  */
 export function brokenMetadata(
   bucket: string,
-  broken: [StoredObject, ...StoredObject[]],
+  broken: [StoredMetaOrBroken, ...StoredMetaOrBroken[]],
   result?: unknown,
 ): CliError {
   const names = broken.map(({subject}) => quote(decodeName(subject)))
@@ -247,7 +261,7 @@ export function readDigest(text: string | undefined): Buffer | undefined {
  *
  * @throws CliError (9) for a nuid that could refer to the chunks of other objects
  */
-export function getChunkSubject({bucket, nuid, name}: ObjectMeta): string | undefined {
+export function getCheckedChunkSubject({bucket, nuid, name}: ObjectMeta): string | undefined {
   if (nuid === '') return undefined
   if (/^[\w-]+$/.test(nuid)) return chunkSubject(bucket, nuid)
   throw new CliError(`the metadata of ${quote(name)} is damaged: its nuid is ${quote(nuid)}`, {

@@ -8,17 +8,17 @@ import {SupersededError, UnknownOutcomeError} from '#core/jetstream/publish/outc
 import {bytes, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {explainIfLate} from '#core/wire/wait.ts'
-import {commit, UncommittedError} from './commit.ts'
+import {commit, UnknownCommitError} from './commit.ts'
 import {
   ChunksRemovedError,
   checkChunks,
   chunkSubject,
-  getChunkSubject,
+  getCheckedChunkSubject,
   MODIFIED,
   type ObjectMeta,
   removeChunks,
   type StoredMeta,
-  type StoredObject,
+  type StoredMetaOrBroken,
   suggestRemoval,
 } from './meta.ts'
 import {ChunkSender, OutOfOrderError, type Sent} from './send.ts'
@@ -45,7 +45,7 @@ type NewObject = Pick<ObjectMeta, 'bucket' | 'name' | 'description' | 'headers' 
   /** In bytes; undefined or 0 for the default. */
   chunkSize?: number
   /** What is stored under the name. It is replaced only if it has not changed. */
-  before?: Pick<StoredObject, 'subject' | 'revision' | 'meta'>
+  before?: Pick<StoredMetaOrBroken, 'subject' | 'revision' | 'meta'>
 }
 
 type PutHooks = {
@@ -139,7 +139,7 @@ async function putOnce(
     stored = await commit(api, buildMeta(object, nuid, sent, source.modified), before)
   } catch (error) {
     // If the metadata may be stored, it needs its chunks.
-    if (error instanceof UncommittedError || !sender.mayHaveStored()) throw error
+    if (error instanceof UnknownCommitError || !sender.mayHaveStored()) throw error
 
     const outcome = await removeFailedUpload(api, sender, {bucket, subject}, hooks)
     if (outcome === 'retry later') leftovers.add(subject)
@@ -190,7 +190,7 @@ async function removeReplaced(
   const {bucket, name} = stored.meta
   let subject: string | undefined
   try {
-    subject = getChunkSubject(old)
+    subject = getCheckedChunkSubject(old)
   } catch {
     // Damaged metadata could refer to the chunks of other objects.
   }

@@ -9,7 +9,13 @@ import {counted} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {findStored, getChunkSubject, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {
+  findStored,
+  getCheckedChunkSubject,
+  type ObjectMeta,
+  readDigest,
+  type StoredMeta,
+} from './meta.ts'
 
 /** Receives the bytes of an object, which are only valid during the call. */
 export interface ChunkSink {
@@ -29,14 +35,17 @@ export type ReadHooks = {
   progress?(size: number): void
 }
 
+/** The chunks do not agree with the metadata. */
 export class CorruptError extends CliError {
   constructor(message: string, hint?: string) {
     super(message, {exitCode: ExitCode.Partial, hint})
   }
 }
 
+/** The object was replaced while it was read. */
 export class ReplacedError extends CliError {}
 
+/** The object was deleted while it was read. */
 export class DeletedError extends CliError {}
 
 /**
@@ -63,6 +72,7 @@ export async function readObject(
       size += body.length
       return ++chunks >= meta.chunks || size > meta.size
     },
+    // Called after each read of the socket, not for each chunk of the object.
     chunk: () => progress(size),
     get busy() {
       return sink.busy
@@ -75,12 +85,13 @@ export async function readObject(
     sizeProblem(meta, size, chunks) ?? (ignoreDigest ? undefined : digestProblem(meta, hash))
   if (!problem) return
 
-  const now = await findStored(api, meta.bucket, meta.name)
+  // Chunks are also missing if somebody has deleted or replaced the object meanwhile.
+  const current = await findStored(api, meta.bucket, meta.name)
   const describe = (change: string) =>
     `${meta.bucket} > ${meta.name} was ${change} while it was read`
   const options = {exitCode: ExitCode.Partial}
-  if (!now || now.meta?.deleted) throw new DeletedError(describe('deleted'), options)
-  if (now.meta && now.meta.nuid !== meta.nuid) {
+  if (!current || current.meta?.deleted) throw new DeletedError(describe('deleted'), options)
+  if (current.meta && current.meta.nuid !== meta.nuid) {
     throw new ReplacedError(describe('replaced'), options)
   }
   throw problem
@@ -90,7 +101,7 @@ export async function readObject(
  * Finds the last complete chunk in the first `size` bytes of an object. Only the sizes of chunks
  * are read.
  */
-export async function completeChunks(
+export async function findResumePoint(
   api: JetStreamApi,
   stored: StoredMeta,
   size: number,
@@ -98,9 +109,9 @@ export async function completeChunks(
 ) {
   const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
   const message: Receiver['message'] = (frame, {sequence}) => {
-    const next = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
-    if (next > size) return true
-    Object.assign(complete, {size: next, chunks: complete.chunks + 1, sequence})
+    const sizeWithChunk = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
+    if (sizeWithChunk > size) return true
+    Object.assign(complete, {size: sizeWithChunk, chunks: complete.chunks + 1, sequence})
     return complete.chunks >= stored.meta.chunks
   }
 
@@ -109,6 +120,7 @@ export async function completeChunks(
   return complete
 }
 
+/** @param after the sequence of the last chunk that is not needed; 0 to read all */
 async function readChunks(
   api: JetStreamApi,
   {meta, revision, state}: StoredMeta,
@@ -117,7 +129,7 @@ async function readChunks(
   {signal, reporter}: ReadHooks,
   headersOnly = false,
 ): Promise<void> {
-  const subject = getChunkSubject(meta)
+  const subject = getCheckedChunkSubject(meta)
   if (!subject) return
 
   const stream = toStreamName(OBJECT, meta.bucket)
@@ -168,7 +180,8 @@ export async function writeOutput(read: (sink: ChunkSink) => Promise<void>, fd =
   const sink: ChunkSink = {
     write: (bytes) => output.write(bytes),
     get busy() {
-      // Small objects are also written soon, not only when a block is full.
+      // The reader checks `busy` after each batch of messages. That is the moment to schedule a
+      // write, so that the output does not wait until a block is full.
       output.commit()
       return output.busy
     },

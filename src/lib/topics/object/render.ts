@@ -70,7 +70,7 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
     ['Size', bytes(state.bytes)],
     ['Objects', counts && formatNumber(counts.objects)],
     ['Deleted Objects', counts?.deleted ? formatNumber(counts.deleted) : undefined],
-    ['Orphaned Chunks', counts?.orphans.length ? orphanedChunks(counts.orphans) : undefined],
+    ['Orphaned Chunks', counts?.orphans.length ? formatOrphanTotals(counts.orphans) : undefined],
     ['Maximum Bucket Size', formatLimit(config.max_bytes, bytes)],
     ['Storage', config.storage === 'memory' ? 'Memory' : 'File'],
     ['Compressed', config.compression === 's2' ? 'true' : undefined],
@@ -82,7 +82,7 @@ function configuration({config, state}: StreamInfo, counts?: Counts): Row[] {
 }
 
 /** `1,234 (154 MiB)` */
-export function orphanedChunks(orphans: Orphan[]): string {
+export function formatOrphanTotals(orphans: Orphan[]): string {
   const total = (field: 'chunks' | 'size') =>
     orphans.reduce((sum, orphan) => sum + orphan[field], 0)
   return `${formatNumber(total('chunks'))} (${bytes(total('size'))})`

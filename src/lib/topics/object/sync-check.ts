@@ -10,7 +10,7 @@ import type {SyncAction} from './sync.ts'
 const MIN_OVERHEAD = 250
 
 /** For the dry run of an upload: the errors of the actions that the bucket would refuse. */
-export async function findRefused(
+export async function predictBucketRefusals(
   api: JetStreamApi,
   bucket: string,
   actions: SyncAction[],

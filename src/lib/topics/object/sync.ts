@@ -32,16 +32,18 @@ type LocalFile = {
 }
 
 /**
- * The files in a folder and its subfolders, by their relative paths with `/`. Everything else is
- * skipped with a warning, including symbolic links, which could lead out of the folder or form a
- * cycle.
+ * The files in a folder and its subfolders, by their relative paths with `/`.
+ *
+ * @param onPartialFile gets the temporary files of downloads, which are skipped silently
+ * @param onSpecialFile gets what is neither a file nor a folder, and is skipped with a notice. That
+ *   includes symbolic links, which could lead out of the folder or form a cycle.
  */
 export async function listFiles(
   folder: string,
   reporter: Reporter,
   isExcluded: IsExcluded = () => false,
-  onPartial: (path: string) => void = () => {},
-  onSkipped: (name: string) => void = () => {},
+  onPartialFile: (path: string) => void = () => {},
+  onSpecialFile: (name: string) => void = () => {},
 ): Promise<Map<string, LocalFile>> {
   const files = new Map<string, LocalFile>()
   const visit = async (prefix: string) => {
@@ -54,13 +56,13 @@ export async function listFiles(
       if (entry.isDirectory()) {
         await visit(`${name}/`)
       } else if (isPartial(entry.name)) {
-        onPartial(path)
+        onPartialFile(path)
       } else if (entry.isFile()) {
         const {size, mtimeMs: modified} = lstatSync(path)
         files.set(name, {path, size, modified})
       } else {
         reporter.inform(`Left out: ${path} is neither a file nor a folder`)
-        onSkipped(name)
+        onSpecialFile(name)
       }
     }
   }
@@ -69,23 +71,24 @@ export async function listFiles(
   return files
 }
 
-/** An object whose name is no file in the folder. `object get --output` can still save it. */
-export class RefusedName extends CliError {}
+/** The name of an object cannot be a path in the folder. `object get --output` can save it. */
+export class UnusableNameError extends CliError {}
 
 /**
  * The path of an object in a folder.
  *
  * @throws CliError for a name that leads out of the folder, by itself or through a symbolic link
  */
-function locate(folder: string, name: string): {path: string; stats: Stats | undefined} {
+function locateInFolder(folder: string, name: string): {path: string; stats: Stats | undefined} {
   const parts = name.split('/')
   const refuse = (why: string) =>
-    new RefusedName(`${quote(name)} is not a valid path in the folder: ${why}`)
+    new UnusableNameError(`${quote(name)} is not a valid path in the folder: ${why}`)
   if (parts.some((part) => ['', '.', '..'].includes(part))) {
     throw refuse('one of its parts is empty, . or ..')
   }
   if (name.includes('\0')) throw refuse('it contains a NUL character')
 
+  // Windows does not allow some names.
   const fault = parts.map((part) => nameFault(part)).find(Boolean)
   if (fault) throw refuse(`a part of it ${fault}`)
 
@@ -132,7 +135,7 @@ export async function planUpload(
     const {path: file, size} = local
     const before = objects.get(name)
     try {
-      if (before && (await isSame(before, local))) plan.unchanged++
+      if (before && (await hasSameContent(before, local))) plan.unchanged++
       else plan.actions.push({action: 'put', name, size, file, before})
     } catch (problem) {
       plan.actions.push({action: 'put', name, size, problem})
@@ -158,7 +161,9 @@ export async function planDownload(
   {deleting}: {deleting: boolean},
 ): Promise<SyncPlan> {
   const plan: SyncPlan = {actions: [], unchanged: 0}
-  const existing = new Map([...files].map(([name, file]) => [fileKey(name), file]))
+  // Names that the system treats as one file, such as `a` and `A` on macOS, have the same
+  // `fileKey`.
+  const filesByKey = new Map([...files].map(([name, file]) => [fileKey(name), file]))
 
   /**
    * The object for each file. On some systems, several names refer to one file; then the first
@@ -172,17 +177,19 @@ export async function planDownload(
     try {
       const owner = owners.get(key)
       if (owner !== undefined) {
-        throw new RefusedName(`${quote(name)} and ${quote(owner)} are the same file on this system`)
+        throw new UnusableNameError(
+          `${quote(name)} and ${quote(owner)} are the same file on this system`,
+        )
       }
 
       owners.set(key, name)
-      const {path} = locate(folder, name)
+      const {path} = locateInFolder(folder, name)
       const before = stored.meta.options?.link
         ? await findObject(api, stored.meta.bucket, name)
         : stored
 
-      const file = existing.get(key)
-      if (file && (await isSame(before, file))) {
+      const file = filesByKey.get(key)
+      if (file && (await hasSameContent(before, file))) {
         plan.unchanged++
       } else {
         plan.actions.push({action: 'get', name, size: Number(before.meta.size), file: path, before})
@@ -202,7 +209,7 @@ export async function planDownload(
   return plan
 }
 
-async function isSame(
+async function hasSameContent(
   {meta}: StoredMeta,
   {path, size}: Omit<LocalFile, 'modified'>,
 ): Promise<boolean> {
@@ -218,34 +225,38 @@ type SyncHooks = {
   signal: AbortSignal
   reporter: Reporter
   /** Reports each action, with the error if it failed. */
-  done(action: SyncAction, error?: unknown): void
+  onDone(action: SyncAction, error?: unknown): void
   /** Called instead if somebody else has done the same meanwhile. */
-  unchanged?(): void
+  onDoneAlready?(): void
 }
 type Sides = {folder: string; bucket: string}
 
-/** Performs the planned actions, several at a time. */
-export async function carryOut(
+/**
+ * Performs the planned actions, several at a time. If one fails, the others continue.
+ *
+ * @throws only after an interruption, or if the connection is closed
+ */
+export async function performActions(
   api: JetStreamApi,
   sides: Sides,
   actions: SyncAction[],
   hooks: SyncHooks,
 ): Promise<void> {
-  let failure: unknown
-  // The function never rejects, so that all transfers clean up before the connection is closed.
+  let fatalError: unknown
+  // The callback never rejects, so that all transfers clean up before the connection is closed.
   await forEachConcurrently(actions, CONCURRENCY.scans, async (action) => {
-    if (hooks.signal.aborted || failure) return
+    if (hooks.signal.aborted || fatalError) return
     try {
       if ('problem' in action) throw action.problem
-      await perform(api, sides, action, hooks)
-      hooks.done(action)
+      await performAction(api, sides, action, hooks)
+      hooks.onDone(action)
     } catch (error) {
-      if (hooks.signal.aborted || api.connection.isClosed()) failure ??= error
-      else if (await isDoneAlready(api, sides, action, error)) hooks.unchanged?.()
-      else hooks.done(action, error)
+      if (hooks.signal.aborted || api.connection.isClosed()) fatalError ??= error
+      else if (await isDoneAlready(api, sides, action, error)) hooks.onDoneAlready?.()
+      else hooks.onDone(action, error)
     }
   })
-  if (failure) throw failure
+  if (fatalError) throw fatalError
   hooks.signal.throwIfAborted()
 }
 
@@ -262,13 +273,13 @@ async function isDoneAlready(
     const now = await findStored(api, bucket, action.name)
     if (!now?.meta) return false
     if (action.action === 'delete') return now.meta.deleted === true
-    return await isSame({...now, meta: now.meta}, {path: action.file, size: action.size})
+    return await hasSameContent({...now, meta: now.meta}, {path: action.file, size: action.size})
   } catch {
     return false
   }
 }
 
-async function perform(
+async function performAction(
   api: JetStreamApi,
   {folder, bucket}: Sides,
   planned: PossibleAction,
@@ -302,7 +313,7 @@ async function perform(
     const {getFile} = await import('./get.ts')
     makeFolder(dirname(planned.file))
     // Located again, because the file may have become a link.
-    await getFile(api, planned.before, locate(folder, name), {}, {signal, reporter})
+    await getFile(api, planned.before, locateInFolder(folder, name), {}, {signal, reporter})
   } else if ('file' in planned) {
     const {file, modified} = planned
     if (lstatSync(file).mtimeMs !== modified) {
