@@ -6,8 +6,9 @@ import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {checkBucket} from '#core/jetstream/bucket/kind.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
+import {patternsArg} from '#topics/kv/arguments.ts'
 import {type DiffCounts, diffBuckets, type KeyDifference} from '#topics/kv/diff.ts'
-import {checkPattern, patternsArg} from '#topics/kv/entry.ts'
+import {checkPattern} from '#topics/kv/entry.ts'
 
 export default class KvDiff extends NatsCommand<KeyDifference> {
   readonly impact = 'reads'

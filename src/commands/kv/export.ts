@@ -3,7 +3,8 @@ import {examples, Flags, textFlag} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {counted} from '#core/output/human.ts'
-import {checkPattern, type EntryRecord, patternsArg} from '#topics/kv/entry.ts'
+import {patternsArg} from '#topics/kv/arguments.ts'
+import {checkPattern, type EntryRecord} from '#topics/kv/entry.ts'
 import {exportBucket} from '#topics/kv/export.ts'
 
 export default class KvExport extends NatsCommand<EntryRecord> {

@@ -6,7 +6,8 @@ import {examples, Flags, sequenceFlag} from '#core/flags/flags.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {hasWildcard} from '#core/message/subject.ts'
-import {type EntryRecord, patternArg, renderEntry, toRecord} from '#topics/kv/entry.ts'
+import {patternArg} from '#topics/kv/arguments.ts'
+import {type EntryRecord, renderEntry, toRecord} from '#topics/kv/entry.ts'
 import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
 import {readShownValue} from '#topics/kv/read.ts'
 
@@ -68,7 +69,7 @@ For a key with wildcards the newest value of each matching key is shown; with --
       )
     }
 
-    const {writeValues} = await import('#topics/kv/render.ts')
+    const {writeValues} = await import('#topics/kv/list.ts')
     const bucket = await Bucket.open(await this.jetstream(), name)
     await writeValues(bucket, pattern, printing, this.reporter)
   }

@@ -7,7 +7,7 @@ import {KV} from '#core/jetstream/bucket/kind.ts'
 import {listBuckets} from '#core/jetstream/bucket/render.ts'
 import {styled} from '#core/output/sanitize.ts'
 import {checkPattern, type EntryRecord} from '#topics/kv/entry.ts'
-import {renderKeys, writeKeys} from '#topics/kv/render.ts'
+import {renderKeys, writeKeys} from '#topics/kv/list.ts'
 
 export default class KvLs extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

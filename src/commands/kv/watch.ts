@@ -4,15 +4,10 @@ import {examples, Flags, sequenceFlag, withDefaultsInHelp} from '#core/flags/fla
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {ChangeWriter} from '#core/jetstream/read/output.ts'
-import {
-  checkPattern,
-  type Entry,
-  type EntryRecord,
-  patternsArg,
-  toJsonLine,
-} from '#topics/kv/entry.ts'
+import {patternsArg} from '#topics/kv/arguments.ts'
+import {checkPattern, type Entry, type EntryRecord, toJsonLine} from '#topics/kv/entry.ts'
 import {decodeEntry, formatEntry} from '#topics/kv/print.ts'
-import {watchKeys} from '#topics/kv/render.ts'
+import {watchKeys} from '#topics/kv/watch.ts'
 
 export default class KvWatch extends NatsCommand<EntryRecord> {
   readonly impact = 'reads'

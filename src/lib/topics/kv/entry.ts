@@ -6,11 +6,10 @@ import type {Integer} from '#core/base/integers.ts'
 import {parseJson, parsePlainJson, toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {isoTime} from '#core/base/units.ts'
-import {Args, durationNsFlag, mayBeEmpty} from '#core/flags/flags.ts'
 import {type Bucket, type KeyOperation, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {decodeHeaders, type HeaderList, omittedSize} from '#core/message/headers.ts'
 import {encodeHeaderMembers} from '#core/message/record.ts'
-import {checkSubject, covers, overlap, refusePartialWildcards} from '#core/message/subject.ts'
+import {checkSubject, refusePartialWildcards} from '#core/message/subject.ts'
 import {dateTime} from '#core/output/human.ts'
 import type {Delivered} from '#core/wire/receiver.ts'
 import {type Frame, hasBytes} from '#core/wire/scanner.ts'
@@ -41,80 +40,9 @@ export function checkNewKey(key: string): string {
 export const checkKey = (key: string, patternHint = 'give one key'): string =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {patternHint})
 
-/**
- * Checks a key to be written. One like `user:42` passes, because `checkWritableKey` later accepts
- * it if it exists. One that cannot be a subject gets the error of `checkNewKey`, with the rules for
- * keys.
- */
-const checkPossibleKey = (key: string): string =>
-  key.split('.').every((token) => /^[^\s*>]+$/.test(token)) ? checkKey(key) : checkNewKey(key)
-
 /** Like `checkKey`, but allows wildcards: `orders.*`. */
 export const checkPattern = (key: string) =>
   checkSubject(refusePartialWildcards(key, 'key'), 'key', {wildcards: true})
-
-/** An empty key passes here, so that it gets the error of all commands for empty arguments. */
-const checkedKeyArg = (check: (key: string) => string, description: string) =>
-  Args.string({
-    required: true,
-    description,
-    parse: async (key) => (key.trim() === '' ? key : check(key)),
-  })
-
-export const newKeyArg = checkedKeyArg(checkNewKey, 'Key')
-export const possibleKeyArg = checkedKeyArg(checkPossibleKey, 'Key')
-export const keyArg = checkedKeyArg(checkKey, 'Key')
-export const patternArg = checkedKeyArg(checkPattern, 'Key, or a pattern with wildcards')
-export const patternsArg = Args.string({
-  multiple: true,
-  description: 'Only these keys (wildcards allowed)',
-})
-
-export const valueArg = Args.string({
-  ...mayBeEmpty,
-  description: "Value; read from stdin if missing, - or ''",
-})
-
-/** @param what the start of the help text: `Let the marker expire` */
-export const ttlFlag = (what: string) =>
-  durationNsFlag({summary: `${what} after this time, in whole seconds`})
-
-/** Help text of the commands that write a new value of an existing key. */
-export const TTL_NOTE =
-  'A TTL applies to a single value. The new value has none, even if the key was created with --ttl.'
-
-/** The same for commands that have --ttl. */
-export const RENEWAL_NOTE =
-  'A TTL applies to a single value: pass --ttl each time to renew it. In a bucket with a history, --ttl is refused if an older value of the key would come back when the new one expires.'
-
-/**
- * Selects the subjects to read for some keys (wildcards allowed; all if empty). Consumers support
- * several subjects since server 2.10, but no overlapping ones. Otherwise all keys are read, and
- * `wanted` selects the right ones.
- */
-export function keyFilter(
-  bucket: Bucket,
-  patterns: string[],
-): {subjects: string[]; wanted?: (key: string) => boolean} {
-  const unique = patterns.length > 0 ? [...new Set(patterns)] : ['>']
-  const needed = unique.filter(
-    (pattern) => !unique.some((other) => other !== pattern && covers(other, pattern)),
-  )
-
-  // Servers before 2.10 do not send the time with the information about a stream.
-  const supportsSeveralSubjects = Boolean(bucket.info?.ts)
-  const isDisjoint = needed.every(
-    (one, i) => !needed.slice(i + 1).some((other) => overlap(one, other)),
-  )
-  if (needed.length === 1 || (supportsSeveralSubjects && isDisjoint)) {
-    return {subjects: needed.map((pattern) => bucket.subject(pattern))}
-  }
-
-  return {
-    subjects: [bucket.subject('>')],
-    wanted: (key) => needed.some((pattern) => covers(pattern, key)),
-  }
-}
 
 export type Entry = {
   bucket: string

@@ -9,7 +9,8 @@ import {chooseDraft, replaceWithDraft, watchReplacement} from '#core/os/output-f
 import {removeAbandoned} from '#core/os/partial-file.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {frameEntry, keyFilter, toJsonLine} from './entry.ts'
+import {frameEntry, toJsonLine} from './entry.ts'
+import {keyFilter} from './key-filter.ts'
 import {readRevisions, scanKeys} from './scan.ts'
 
 type ExportOptions = ReadContext & {

@@ -17,7 +17,8 @@ import {MessageTooLarge, type Outgoing} from '#core/message/outgoing.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Entry} from './entry.ts'
-import {existingKeys, OwnRevisions} from './existing-keys.ts'
+import {existingKeys} from './existing-keys.ts'
+import {OwnRevisions} from './own-revisions.ts'
 import {newestEntry} from './read.ts'
 import {
   countedEntries,

@@ -12,13 +12,12 @@ import {OBJECT, purgeSubjects} from '#core/jetstream/bucket/kind.ts'
 import {compareAndSet, publishOne} from '#core/jetstream/publish/one.ts'
 import {UnclearAnswerError, UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import type {HeaderList} from '#core/message/headers.ts'
+import {getCheckedChunkSubject, removeChunks} from './chunks.ts'
 import {
   chunkSubject,
-  getCheckedChunkSubject,
   getMetaBySubject,
   metaSubject,
   type ObjectMeta,
-  removeChunks,
   type StoredMeta,
   type StoredMetaOrBroken,
 } from './meta.ts'

@@ -16,12 +16,12 @@ import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Delivered, Receiver} from '#core/wire/receiver.ts'
 import type {Frame} from '#core/wire/scanner.ts'
+import {removeChunks} from './chunks.ts'
 import {
   brokenMetadata,
   chunkSubject,
   metaSubjects,
   readMeta,
-  removeChunks,
   type StoredMeta,
   type StoredMetaOrBroken,
 } from './meta.ts'

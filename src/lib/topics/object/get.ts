@@ -14,8 +14,9 @@ import {chooseDraft, replaceWithDraft} from '#core/os/output-file.ts'
 import {findNullDevice, nameFault} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
 import {OutputClosed} from '#core/output/stdout.ts'
+import {getCheckedChunkSubject} from './chunks.ts'
 import {findObject} from './find.ts'
-import {getCheckedChunkSubject, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
+import {MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 import {Part} from './part.ts'
 import {
   type ChunkSink,

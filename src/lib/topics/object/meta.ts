@@ -9,8 +9,6 @@ import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
 import {toObject} from '#core/base/objects.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
-import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import type {StreamSummary} from '#core/jetstream/api/stream-state.ts'
 import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
@@ -18,7 +16,6 @@ import {isDeniedOrAbsent} from '#core/jetstream/read/get-source.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import {withoutDrive, withSlashes} from '#core/os/platform.ts'
-import {counted, formatNumber} from '#core/output/human.ts'
 
 /** The stored metadata of an object (ADR-20). Fields of other clients are kept. */
 export type ObjectMeta = Json & {
@@ -57,7 +54,8 @@ export type StoredMeta = {
 /** The same, without `meta` if it cannot be read. */
 export type StoredMetaOrBroken = Omit<StoredMeta, 'meta'> & {meta?: ObjectMeta}
 
-const toBase64Url = (bytes: Uint8Array): string =>
+/** With padding, which the encoding `base64url` of Node omits. */
+export const toBase64Url = (bytes: Uint8Array): string =>
   Buffer.from(bytes).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
 
 /**
@@ -238,90 +236,6 @@ export function brokenMetadata(
     hint: `to see it, run: ${shellLine`nats stream get ${toStreamName(OBJECT, bucket)} --last-for ${broken[0].subject}`}`,
     result,
   })
-}
-
-const DIGEST_BYTES = 32
-
-export const writeDigest = (digest: Uint8Array): string => `SHA-256=${toBase64Url(digest)}`
-
-/**
- * Reads a SHA-256 as any client writes it: in base64, base64url or hexadecimal, with or without
- * padding.
- */
-export function readDigest(text: string | undefined): Buffer | undefined {
-  const [, value = ''] = /^sha-?256=(.*)$/i.exec(text?.trim() ?? '') ?? []
-  const isHex = /^[\da-f]{64}$/i.test(value)
-  if (!isHex && !/^[\w+/-]{43}=?$/.test(value)) return undefined
-  const digest = Buffer.from(value, isHex ? 'hex' : 'base64')
-  return digest.length === DIGEST_BYTES ? digest : undefined
-}
-
-/**
- * The subject of an object's chunks; undefined if it has none, such as a link.
- *
- * @throws CliError (9) for a nuid that could refer to the chunks of other objects
- */
-export function getCheckedChunkSubject({bucket, nuid, name}: ObjectMeta): string | undefined {
-  if (nuid === '') return undefined
-  if (/^[\w-]+$/.test(nuid)) return chunkSubject(bucket, nuid)
-  throw new CliError(`the metadata of ${quote(name)} is damaged: its nuid is ${quote(nuid)}`, {
-    exitCode: ExitCode.Partial,
-  })
-}
-
-/**
- * Removes all chunks on a subject.
- *
- * @throws CliError with a command that removes the remaining ones
- */
-export async function removeChunks(
-  api: JetStreamApi,
-  bucket: string,
-  subject: string,
-  announcement: Announcement,
-  timeout = api.timeout,
-) {
-  const stream = toStreamName(OBJECT, bucket)
-  try {
-    await purgeStream(api, stream, {filter: subject}, announcement, {timeout, canRepeat: true})
-  } catch (error) {
-    const {message, exitCode} = error as CliError
-    throw new CliError(`the chunks on ${subject} could not be deleted: ${message}`, {
-      exitCode,
-      hint: suggestRemoval(bucket, subject),
-      cause: error,
-    })
-  }
-}
-
-/** The hint for chunks that a command could not remove. */
-export function suggestRemoval(bucket: string, subject: string): string {
-  const stream = toStreamName(OBJECT, bucket)
-  return `check them with \`${shellLine`nats stream subjects ${stream} ${subject}`}\`, then remove them: ${shellLine`nats stream purge ${stream} --subject ${subject}`}`
-}
-
-/** Chunks were removed during the upload, by a user or by the TTL of the bucket. */
-export class ChunksRemovedError extends CliError {}
-
-/**
- * @throws ChunksRemovedError unless the subject has this number of chunks, or the user is not
- *   permitted to count them
- */
-export async function checkChunks(
-  api: JetStreamApi,
-  bucket: string,
-  subject: string,
-  chunks: number,
-): Promise<void> {
-  const found = await api.ifPermitted((api) =>
-    requestSubjects(api, toStreamName(OBJECT, bucket), subject),
-  )
-  const stored = found?.subjects?.[0]?.messages ?? 0
-  if (found && stored !== chunks) {
-    throw new ChunksRemovedError(
-      `only ${formatNumber(stored)} of ${counted(chunks, 'chunk')} are stored: the others were removed during the upload`,
-    )
-  }
 }
 
 /** In bytes. In base64, the name must fit into a protocol line together with a reply subject. */

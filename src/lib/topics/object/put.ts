@@ -8,18 +8,20 @@ import {SupersededError, UnknownOutcomeError} from '#core/jetstream/publish/outc
 import {bytes, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {explainIfLate} from '#core/wire/wait.ts'
-import {commit, UnknownCommitError} from './commit.ts'
 import {
   ChunksRemovedError,
   checkChunks,
-  chunkSubject,
   getCheckedChunkSubject,
+  removeChunks,
+  suggestRemoval,
+} from './chunks.ts'
+import {commit, UnknownCommitError} from './commit.ts'
+import {
+  chunkSubject,
   MODIFIED,
   type ObjectMeta,
-  removeChunks,
   type StoredMeta,
   type StoredMetaOrBroken,
-  suggestRemoval,
 } from './meta.ts'
 import {ChunkSender, OutOfOrderError, type Sent} from './send.ts'
 import type {UploadSource} from './source.ts'

@@ -9,13 +9,9 @@ import {counted} from '#core/output/human.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {
-  findStored,
-  getCheckedChunkSubject,
-  type ObjectMeta,
-  readDigest,
-  type StoredMeta,
-} from './meta.ts'
+import {getCheckedChunkSubject} from './chunks.ts'
+import {readDigest} from './digest.ts'
+import {findStored, type ObjectMeta, type StoredMeta} from './meta.ts'
 
 /** Receives the bytes of an object, which are only valid during the call. */
 export interface ChunkSink {

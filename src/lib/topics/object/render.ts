@@ -8,7 +8,8 @@ import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import type {Orphan} from './contents.ts'
-import {MODIFIED, type ObjectMeta, readDigest, type StoredMeta} from './meta.ts'
+import {readDigest} from './digest.ts'
+import {MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 
 export function renderObject({meta, time}: Pick<StoredMeta, 'meta' | 'time'>): string {
   const {bucket, name, description, headers = {}, metadata = {}, options} = meta

@@ -7,7 +7,7 @@ import {UnknownOutcomeError} from '#core/jetstream/publish/outcome.ts'
 import {StreamPublisher} from '#core/jetstream/publish/stream-publisher.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
-import {writeDigest} from './meta.ts'
+import {writeDigest} from './digest.ts'
 import {BlockPool, type UploadBlock, type UploadSource} from './source.ts'
 
 /** Maximum size of the header with the ID of a chunk. */

@@ -13,16 +13,10 @@ import {isPartial} from '#core/os/partial-file.ts'
 import {fileKey, nameFault} from '#core/os/platform.ts'
 import {bytes} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {readDigest} from './digest.ts'
 import type {IsExcluded} from './exclude.ts'
 import {findObject} from './find.ts'
-import {
-  checkObjectName,
-  findStored,
-  MODIFIED,
-  type ObjectMeta,
-  readDigest,
-  type StoredMeta,
-} from './meta.ts'
+import {checkObjectName, findStored, MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
 
 type LocalFile = {
   path: string

@@ -1,6 +1,6 @@
 import {createHash} from 'node:crypto'
 import {expect, test} from 'vitest'
-import {readDigest, writeDigest} from '#topics/object/meta.ts'
+import {readDigest, writeDigest} from '#topics/object/digest.ts'
 
 const digest = createHash('sha256').update('hello object\n').digest()
 const padded = 'EgzrzbC9jEmvqHhqUgSTUeGbeZ3hGZDim3GKY660j_g='
