@@ -5,7 +5,7 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {counted} from '#core/output/human.ts'
 import {checkPurgeable} from '#topics/kv/check.ts'
-import {compact} from '#topics/kv/compact.ts'
+import {compact, previewCompact} from '#topics/kv/compact.ts'
 
 const MARKER_AGE_MS = 30 * 60_000
 
@@ -35,12 +35,13 @@ export default class KvCompact extends NatsCommand {
     const describe = ({purged, keys}: {purged: Integer; keys: number}) =>
       `${counted(purged, 'message')} of ${counted(keys, 'deleted key')}`
     if (flags['dry-run']) {
-      const found = await compact(bucket, options)
-      if (found.purged > 0) checkPurgeable(bucket)
+      const found = await previewCompact(bucket, options)
+      const isChange = found.purged > 0
+      if (isChange) checkPurgeable(bucket)
       return this.changes.preview(
         `remove ${describe(found)}`,
         {bucket: bucket.name, ...found},
-        found.purged > 0,
+        isChange,
       )
     }
     const question = `Purge all historic values and audit trails for deleted keys in bucket ${bucket.name}?`

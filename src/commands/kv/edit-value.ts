@@ -37,21 +37,20 @@ ${TTL_NOTE}`
     // Editors end a file with a newline, which the value of a key seldom has.
     const addedNewline = value.at(-1) === NEWLINE ? '' : '\n'
     const text = `${value}${addedNewline}`
+    const removeAddedNewline = (edited: string) =>
+      addedNewline && edited.endsWith(addedNewline) ? edited.slice(0, -1) : edited
+    const saveIfChanged = async (edited: string) => {
+      const changed = Buffer.from(edited)
+      if (changed.equals(value)) return expected
+      const encoded = encodeValue(bucket, key, changed, encoder)
+      return putValue(bucket, key, encoded.value, {expected, headers})
+    }
+
     const {editText} = await import('#core/output/programs.ts')
     const revision = await editText(
       {file: `${key.replaceAll(/[^\w.-]/g, '_')}.txt`, text, what: `${bucket.name} > ${key}`},
-      (edited) =>
-        edited.endsWith(addedNewline)
-          ? edited.slice(0, edited.length - addedNewline.length)
-          : edited,
-      async (edited) => {
-        const changed = Buffer.from(edited)
-        if (changed.equals(value)) return expected
-        return putValue(bucket, key, encodeValue(bucket, key, changed, encoder).value, {
-          expected,
-          headers,
-        })
-      },
+      removeAddedNewline,
+      saveIfChanged,
     )
 
     this.notice(

@@ -37,14 +37,13 @@ export default class KvEdit extends BucketEditCommand {
     const api = await this.jetstream()
     const before = await bucketInfo(api, KV, args.bucket)
     const config = changeKvConfig(before.config, args.bucket, flags)
-    const isDetaching = flags['no-mirror'] && before.mirror
-    const prepared = isDetaching ? await this.prepareRenaming(api, before, config) : undefined
+    const endingMirror = flags['no-mirror'] ? before.mirror : undefined
+    const prepared = endingMirror ? await this.prepareRenaming(api, before, config) : undefined
     if (prepared && !flags['dry-run']) {
       config.metadata = {...config.metadata, [OLD_PREFIX]: prepared.prefix}
     }
 
     const wanted = {config, bucket: KV}
-    const {lag = 0} = (isDetaching && before.mirror) || {}
     // The prefix was added above, or by an earlier run that was stopped.
     const hasKeysToRename = config.metadata?.[OLD_PREFIX] !== undefined
     const shouldRename = hasKeysToRename && flags['no-mirror']
@@ -59,6 +58,7 @@ export default class KvEdit extends BucketEditCommand {
     const info = shouldRename
       ? await this.renameKeys(api, args.bucket, prepared?.lifetimes)
       : changed
+    const lag = endingMirror?.lag ?? 0
     if (lag > 0) {
       this.warn(`the mirror had not yet copied ${counted(lag, 'message')} from its origin`)
     }
@@ -70,9 +70,8 @@ export default class KvEdit extends BucketEditCommand {
     }
 
     this.log(renderKvInfo(info))
-    this.changes.conclude(
-      `Bucket ${args.bucket} ${announcement || shouldRename ? 'was updated' : 'was not changed'}`,
-    )
+    const isUpdated = announcement !== undefined || shouldRename
+    this.changes.conclude(`Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`)
     return {bucket: args.bucket, ...info}
   }
 

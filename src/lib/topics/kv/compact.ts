@@ -13,33 +13,55 @@ import type {Receiver} from '#core/wire/receiver.ts'
 import {frameEntry} from './entry.ts'
 import {refuseMirror} from './write.ts'
 
+type CompactOptions = {
+  /** Markers younger than this (ms) are kept for clients that have not seen them (ADR-8). */
+  age: number
+  reporter: Reporter
+}
+
+/** Removes the messages on the subject `filter` whose sequence is below `seq`. */
+type Purge = {filter: string; seq: Integer}
+
 /**
- * Removes the history of deleted keys, and their markers if these are older than `age`
- * milliseconds. Younger markers are kept for clients that have not seen them yet (ADR-8). A key
- * that is set meanwhile keeps its new value.
+ * Removes the history of deleted keys, and their old markers. A key that is set meanwhile keeps its
+ * new value.
  *
- * @param announcement without one, it only counts what would be removed
  * @returns the number of deleted keys with something to remove, and of removed messages
  * @throws CliError for a mirror
  */
-export async function compact(
-  bucket: Bucket,
-  {age, reporter}: {age: number; reporter: Reporter},
-  announcement?: Announcement,
-) {
+export async function compact(bucket: Bucket, options: CompactOptions, announcement: Announcement) {
+  const {purges} = await planPurges(bucket, options)
+  return toTotals(await purgeSubjects(bucket.api, KV, bucket.name, purges, announcement))
+}
+
+/** Like `compact`, but only counts what would be removed. */
+export async function previewCompact(bucket: Bucket, options: CompactOptions) {
+  const {purges, subjectsOfKeptMarkers} = await planPurges(bucket, options)
+  return toTotals(await countPurgeable(bucket, purges, subjectsOfKeptMarkers))
+}
+
+const toTotals = (countsOfKeys: Integer[]) => ({
+  keys: countsOfKeys.filter((count) => count > 0).length,
+  purged: countsOfKeys.reduce(plus, 0),
+})
+
+/** One purge for each key whose newest entry is a marker. */
+async function planPurges(bucket: Bucket, {age, reporter}: CompactOptions) {
   refuseMirror(bucket, 'compact')
   const {api, stream, name} = bucket
+  // `end` is the last sequence of the stream, and 0 if nothing was ever stored.
   const {state, end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 
   const cutoffTime = serverClock(state) - age
-  const purges: {filter: string; seq: Integer}[] = []
+  const purges: Purge[] = []
   const subjectsOfKeptMarkers = new Set<string>()
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (!entry || entry.operation === 'PUT') return
     const {revision, created} = entry
-    if (created >= cutoffTime) subjectsOfKeptMarkers.add(frame.subject)
-    purges.push({filter: frame.subject, seq: created < cutoffTime ? plus(revision, 1) : revision})
+    const keepsMarker = created >= cutoffTime
+    if (keepsMarker) subjectsOfKeptMarkers.add(frame.subject)
+    purges.push({filter: frame.subject, seq: keepsMarker ? revision : plus(revision, 1)})
   }
 
   const slice = {
@@ -49,23 +71,21 @@ export async function compact(
     end,
   }
   if (end !== 0) await readSlice(api, {...slice, headersOnly: true}, {message}, {reporter})
-  const counts = announcement
-    ? await purgeSubjects(api, KV, name, purges, announcement)
-    : await countPurgeable(bucket, purges, subjectsOfKeptMarkers)
-  return {keys: counts.filter((count) => count > 0).length, purged: counts.reduce(plus, 0)}
+  return {purges, subjectsOfKeptMarkers}
 }
 
 /** The number of revisions of each deleted key, without the markers that are kept. */
 async function countPurgeable(
   bucket: Bucket,
-  purges: {filter: string}[],
+  purges: Purge[],
   subjectsOfKeptMarkers: Set<string>,
 ): Promise<Integer[]> {
   if (purges.length === 0) return []
 
   const allKeys = bucket.subject('>')
   const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, allKeys)
-  // The same permissions were needed to find the deleted keys.
+  // If the list may be too large for a response, the headers of all messages are read instead. That
+  // should be permitted, because the deleted keys were found in the same way.
   const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, allKeys))
   if (!subjects) throw new CliError(`cannot count the revisions in bucket ${bucket.name}`)
 

@@ -118,7 +118,7 @@ export function changeKvConfig(
     throw new UsageError(`--max-value-size must be at most ${MAX_VALUE_SIZE} bytes`)
   }
 
-  const isDetaching = options['no-mirror'] && before.mirror
+  const isDetaching = Boolean(options['no-mirror'] && before.mirror)
   const base = isDetaching
     ? {...before, mirror: undefined, mirror_direct: false, subjects: [toKeysSubject(bucket)]}
     : before

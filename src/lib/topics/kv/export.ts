@@ -29,9 +29,9 @@ type ExportOptions = ReadContext & {
 export async function exportBucket(bucket: Bucket, options: ExportOptions): Promise<number> {
   const {file} = options
   if (file === undefined) return writeEntries(bucket, options, 1)
-  const reportReplaced = watchReplacement(file, options.reporter)
+  const reportIfReplaced = watchReplacement(file, options.reporter)
   const count = await writeFileAtomically(file, (fd) => writeEntries(bucket, options, fd))
-  reportReplaced()
+  reportIfReplaced()
   return count
 }
 
@@ -64,23 +64,30 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
  */
 async function writeFileAtomically<T>(path: string, work: (fd: number) => Promise<T>): Promise<T> {
   const pipeOrDevice = findPipeOrDevice(path)
-  if (typeof pipeOrDevice === 'number') return work(pipeOrDevice)
+  const isOpenDescriptor = typeof pipeOrDevice === 'number'
+  if (isOpenDescriptor) return work(pipeOrDevice)
+  if (pipeOrDevice !== undefined) {
+    const fd = openOutput(pipeOrDevice, 'w', path)
+    return work(fd).finally(() => closeSync(fd))
+  }
 
-  const target = pipeOrDevice ?? followLink(path)
-  if (!pipeOrDevice) removeAbandoned(target)
+  const target = followLink(path)
+  // This removes the drafts that killed exports have left beside the target.
+  removeAbandoned(target)
 
-  const written = pipeOrDevice ?? chooseDraft(target, 0o600).path
-  const fd = openOutput(written, pipeOrDevice ? 'w' : 'wx', path)
+  const draft = chooseDraft(target, 0o600).path
+  const fd = openOutput(draft, 'wx', path)
   try {
     const result = await work(fd).finally(() => closeSync(fd))
-    if (!pipeOrDevice) replaceWithDraft(written, target)
+    replaceWithDraft(draft, target)
     return result
   } catch (error) {
-    if (!pipeOrDevice) rmSync(written, {force: true})
+    rmSync(draft, {force: true})
     throw error
   }
 }
 
+/** @param path the path that the user has given, for errors */
 function openOutput(written: string, flags: string, path: string): number {
   try {
     return openSync(written, flags, 0o600)

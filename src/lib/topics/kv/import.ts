@@ -17,7 +17,7 @@ import {MessageTooLarge, type Outgoing} from '#core/message/outgoing.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Entry} from './entry.ts'
-import {existingKeys} from './existing-keys.ts'
+import {ExistingKeys} from './existing-keys.ts'
 import {OwnRevisions} from './own-revisions.ts'
 import {newestEntry} from './read.ts'
 import {
@@ -89,7 +89,7 @@ export class BucketImport {
   /** Aborted by `fail`. */
   private readonly stop = new AbortController()
   /** Knows no key without `skipExisting`, because only conflicts make it list the keys. */
-  private readonly existing: ReturnType<typeof existingKeys>
+  private readonly existing: ExistingKeys
   /** With `skipExisting`, these keys do not count as existing until another client changes them. */
   private readonly ownRevisions = new OwnRevisions()
   /** The number of the line that was read last, from 1. */
@@ -102,7 +102,10 @@ export class BucketImport {
   constructor(bucket: Bucket, options: ImportOptions) {
     this.bucket = bucket
     this.options = options
-    this.existing = existingKeys(bucket, {reporter: options.reporter, interrupt: options.signal})
+    this.existing = new ExistingKeys(bucket, {
+      reporter: options.reporter,
+      interrupt: options.signal,
+    })
     const window = bucket.info?.config.duplicate_window ?? DUPLICATE_WINDOW_NS
 
     this.publisher = new StreamPublisher(bucket.api, {
@@ -244,12 +247,17 @@ export class BucketImport {
     const {key, isSecondTry} = entry
     const ownRevision = this.ownRevisions.get(key)
     try {
-      const isKnownTaken =
-        !wasRepeated &&
-        (isSecondTry || (!ownRevision && (await this.existing.hasAfterConflict(key))))
+      // The key need not be looked up if another client has won against the second try, or if the
+      // list has the key. But only a lookup shows whether a repeated message is stored.
+      let isKnownTaken = false
+      if (!wasRepeated && isSecondTry) {
+        isKnownTaken = true
+      } else if (!wasRepeated && !ownRevision) {
+        isKnownTaken = await this.existing.hasAfterConflict(key)
+      }
+
       const newest = isKnownTaken ? undefined : await newestEntry(this.bucket, key)
       const newestId = newest && getMessageId(newest)
-
       if (newestId && newestId === getMessageId(entry)) {
         // The server checks the revision before the ID, so a repeated entry conflicts with itself.
         this.confirm(entry, newest.revision)

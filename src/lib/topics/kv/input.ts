@@ -13,6 +13,8 @@ import {newestEntry} from './read.ts'
 
 type Arguments = {key: string; value?: string}
 
+const KEY_EQUALS_VALUE = /^([^=]+)=([^=].*)$/
+
 /** @throws UsageError for a key like `user:42`, unless another client has stored it */
 export async function checkWritableKey(bucket: Bucket, key: string): Promise<void> {
   if (isStandardKey(key)) return
@@ -42,18 +44,22 @@ export async function readValue(bucket: Bucket, args: Arguments, reporter: Repor
   return input
 }
 
+/** A warning about a value from stdin that is probably a mistake; undefined if there is none. */
 function describeUnlikelyInput({name}: Bucket, {key, value}: Arguments, size: number) {
-  // The warnings are about a program that failed before the pipe, and about a loop that shares
-  // stdin. Neither applies if stdin is /dev/null or a terminal.
-  if ((value === '' || followsGoClient()) && fstatSync(0).isCharacterDevice()) return undefined
+  // `'' < /dev/null` is the way to store an empty value. With NATS_COMPAT=go, /dev/null or a
+  // terminal is enough.
+  const isEmptyArgument = value === ''
+  if ((isEmptyArgument || followsGoClient()) && fstatSync(0).isCharacterDevice()) return undefined
 
   const emptyValueAdvice = "'' < /dev/null for an empty value"
   if (size > 0) {
-    if (value !== '' || followsGoClient()) return undefined
+    if (!isEmptyArgument || followsGoClient()) return undefined
+    // In a `while read` loop, an empty variable makes the command store the remaining lines.
     return `the argument is empty, so the value for ${name} > ${key} was read from stdin (${counted(size, 'byte')}); use - for stdin, or ${emptyValueAdvice}`
   }
 
-  const pair = value === undefined ? /^([^=]+)=([^=].*)$/.exec(key)?.slice(1) : undefined
+  // Stdin is empty: the program before the pipe may have failed, or the user typed KEY=VALUE.
+  const pair = value === undefined ? KEY_EQUALS_VALUE.exec(key)?.slice(1) : undefined
   const hint = pair
     ? `key and value are separate arguments: ${pair.map(quoteForShell).join(' ')}`
     : `to avoid this warning, use ${emptyValueAdvice}`

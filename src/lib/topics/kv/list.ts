@@ -55,18 +55,18 @@ export function writeKeys(
 ): Promise<number> {
   const output = new OutputStream()
   const prefixLength = Buffer.byteLength(bucket.prefix)
-  const message: Receiver['message'] = json
-    ? (frame, delivered) => {
-        const {value, encoding, headers, hdrs, ...record} = toRecord(
-          frameEntry(bucket, frame, delivered)!,
-        )
-        const body = values ? {value, encoding, headers, hdrs} : {}
-        output.writeText(`${toJson({...record, size: valueSize(frame), ...body})}\n`)
-      }
-    : // The key is copied from the socket to the output without decoding.
-      ({chunk, subjectStart, subjectEnd}) =>
-        output.write(chunk, subjectStart + prefixLength, subjectEnd, true)
+  const writeRecord: Receiver['message'] = (frame, delivered) => {
+    const entry = frameEntry(bucket, frame, delivered)!
+    const {value, encoding, headers, hdrs, ...record} = toRecord(entry)
+    const body = values ? {value, encoding, headers, hdrs} : {}
+    // Without `values`, the server omits the body, so the size in `record` is 0.
+    output.writeText(`${toJson({...record, size: valueSize(frame), ...body})}\n`)
+  }
+  // The key is copied from the socket to the output without decoding. `true` appends a newline.
+  const writeName: Receiver['message'] = ({chunk, subjectStart, subjectEnd}) =>
+    output.write(chunk, subjectStart + prefixLength, subjectEnd, true)
 
+  const message = json ? writeRecord : writeName
   const options = {keys, headersOnly: !(json && values), namesOnly: !json, reporter}
   return writeMessages(output, message, (receiver) => scanKeys(bucket, receiver, options))
 }

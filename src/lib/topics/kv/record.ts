@@ -122,7 +122,19 @@ async function* splitInput(
 ): AsyncGenerator<Buffer[]> {
   // JSON needs up to six characters for a byte, plus the names of the members.
   const maxLength = 6 * getServerInfo(bucket.api.connection).max_payload + 64 * 1024
-  const chunks = toUtf8(input)
+  const {firstCharacter, wholeInput} = await peekFirstCharacter(toUtf8(input))
+
+  if (firstCharacter !== '[') {
+    yield* readLines(wholeInput, maxLength)
+  } else {
+    for await (const texts of readObjects(wholeInput, maxLength)) {
+      yield texts.map((text) => Buffer.from(text))
+    }
+  }
+}
+
+/** The first character that is not white space, or '', and the input with nothing consumed. */
+async function peekFirstCharacter(chunks: AsyncGenerator<Uint8Array>) {
   const peeked: Uint8Array[] = []
   let firstCharacter = ''
 
@@ -137,14 +149,7 @@ async function* splitInput(
     yield* peeked
     yield* chunks
   })()
-
-  if (firstCharacter !== '[') {
-    yield* readLines(wholeInput, maxLength)
-  } else {
-    for await (const texts of readObjects(wholeInput, maxLength)) {
-      yield texts.map((text) => Buffer.from(text))
-    }
-  }
+  return {firstCharacter, wholeInput}
 }
 
 /**
@@ -173,7 +178,8 @@ export async function checkEntries(
   let entries = 0
   for await (const lines of readLineBatches(bucket, input, reporter)) {
     for (const bytes of lines) {
-      if (++line < fromLine || isBlank(bytes)) continue
+      line++
+      if (line < fromLine || isBlank(bytes)) continue
 
       entries++
       let entry: NewEntry

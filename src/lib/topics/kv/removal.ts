@@ -38,7 +38,9 @@ export async function inspectKey(
   try {
     // The `catch` prints this error as the notice, like those of `getValue`.
     if (revisions === 0) throw createNoKeyError(bucket, key)
-    const value = isDryRun && (await api.optional((api) => getValue({...bucket, api}, key)))
+    const value = isDryRun
+      ? await api.optional((api) => getValue({...bucket, api}, key))
+      : undefined
     return {bucket, revisions, mayHaveValue: true, isStateKnown: Boolean(revisions || value)}
   } catch (error) {
     if (!(error instanceof NotFoundError)) throw error

@@ -8,6 +8,8 @@ import type {Entry} from './entry.ts'
 /** A row of `kv history`. Long values are shortened, so that they need little memory. */
 export type HistoryRow = string[]
 
+const MAX_UNSHORTENED_LENGTH = 40
+
 /** Characters that are shown of each end of a long value. */
 const SHOWN_AT_EACH_END = 15
 
@@ -16,7 +18,7 @@ const MAX_DECODED_LENGTH = 200
 
 /** Shortens a text without splitting characters that consist of two UTF-16 units. */
 function shorten(text: string): string {
-  if (text.length <= 40) return text
+  if (text.length <= MAX_UNSHORTENED_LENGTH) return text
   // A character has at most two units, so the rest of a long text need not be split.
   const start = [...text.slice(0, 2 * SHOWN_AT_EACH_END)].slice(0, SHOWN_AT_EACH_END)
   const end = [...text.slice(-2 * SHOWN_AT_EACH_END)].slice(-SHOWN_AT_EACH_END)

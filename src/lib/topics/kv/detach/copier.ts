@@ -109,7 +109,9 @@ export class Copier {
   /** False for an expired entry, and for a marker in a bucket without a history. */
   isWorthCopying(entry: Entry): boolean {
     const hasHistory = Number(this.bucket.info!.config.max_msgs_per_subject) !== 1
-    return (hasHistory || entry.operation === 'PUT') && (this.getSecondsLeft(entry) ?? 1) > 0
+    if (!hasHistory && entry.operation !== 'PUT') return false
+    const secondsLeft = this.getSecondsLeft(entry)
+    return secondsLeft === undefined || secondsLeft > 0
   }
 
   /**
@@ -199,9 +201,12 @@ export class Copier {
     const {key, revision, value} = entry
     if (refreshesFirst) await this.refreshNewest(entry)
 
-    const {revision: expected = 0, original} = newest.get(key) ?? {original: 0}
-    if (original === undefined || original >= revision) return
-    const {headers, isConditional} = this.chooseHeaders(entry, expected)
+    const current = newest.get(key)
+    const isOlderCopy = current?.original !== undefined && current.original < revision
+    // The key has the entry of an application, or a copy of this original or a later one.
+    if (current && !isOlderCopy) return
+
+    const {headers, isConditional} = this.chooseHeaders(entry, current?.revision ?? 0)
     // Without the condition, only a new lookup shows that no application has written the key.
     if (!isConditional && !refreshesFirst) return this.copyOnce(entry, true)
 

@@ -28,6 +28,8 @@ import {type Lifetimes, readLifetimes} from './originals.ts'
 /** What a stream counts for each message at least, beside its subject, headers and body. */
 const OVERHEAD = {memory: 16, file: 30}
 
+const BUCKET_PREFIX = /^\$KV\.[\w-]+\.$/
+
 /** How long an interrupted renaming may take to stop. */
 const STOP_MS = 500
 
@@ -145,7 +147,7 @@ async function copyAndPurge(
   const detached = Bucket.of(api, info)
   const oldPrefix = info.config.metadata?.[OLD_PREFIX]
   // Anybody can edit metadata. A prefix such as `$KV.` or the bucket's own would purge its keys.
-  if (!oldPrefix || !/^\$KV\.[\w-]+\.$/.test(oldPrefix) || oldPrefix === detached.prefix) {
+  if (!oldPrefix || !BUCKET_PREFIX.test(oldPrefix) || oldPrefix === detached.prefix) {
     return {stored: 0, removed: 0}
   }
 
@@ -174,7 +176,8 @@ async function copyAndPurge(
     copier.allowsTtl = true
   }
 
-  await checkAllRead(originals, await copier.copyAll(originals, lifetimes))
+  const lastRead = await copier.copyAll(originals, lifetimes)
+  await checkAllRead(originals, lastRead)
   const purged = await purgeStream(api, detached.stream, {filter: `${oldPrefix}>`}, announcement)
   await updateConfig(detached, (config) => {
     const {[OLD_PREFIX]: _, ...metadata} = config.metadata ?? {}
