@@ -168,7 +168,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     const api = await this.jetstream()
     const {contents, orphans, now} = await findOrphanedChunks(api, bucket, this.reporter)
     // Any chunks could belong to an object whose metadata cannot be read.
-    throwIfBrokenMetadata(bucket, contents, undefined)
+    throwIfBrokenMetadata(bucket, contents)
     const abandoned = orphans.filter(({newest}) => Date.parse(newest) <= now - age)
 
     const recent = orphans.length - abandoned.length

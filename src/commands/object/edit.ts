@@ -28,9 +28,8 @@ export default class ObjectEdit extends BucketEditCommand {
     const {info, announcement} = await this.editBucket(api, before, {config, bucket: OBJECT}, flags)
 
     this.log(renderObjectStoreInfo(info))
-    this.changes.conclude(
-      `Bucket ${args.bucket} ${announcement ? 'was updated' : 'was not changed'}`,
-    )
+    const isUpdated = announcement !== undefined
+    this.changes.conclude(`Bucket ${args.bucket} ${isUpdated ? 'was updated' : 'was not changed'}`)
     return {bucket: args.bucket, ...info}
   }
 }

@@ -82,9 +82,9 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
       bucket,
       reporter,
     )
-    // An upload could overwrite an object whose metadata cannot be read, so it does not begin. A
-    // download gets the other objects, and fails at the end.
-    if (!down) throwIfBrokenMetadata(bucket, contents, undefined)
+    // If some metadata cannot be read, an upload does not begin. A download gets the other objects,
+    // and fails at the end.
+    if (!down) throwIfBrokenMetadata(bucket, contents)
 
     const plan = await this.compare(api, contents, {folder, isExcluded}, flags)
     const noun = down ? 'file' : 'object'
@@ -124,7 +124,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
 
     const failed = errors.length
     this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
-    throwIfBrokenMetadata(bucket, contents, undefined)
+    throwIfBrokenMetadata(bucket, contents)
     if (failed > 0) {
       throw new CliError(`${failed} of ${plan.actions.length} failed`, {
         exitCode: ExitCode.Partial,
@@ -157,6 +157,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
           specialFiles.add(name),
         )
       : new Map()
+    // For `a/b/c`, this tries `a`, `a/b` and `a/b/c`.
     const isAtOrBelowSpecialFile = (name: string) =>
       name.split('/').some((_, i, parts) => specialFiles.has(parts.slice(0, i + 1).join('/')))
     // An upload has to know the markers of deleted objects too, because it expects their revisions.
@@ -205,7 +206,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     const deletions = actions.filter(({action}) => action === 'delete')
     if (deletions.length === 0 || flags.force) return {}
 
-    const deletesEverything = unchanged + actions.length === deletions.length
+    const deletesEverything = unchanged === 0 && deletions.length === actions.length
     const asks = deletesEverything ? 'required' : 'optional'
     if (shouldAsk(asks)) {
       const lines = deletions.map(({name, size}) => `delete ${name} (${bytes(size)})`)

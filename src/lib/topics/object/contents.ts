@@ -93,7 +93,7 @@ export const isReadable = (stored: StoredMetaOrBroken): stored is StoredMeta =>
  * @param result what --json prints with the error
  * @throws CliError (9) that names the objects whose metadata cannot be read, if there are any
  */
-export function throwIfBrokenMetadata(bucket: string, {broken}: Contents, result: unknown): void {
+export function throwIfBrokenMetadata(bucket: string, {broken}: Contents, result?: unknown): void {
   const [first, ...others] = broken
   if (first) throw brokenMetadata(bucket, [first, ...others], result)
 }
@@ -171,8 +171,9 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
 /** Whether the objects account for all chunk subjects (`total`) and messages of the stream. */
 function accountsForAllMessages({live, deleted}: Contents, {info, total}: SubjectList): boolean {
   const chunkCounts = live.map(({meta}) => Number(meta.chunks)).filter((count) => count > 0)
-  const messages = chunkCounts.reduce((sum, count) => sum + count, live.length + deleted.length)
-  return total === chunkCounts.length && info.state.messages === messages
+  const chunkMessages = chunkCounts.reduce((sum, count) => sum + count, 0)
+  const metaMessages = live.length + deleted.length
+  return total === chunkCounts.length && info.state.messages === chunkMessages + metaMessages
 }
 
 /**

@@ -35,7 +35,11 @@ export function compileExcludes(patterns: string[], dir: string): IsExcluded {
 }
 
 function compilePattern(pattern: string): RegExp {
-  const start = /\/[^/]/.test(pattern) ? '^' : '(?:^|/)'
+  // With a slash before its end, a pattern matches from the folder on, and otherwise at any depth.
+  const isAnchored = /\/[^/]/.test(pattern)
+  const start = isAnchored ? '^' : '(?:^|/)'
+  // A match ends with a whole name, and also covers all that is below it. With a slash at its end,
+  // a pattern matches only folders.
   const end = pattern.endsWith('/') ? '' : '(?:/|$)'
   const glob = fileKey(posix.normalize(pattern))
     .replace(/^\//, '')
@@ -51,7 +55,8 @@ function compilePattern(pattern: string): RegExp {
 /** Translates a TOKEN of a pattern to a part of a regular expression. */
 function translateToken(token: string): string {
   const literal = token.replace(/[$()*+.?[\]^{|}]/g, '\\$&')
-  if (!/^\[.+\]$/s.test(token)) return WILDCARDS[token] ?? literal
+  const isSet = /^\[.+\]$/s.test(token)
+  if (!isSet) return WILDCARDS[token] ?? literal
   // A set never matches a slash, and `[!a]` is written `[^a]`. Its brackets can also be part of a
   // name, such as `[id].js`, so it matches its own text too.
   return `(?:(?!/)${token.replace(/^\[!/, '[^')}|${literal})`

@@ -228,7 +228,8 @@ async function restoreTime(path: string, {metadata}: ObjectMeta): Promise<void> 
   const time = parseTime(text)
   if (!time) return
   // A Date only has milliseconds, so the fraction of the second is taken from the text.
-  const seconds = Math.floor(time.getTime() / 1000) + Number(`0${/\.\d+/.exec(text)?.[0] ?? ''}`)
+  const fraction = Number(/\.\d+/.exec(text)?.[0] ?? 0)
+  const seconds = Math.floor(time.getTime() / 1000) + fraction
   await utimes(path, new Date(), seconds).catch(() => {})
 }
 
@@ -245,8 +246,7 @@ function toWriteError(path: string, error: unknown): unknown {
   if (error instanceof CliError || !code || !/^E[A-Z]+$/.test(code)) return error
 
   const {message, exitCode} = describeError(error)
-  return new CliError(`cannot write ${path}: ${message.replace(/, \w+( '.*')?( -> '.*')?$/, '')}`, {
-    exitCode,
-    cause: error,
-  })
+  // Node ends its messages with the system call and its paths: `, rename 'a' -> 'b'`.
+  const reason = message.replace(/, \w+( '.*')?( -> '.*')?$/, '')
+  return new CliError(`cannot write ${path}: ${reason}`, {exitCode, cause: error})
 }

@@ -179,7 +179,8 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
       return undefined
     }
   })
-  if (/^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)) {
+  const isLatin1ButNotAscii = /^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)
+  if (isLatin1ButNotAscii) {
     lookups.unshift(getMetaBySubject(api, bucket, metaSubject(bucket, name, 'latin1')))
   }
   return (await Promise.all(lookups)).filter((stored) => stored !== undefined)

@@ -60,13 +60,16 @@ export async function readObject(
 ): Promise<void> {
   const {meta} = stored
   const hash = resumed?.hash ?? createHash('sha256')
-  let {size, chunks, sequence} = resumed?.progress ?? {size: 0, chunks: 0, sequence: 0}
+  const start = resumed?.progress ?? {size: 0, chunks: 0, sequence: 0}
+  let {size, chunks} = start
   const receiver: Receiver = {
     message: ({body}) => {
       hash.update(body)
       sink.write(body)
       size += body.length
-      return ++chunks >= meta.chunks || size > meta.size
+      chunks++
+      const shouldStop = chunks >= meta.chunks || size > meta.size
+      return shouldStop
     },
     // Called after each read of the socket, not for each chunk of the object.
     chunk: () => progress(size),
@@ -74,7 +77,9 @@ export async function readObject(
       return sink.busy
     },
   }
-  if (chunks < meta.chunks) await readChunks(api, stored, sequence, receiver, {signal, reporter})
+  if (chunks < meta.chunks) {
+    await readChunks(api, stored, start.sequence, receiver, {signal, reporter})
+  }
   signal.throwIfAborted()
 
   const problem =
@@ -104,14 +109,17 @@ export async function findResumePoint(
   hooks: ReadHooks,
 ) {
   const complete: ReadProgress = {size: 0, chunks: 0, sequence: 0}
+  /** Returns true to stop reading. */
   const message: Receiver['message'] = (frame, {sequence}) => {
-    const sizeWithChunk = complete.size + (omittedSize(decodeHeaders(frame.headers)) ?? Infinity)
-    if (sizeWithChunk > size) return true
-    Object.assign(complete, {size: sizeWithChunk, chunks: complete.chunks + 1, sequence})
+    const chunkSize = omittedSize(decodeHeaders(frame.headers))
+    if (chunkSize === undefined || complete.size + chunkSize > size) return true
+    complete.size += chunkSize
+    complete.chunks++
+    complete.sequence = sequence
     return complete.chunks >= stored.meta.chunks
   }
 
-  await readChunks(api, stored, 0, {message}, hooks, true)
+  await readChunks(api, stored, 0, {message}, hooks, {headersOnly: true})
   hooks.signal.throwIfAborted()
   return complete
 }
@@ -123,7 +131,7 @@ async function readChunks(
   after: Integer,
   receiver: Receiver,
   {signal, reporter}: ReadHooks,
-  headersOnly = false,
+  {headersOnly = false} = {},
 ): Promise<void> {
   const subject = getCheckedChunkSubject(meta)
   if (!subject) return

@@ -100,18 +100,23 @@ function locateInFolder(folder: string, name: string): {path: string; stats: Sta
   return {path, stats}
 }
 
-/**
- * A planned transfer or deletion. `before` is the existing object, or the marker of a deleted one.
- * `modified` is when the file to delete was last modified.
- */
+/** `before` is the object that it replaces, or the marker of a deleted one. */
+type Upload = {action: 'put'; file: string; before?: StoredMeta}
+/** For a link, `source` is the object that it leads to. */
+type Download = {action: 'get'; file: string; source: StoredMeta}
+type ObjectDeletion = {action: 'delete'; before: StoredMeta}
+/** The file is deleted only if it still has the modification time `modified`. */
+type FileDeletion = {action: 'delete'; file: string; modified: number}
+
+/** `action` is printed, so both deletions have the same one. Only that of a file has `file`. */
 type PossibleAction = {name: string; size: number} & (
-  | {action: 'put'; file: string; before?: StoredMeta}
-  | {action: 'get'; file: string; before: StoredMeta}
-  | {action: 'delete'; before: StoredMeta}
-  | {action: 'delete'; file: string; modified: number}
+  | Upload
+  | Download
+  | ObjectDeletion
+  | FileDeletion
 )
 
-/** A transfer that cannot be carried out, and why. */
+/** A transfer whose planning has failed with the error `problem`, which no other action has. */
 type ImpossibleAction = {action: 'put' | 'get'; name: string; size: number; problem: unknown}
 
 export type SyncAction = PossibleAction | ImpossibleAction
@@ -178,15 +183,15 @@ export async function planDownload(
 
       owners.set(key, name)
       const {path} = locateInFolder(folder, name)
-      const before = stored.meta.options?.link
+      const source = stored.meta.options?.link
         ? await findObject(api, stored.meta.bucket, name)
         : stored
 
       const file = filesByKey.get(key)
-      if (file && (await hasSameContent(before, file))) {
+      if (file && (await hasSameContent(source, file))) {
         plan.unchanged++
       } else {
-        plan.actions.push({action: 'get', name, size: Number(before.meta.size), file: path, before})
+        plan.actions.push({action: 'get', name, size: Number(source.meta.size), file: path, source})
       }
     } catch (problem) {
       plan.actions.push({action: 'get', name, size: Number(stored.meta.size), problem})
@@ -261,7 +266,8 @@ async function isDoneAlready(
   action: SyncAction,
   error: unknown,
 ) {
-  if (action.action === 'delete' && 'file' in action) return isMissing(error)
+  const isFileDeletion = action.action === 'delete' && 'file' in action
+  if (isFileDeletion) return isMissing(error)
   if ((error as CliError).exitCode !== ExitCode.Conflict || 'problem' in action) return false
   try {
     const now = await findStored(api, bucket, action.name)
@@ -307,7 +313,7 @@ async function performAction(
     const {getFile} = await import('./get.ts')
     makeFolder(dirname(planned.file))
     // Located again, because the file may have become a link.
-    await getFile(api, planned.before, locateInFolder(folder, name), {}, {signal, reporter})
+    await getFile(api, planned.source, locateInFolder(folder, name), {}, {signal, reporter})
   } else if ('file' in planned) {
     const {file, modified} = planned
     if (lstatSync(file).mtimeMs !== modified) {
