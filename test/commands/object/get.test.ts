@@ -293,6 +293,15 @@ test('get --continue starts over if the object was replaced', async () => {
   expect({code, ls: ls(), text: String(read(name))}).toEqual({code: 0, ls: [name], text: 'another'})
 })
 
+test('get --continue leaves the .part files of other programs alone', async () => {
+  await put('report', 'ours')
+  const {cwd, ls} = folder()
+  writeFileSync(join(cwd, 'report.pdf.part'), 'the download of a browser')
+  const {stderr, code} = await get(['OB', 'report', '--continue'], cwd)
+  expect({code, ls: ls()}).toEqual({code: 0, ls: ['report', 'report.pdf.part']})
+  expect(stderr).not.toContain('Starting over')
+})
+
 test('get --continue deletes a damaged partial file', async () => {
   await put(name, data)
   const {cwd, ls} = folder()

@@ -10,6 +10,8 @@ import {renameFile} from '#core/os/platform.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 const SUFFIX = /^\.([\w-]+)(?:\.\w*-\d+)?\.part$/
+/** SUFFIX alone also fits the files of other programs, such as `report.pdf.part`. */
+const USUAL_NUID = /^[\dA-Za-z]{22}$/
 const MAX_NAME_BYTES = 190
 
 type Found = {path: string; nuid: string; size: number}
@@ -71,7 +73,8 @@ export class Part {
     return readdirSync(folder).flatMap((name) => {
       const [, nuid] = (name.startsWith(file) && SUFFIX.exec(name.slice(file.length))) || []
       const path = join(folder, name)
-      return nuid ? [{path, nuid, size: statIfExists(path)?.size ?? 0}] : []
+      const isPart = nuid !== undefined && (nuid === this.nuid || USUAL_NUID.test(nuid))
+      return isPart ? [{path, nuid, size: statIfExists(path)?.size ?? 0}] : []
     })
   }
 }
