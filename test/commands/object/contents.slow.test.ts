@@ -182,6 +182,15 @@ test('objects whose names differ only in their encoding, Latin-1 or UTF-8, are d
   expect((await nats('object ls TWICE -n')).stdout).toBe('ü\n')
 })
 
+test('a name is not mistaken for the object whose UTF-8 equals its Latin-1', async () => {
+  await objm.create('GARBLED')
+  await nats('object put GARBLED --name é', {stdin: 'first'})
+  await nats.fails('object cat GARBLED Ã©', 3, 'object not found')
+  expect((await nats('object put GARBLED --name Ã© -f', {stdin: 'second'})).code).toBe(0)
+  expect((await nats('object cat GARBLED é')).stdout).toBe('first')
+  expect((await nats('object cat GARBLED Ã©')).stdout).toBe('second')
+})
+
 test('object del makes room in a bucket that is full to the last byte', async () => {
   await nats('object add TIGHT --max-bucket-size 1000')
   await nats('object put TIGHT --name a', {stdin: 'x'.repeat(400)})

@@ -181,9 +181,16 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
   })
   const isLatin1ButNotAscii = /^[\0-\xff]*[\x80-\xff][\0-\xff]*$/.test(name)
   if (isLatin1ButNotAscii) {
-    lookups.unshift(getMetaBySubject(api, bucket, metaSubject(bucket, name, 'latin1')))
+    lookups.unshift(findInLatin1(api, bucket, name))
   }
   return (await Promise.all(lookups)).filter((stored) => stored !== undefined)
+}
+
+/** The subject can belong to another name: `Ã©` in Latin-1 has the same bytes as `é` in UTF-8. */
+async function findInLatin1(api: JetStreamApi, bucket: string, name: string) {
+  const stored = await getMetaBySubject(api, bucket, metaSubject(bucket, name, 'latin1'))
+  const hasOtherName = stored?.meta !== undefined && stored.meta.name !== name
+  return hasOtherName ? undefined : stored
 }
 
 /** The newest metadata on a subject; undefined if there is none. */
