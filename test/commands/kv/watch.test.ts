@@ -156,6 +156,14 @@ test('kv watch warns about a revision that is not stored any more', async () => 
   expect(watching.stderr()).toContain('Revision 2 is no longer stored: the oldest revision is 3')
 })
 
+test('kv watch --revision 0 shows all revisions, and reports none as missing', async () => {
+  await fill('ZERO')
+  const watching = nats.start('kv watch ZERO --revision 0')
+  await watching.waitFor('stdout', /PURGE/)
+  expect(watching.stdout()).toContain('a: 1\n')
+  expect(watching.stderr()).not.toContain('no longer stored')
+})
+
 test('kv watch has colours in a terminal', async () => {
   await fill('COLOR')
   const watching = nats.inTerminal('kv watch COLOR')

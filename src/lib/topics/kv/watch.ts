@@ -46,7 +46,8 @@ export async function watchKeys(
 
   const state = info && toStreamSummary(info)
   const start = typeof from === 'string' ? WATCH_STARTS[from] : {sequence: from}
-  if (state && typeof from !== 'string' && from < state.firstSequence) {
+  const startsAtRevision = typeof from !== 'string' && from > 0
+  if (state && startsAtRevision && from < state.firstSequence) {
     reporter.inform(
       `Revision ${from} is no longer stored: the oldest revision is ${state.firstSequence}`,
     )
