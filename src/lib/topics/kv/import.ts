@@ -151,7 +151,8 @@ export class BucketImport {
 
   private async sendLines(input: AsyncIterable<Uint8Array>, ended: AbortSignal): Promise<void> {
     const {publisher, waiters, pendingKeys} = this
-    for await (const lines of readLineBatches(this.bucket, input, this.options.reporter)) {
+    const {fromLine, reporter} = this.options
+    for await (const lines of readLineBatches(this.bucket, input, fromLine, reporter)) {
       for (const bytes of lines) {
         const entry = this.readNextLine(bytes)
         // Wait only if necessary, because messages that are sent without a pause leave in one write.

@@ -62,18 +62,24 @@ export const createEntryHeaders = ({operation, headers}: NewEntry): HeaderList =
  * The lines of an input in UTF-8, in batches and not yet parsed. In a JSON array, each object
  * counts as a line.
  *
+ * @param fromLine the first line whose `decoded` is checked; the caller skips those before it
  * @throws CliError for a line that is too long, or whose `decoded` was edited
  */
 export async function* readLineBatches(
   bucket: Bucket,
   input: AsyncIterable<Uint8Array>,
+  fromLine: number,
   reporter: Reporter,
 ): AsyncGenerator<Buffer[]> {
+  let linesToSkip = fromLine - 1
   let check: DecodedCheck | undefined
   for await (const lines of splitInput(bucket, input)) {
+    const imported = linesToSkip > 0 ? lines.slice(linesToSkip) : lines
+    linesToSkip -= lines.length
+
     // Few inputs have this field, and its check has to load the codecs. So it is done here, and the
     // callers can parse each line without waiting.
-    for (const line of lines.filter((one) => one.includes('"decoded"'))) {
+    for (const line of imported.filter((one) => one.includes('"decoded"'))) {
       check ??= await (await import('#core/codecs/edited.ts')).openDecodedCheck(
         {},
         EDIT_HINT,
@@ -176,7 +182,7 @@ export async function checkEntries(
 ) {
   let line = 0
   let entries = 0
-  for await (const lines of readLineBatches(bucket, input, reporter)) {
+  for await (const lines of readLineBatches(bucket, input, fromLine, reporter)) {
     for (const bytes of lines) {
       line++
       if (line < fromLine || isBlank(bytes)) continue
