@@ -70,8 +70,7 @@ export default class ObjectInfo extends NatsCommand {
       )
     }
 
-    // Objects with broken metadata are missing in the counts, so the command fails after its
-    // output.
+    // Objects with broken metadata are missing in the counts, so the command still fails.
     if (contents) throwIfBrokenMetadata(bucket, contents, result)
     return result
   }

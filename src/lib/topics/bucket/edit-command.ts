@@ -32,8 +32,7 @@ export abstract class BucketEditCommand extends NatsCommand {
     const {differences, forecast} = edited
     const loss = forecast?.loss ?? NO_LOSS
     const [before, after] = [existing.config, wanted.config]
-    // The edit as a change of `nats diff`, where `fixed` lists fields that the server cannot
-    // change.
+    // The edit in the form that `nats diff` prints. `fixed` is for fields that cannot be changed.
     const update = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
     const change = {...update, ...loss, differences, fixed: []}
     const isChange = differences.length > 0

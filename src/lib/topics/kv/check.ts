@@ -24,8 +24,7 @@ const findConfigForWrites = ({info}: Bucket): StreamConfig | undefined =>
   info?.config.mirror ? undefined : info?.config
 
 /**
- * @param options.isRollup whether the entry is a purge marker, which replaces the history of its
- *   key
+ * @param options.isRollup whether the entry is a purge marker, which replaces a history
  * @throws CliError if the bucket would refuse a new value or marker, such as a sealed one
  */
 export function checkAcceptsWrites(bucket: Bucket, options: {isRollup?: boolean} = {}): void {

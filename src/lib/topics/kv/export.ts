@@ -41,8 +41,7 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
   const {wanted} = keyFilter(bucket, keys)
   let count = 0
 
-  // `wanted` is set if the server cannot select the keys. `readRevisions` then delivers all of
-  // them.
+  // `wanted` is set if the server cannot select the keys. `readRevisions` then delivers all keys.
   const message: Receiver['message'] = (frame, delivered) => {
     const entry = frameEntry(bucket, frame, delivered)
     if (!entry || wanted?.(entry.key) === false) return

@@ -111,8 +111,7 @@ export async function putExpiringValue(
     const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
     const {newest, returning, markers} = await inspectHistory(bucket, key, lifetime, reporter)
     const {expected = newest} = options
-    // If the caller expects another revision, `putValue` fails with the conflict that scripts
-    // check.
+    // For a wrong `expected`, `putValue` fails instead, with the conflict that scripts check for.
     if (returning !== undefined && expected === newest) throw createRefusal(name, key, returning)
 
     try {

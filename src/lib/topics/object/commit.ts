@@ -1,6 +1,6 @@
 // An object exists once its metadata is stored, and is deleted once a marker has replaced that.
-// Both writes expect the revision that the command has seen, so of two concurrent changes only one
-// wins.
+// Both writes expect the revision that the command has seen, so one of two concurrent changes
+// fails.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, plus} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -53,8 +53,7 @@ export async function commit(
   ]
 
   const message = {subject, headers, data: Buffer.from(toJson(meta))}
-  // With `isInDomain`, an acknowledgement from a bucket of the same name in another domain is
-  // ignored.
+  // `isInDomain` ignores the acknowledgement of a bucket with the same name in another domain.
   const publish = () => publishOne(api, message, {isInDomain: true})
   const readRevision = async () => (await getMetaBySubject(api, bucket, subject))?.revision ?? 0
   /** Set once any attempt may have stored the message. Only then is there another attempt. */

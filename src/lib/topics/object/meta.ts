@@ -152,8 +152,7 @@ export async function findStored(
   if (isNameInUse(usual)) return usual
 
   const others = othersInAdvance ?? (await findOthers())
-  // An object on another subject comes first, then a delete marker on the usual one, then any
-  // other.
+  // In this order: an object on another subject, a delete marker on the usual one, another marker.
   return others.find(isNameInUse) ?? usual ?? others[0]
 }
 

@@ -160,8 +160,7 @@ export async function planDownload(
   {deleting}: {deleting: boolean},
 ): Promise<SyncPlan> {
   const plan: SyncPlan = {actions: [], unchanged: 0}
-  // Names that the system treats as one file, such as `a` and `A` on macOS, have the same
-  // `fileKey`.
+  // Names of the same file, such as `a` and `A` on macOS, have the same `fileKey`.
   const filesByKey = new Map([...files].map(([name, file]) => [fileKey(name), file]))
 
   /**
