@@ -1,5 +1,5 @@
 import {beforeAll, expect, test} from 'vitest'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
 import {startServer} from '#support/servers/server.ts'

@@ -1,6 +1,7 @@
 import {UsageError} from '#core/base/errors.ts'
 import {confirmationFlags, examples} from '#core/flags/flags.ts'
-import {ifOnline, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifOnline} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerInfo, consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'

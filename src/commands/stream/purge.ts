@@ -8,7 +8,8 @@ import {
   sequenceFlag,
   textFlag,
 } from '#core/flags/flags.ts'
-import {type JetStreamApi, withErrorPrefix} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {withErrorPrefix} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {type PurgeSelection, purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {pickOptions, pickStream} from '#core/jetstream/api/pick.ts'

@@ -1,7 +1,7 @@
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, examples, sequenceArg} from '#core/flags/flags.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {deleteMessage} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {

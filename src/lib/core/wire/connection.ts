@@ -422,3 +422,6 @@ export function sendNow(connection: NatsConnection, bytes: Uint8Array): boolean 
 /** Writes what nats.js has collected for the next write. It sends no PING. */
 const flushPending = (handler: Handler): void =>
   (handler as unknown as {flushPending(): void}).flushPending()
+
+/** The reporter of the command that uses a connection. */
+export const findReporter = (nc: NatsConnection) => (nc as Connection).protocol.watcher?.reporter

@@ -2,12 +2,8 @@ import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minus} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import {waitAtMost} from '#core/base/timer.ts'
-import {
-  ApiError,
-  findFailedRequest,
-  type JetStreamApi,
-  withRequest,
-} from '#core/jetstream/api/api.ts'
+import {findFailedRequest, type JetStreamApi, withRequest} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {beginRestore} from '#core/jetstream/api/destructive/requests.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'

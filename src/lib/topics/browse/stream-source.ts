@@ -2,7 +2,8 @@ import {forEachConcurrently, type Limiter} from '#core/base/concurrent.ts'
 import {CliError, describeError} from '#core/base/errors.ts'
 import {plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound, isUnreachable, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound, isUnreachable} from '#core/jetstream/api/api-error.ts'
 import {
   type ConsumerInfo,
   createListingLimiter,

@@ -1,5 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {createStream} from '#core/jetstream/change/send.ts'

@@ -11,7 +11,7 @@ import {
   textOrNoneFlag,
   withDefaultsInHelp,
 } from '#core/flags/flags.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {
   SourceState,
   StreamConfig,

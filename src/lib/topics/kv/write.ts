@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ApiError, isWrongSequence} from '#core/jetstream/api/api.ts'
+import {ApiError, isWrongSequence} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type Bucket, type KeyOperation, operationHeaders} from '#core/jetstream/bucket/keys.ts'

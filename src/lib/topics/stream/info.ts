@@ -1,5 +1,5 @@
 import {type Integer, maxOfList} from '#core/base/integers.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {
   isNamed,
   type SourceState,

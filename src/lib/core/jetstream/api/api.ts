@@ -20,7 +20,7 @@ import type {Settings} from '#core/connection/settings/settings.ts'
 import {MAX_SUBJECT_LENGTH} from '#core/message/subject.ts'
 import {formatWaitedTime} from '#core/output/human.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'
-import type {Connection} from '#core/wire/connection.ts'
+import {findReporter} from '#core/wire/connection.ts'
 import {
   ApiError,
   hasErrorCode,
@@ -40,19 +40,6 @@ import {
   REQUEST_KIND,
   RETRIED_AFTER_ERROR,
 } from './request-kinds.ts'
-
-export {
-  ApiError,
-  hasErrorCode,
-  ifFound,
-  ifOnline,
-  isNotFound,
-  isOffline,
-  isTemporary,
-  isUnreachable,
-  isWrongSequence,
-  withErrorPrefix,
-} from './api-error.ts'
 
 /** Time between two requests if the server reports a temporary error. */
 const RETRY_PAUSE_MS = 100
@@ -130,7 +117,7 @@ export class JetStreamApi {
 
   /** The reporter of the command that uses the connection. */
   get reporter(): Reporter {
-    return (this.connection as Connection).protocol.watcher?.reporter ?? SILENT
+    return findReporter(this.connection) ?? SILENT
   }
 
   /** The API of the same command with other options, such as another prefix or timeout. */

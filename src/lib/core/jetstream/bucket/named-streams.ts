@@ -1,6 +1,7 @@
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound} from '../api/api-error.ts'
 import type {Listing} from '../api/pages.ts'
 import {
   type ListedStream,

@@ -11,7 +11,8 @@ import {readNamedFile} from '#core/os/files.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
-import {ApiError, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ApiError} from '../api/api-error.ts'
 import {
   type LossFlags,
   type LossRecord,

@@ -1,5 +1,5 @@
 import {type Behaviour, serverHas} from '#core/base/server-versions.ts'
-import {ApiError} from '../api/api.ts'
+import {ApiError} from '../api/api-error.ts'
 
 /** The code and the description with which servers refuse a request, if it breaks the rule. */
 export type RefusalRule<T> = [

@@ -5,7 +5,8 @@
 // (`assumesDefaults`), it refuses to replace anything. Servers since 2.10 can refuse that
 // themselves, if the request has the action `create` (`consumerActions`).
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {ApiError, hasErrorCode, ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ApiError, hasErrorCode, ifFound, withErrorPrefix} from '../api/api-error.ts'
 import {type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import {Announcement, type LossFlags} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'

@@ -17,7 +17,8 @@
 
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
-import {ifFound, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound, withErrorPrefix} from '../api/api-error.ts'
 import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'

@@ -5,7 +5,8 @@ import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.t
 import {firstVersion} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import {parseNanoseconds} from '#core/base/units.ts'
-import {ApiError, hasErrorCode, type JetStreamApi, withErrorPrefix} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ApiError, hasErrorCode, withErrorPrefix} from '../api/api-error.ts'
 import {type ConsumerConfig, type ConsumerInfo, consumerInfo} from '../api/consumers.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {

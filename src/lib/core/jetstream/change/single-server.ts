@@ -2,7 +2,8 @@
 // because a leaf node can pass the requests of an account on to a cluster. So the API is probed.
 import {serverHas} from '#core/base/server-versions.ts'
 import {counted} from '#core/output/human.ts'
-import {ApiError, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ApiError} from '../api/api-error.ts'
 import {probeCluster, seemsSingle} from '../api/clustered.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {sendStreamUpdate} from '../api/destructive/requests.ts'

@@ -1,6 +1,7 @@
 import {NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
-import {isNotFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isNotFound} from '../api/api-error.ts'
 import {type ConsumerInfo, consumerInfo, isAtMaxAckPending} from '../api/consumers.ts'
 import {mayCrossLeaf} from '../api/response-size.ts'
 import {SHORT_TOKENS} from '../read/protocol/delivery.ts'

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {overlap} from '#core/message/subject.ts'
-import {ifFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound} from '../api/api-error.ts'
 import {isOnline} from '../api/offline.ts'
 import {listUnreachable} from '../api/pages.ts'
 import {listReachableStreams, type StreamInfo, streamInfo} from '../api/streams.ts'

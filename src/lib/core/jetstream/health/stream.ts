@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {age, bytes, counted, duration, isTime, serverClock} from '#core/output/human.ts'
-import {ApiError} from '../api/api.ts'
+import {ApiError} from '../api/api-error.ts'
 import {formatOrigin} from '../api/domains.ts'
 import {isOnline} from '../api/offline.ts'
 import type {ListedStream, StreamConfig, StreamInfo} from '../api/streams.ts'

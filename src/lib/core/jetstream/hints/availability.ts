@@ -2,15 +2,8 @@
 // first level that does not work: the meta leader of the cluster, the stream, or the consumer.
 // `api.isForeign` means that the API may be that of another domain or account.
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {
-  ApiError,
-  CHECK_HUB,
-  isNotFound,
-  isOffline,
-  isTemporary,
-  type JetStreamApi,
-  readDomain,
-} from '../api/api.ts'
+import {CHECK_HUB, type JetStreamApi, readDomain} from '../api/api.ts'
+import {ApiError, isNotFound, isOffline, isTemporary} from '../api/api-error.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {getOwnDomain, suggestUnreachable, withDomain} from '../api/domains.ts'
 import {inTime, type RequestFailure, TIMEOUT_MS} from './failure.ts'

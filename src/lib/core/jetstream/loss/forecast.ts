@@ -1,7 +1,8 @@
 // A forecast is the loss that a command announces before its request. Its `recheck` runs after the
 // user has answered a prompt, and throws if the forecast no longer holds. The estimates use
 // `safetyCheck` requests: if one is refused or omitted, the forecast says what was not checked.
-import {ifFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound} from '../api/api-error.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'
 import {NO_LOSS} from '../api/destructive/loss.ts'

@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {minInteger} from '#core/base/integers.ts'
-import {ifFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound} from '../api/api-error.ts'
 import {addLosses, type Loss, lossOfAtMost, NO_LOSS} from '../api/destructive/loss.ts'
 import type {StreamOperation} from '../api/destructive/operation.ts'
 import {formatOrigin} from '../api/domains.ts'

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {bytes, counted} from '#core/output/human.ts'
-import {isNotFound, isOffline, isTemporary, isUnreachable, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {isNotFound, isOffline, isTemporary, isUnreachable} from '../api/api-error.ts'
 import type {Announcement} from '../api/destructive/announcement.ts'
 import {deleteStream} from '../api/destructive/requests.ts'
 import type {Need} from '../api/permissions.ts'

@@ -3,14 +3,8 @@ import {poll, retry} from '#core/base/retry.ts'
 import {delay} from '#core/base/timer.ts'
 import {NS_PER_MS} from '#core/base/units.ts'
 import {shortList} from '#core/output/human.ts'
-import {
-  ELECTION_MS,
-  isNotFound,
-  isOffline,
-  isTemporary,
-  isUnreachable,
-  type JetStreamApi,
-} from '../api/api.ts'
+import {ELECTION_MS, type JetStreamApi} from '../api/api.ts'
+import {isNotFound, isOffline, isTemporary, isUnreachable} from '../api/api-error.ts'
 import type {ClusterInfo} from '../api/cluster.ts'
 import {listReachableConsumers} from '../api/consumers.ts'
 import {type Forecast, toForecast} from '../api/destructive/announcement.ts'

@@ -1,6 +1,7 @@
 import {covers, overlap} from '#core/message/subject.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
-import {ifFound, type JetStreamApi} from '../api/api.ts'
+import type {JetStreamApi} from '../api/api.ts'
+import {ifFound} from '../api/api-error.ts'
 import {isOnline} from '../api/offline.ts'
 import {listUnreachable} from '../api/pages.ts'
 import {describeRefusal} from '../api/permissions.ts'

@@ -6,7 +6,8 @@
 // asks the intended and the local domain which subjects their streams store.
 import {delay} from '#core/base/timer.ts'
 import {covers} from '#core/message/subject.ts'
-import {hasErrorCode, type JetStreamApi, readDomain} from '../api/api.ts'
+import {type JetStreamApi, readDomain} from '../api/api.ts'
+import {hasErrorCode} from '../api/api-error.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {ErrorCode} from '../api/error-codes.ts'
 import type {Permissions} from '../api/permissions.ts'

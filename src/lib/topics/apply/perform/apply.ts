@@ -1,6 +1,7 @@
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {joinWithAnd} from '#core/base/text.ts'
-import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {findApplyHint} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'

@@ -1,6 +1,6 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {Change} from '../plan/change.ts'
 import {findNeeds, releasesStorage} from './needs.ts'

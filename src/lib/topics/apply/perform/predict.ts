@@ -1,5 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
-import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
 import {findApplyHint} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'

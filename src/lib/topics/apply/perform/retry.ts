@@ -1,5 +1,6 @@
 import {retry} from '#core/base/retry.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {explainIfLate} from '#core/wire/wait.ts'
 
 const ATTEMPTS = 3

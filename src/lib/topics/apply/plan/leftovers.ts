@@ -1,6 +1,7 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {streamInfo, streamNames} from '#core/jetstream/api/streams.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
 import {serverClock} from '#core/output/human.ts'

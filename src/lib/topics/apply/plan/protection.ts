@@ -1,5 +1,6 @@
 import {isObject, type Json} from '#core/base/json.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {SET} from '#core/jetstream/config/metadata.ts'

@@ -1,6 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerConfig, consumerNames} from '#core/jetstream/api/consumers.ts'
 import {isMqttStream} from '#core/jetstream/api/name.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'

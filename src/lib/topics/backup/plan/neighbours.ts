@@ -1,5 +1,6 @@
 import {joinWithAnd} from '#core/base/text.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {type ListedStream, type StreamConfig, streamInfo} from '#core/jetstream/api/streams.ts'

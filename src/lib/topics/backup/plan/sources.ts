@@ -4,7 +4,8 @@
 import {forEachConcurrently} from '#core/base/concurrent.ts'
 import {type Integer, minInteger, minus, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   type StreamInfo,
   type StreamSource,

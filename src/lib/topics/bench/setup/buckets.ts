@@ -1,6 +1,7 @@
 import {NotFoundError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {applyBucketOptions} from '#core/jetstream/bucket/config.ts'

@@ -1,7 +1,8 @@
 import {createInbox} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import {minInteger, minus, plus} from '#core/base/integers.ts'
-import {ApiError, ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ApiError, ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   type ConsumerConfig,
   type ConsumerInfo,

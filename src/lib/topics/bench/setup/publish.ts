@@ -6,7 +6,8 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {
   checkVersion,

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {CliError, describeError, NotFoundError} from '#core/base/errors.ts'
-import {ifFound} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerConfig, consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {getSubjectFilter, getSubscriberConsumer, OWN_CONSUMER} from '../plan/plan.ts'

@@ -4,7 +4,8 @@ import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   type ConsumerConfig,
   consumerInfo,

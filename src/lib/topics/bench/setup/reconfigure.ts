@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {listConsumers} from '#core/jetstream/api/consumers.ts'
 import {deleteStream} from '#core/jetstream/api/destructive/requests.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'

@@ -1,6 +1,6 @@
 import {nuid} from '@nats-io/nats-core'
 import {isObject, type Json, parseJson} from '#core/base/json.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {writeDigits} from '#core/wire/frames.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'

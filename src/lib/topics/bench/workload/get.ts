@@ -1,6 +1,6 @@
 import {CliError} from '#core/base/errors.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import type {StoredMessage} from '#core/jetstream/read/stored-message.ts'
 import {readDigits, writePadded} from '#core/wire/frames.ts'

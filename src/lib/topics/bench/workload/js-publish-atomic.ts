@@ -1,6 +1,6 @@
 import {randomBytes} from 'node:crypto'
 import {deferred} from '@nats-io/nats-core'
-import {ApiError} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {readOutcome} from '#core/jetstream/publish/outcome.ts'
 import {goDuration} from '#core/output/human.ts'

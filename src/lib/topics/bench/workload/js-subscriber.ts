@@ -1,7 +1,7 @@
 import {isDenied} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {poll} from '#core/base/retry.ts'
-import {ApiError, ifFound} from '#core/jetstream/api/api.ts'
+import {ApiError, ifFound} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {Delivery} from '#core/jetstream/read/protocol/delivery.ts'

@@ -2,7 +2,7 @@
 // something that the server will probably refuse, or that can hardly be meant: the question is
 // asked again, but the user can insist. Options that are certainly invalid throw instead.
 import {findTier} from '#core/jetstream/api/account-limits.ts'
-import {ifOnline} from '#core/jetstream/api/api.ts'
+import {ifOnline} from '#core/jetstream/api/api-error.ts'
 import {listFilters, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '#core/jetstream/api/requirements.ts'

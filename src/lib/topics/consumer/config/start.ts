@@ -1,4 +1,5 @@
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type ConsumerConfig, consumerInfo, listFilters} from '#core/jetstream/api/consumers.ts'
 import {describeRefusal} from '#core/jetstream/api/permissions.ts'
 import {jetstreamHas} from '#core/jetstream/api/requirements.ts'

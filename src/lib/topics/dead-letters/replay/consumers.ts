@@ -1,7 +1,7 @@
 import {createLimiter, mapConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
-import {ifFound} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   consumerInfo,
   type ListedConsumer,

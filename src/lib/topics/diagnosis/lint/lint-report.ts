@@ -1,6 +1,7 @@
 import {CliError} from '#core/base/errors.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
-import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
 import {formatCommands} from '#core/jetstream/health/advice.ts'

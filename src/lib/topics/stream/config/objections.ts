@@ -2,7 +2,8 @@
 // something that the server will probably refuse, or that can hardly be meant: the question is
 // asked again, but the user can insist. Options that are certainly invalid throw instead.
 import {OLDEST_VERSION} from '#core/base/server-versions.ts'
-import {ApiError, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {seemsSingle} from '#core/jetstream/api/clustered.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {jetstreamVersion} from '#core/jetstream/api/requirements.ts'

@@ -3,7 +3,8 @@
 // --terminate-at-end such a reader ends at either point, which is called `untilBlocked`.
 import {UsageError} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   type ConsumerInfo,
   consumerInfo,

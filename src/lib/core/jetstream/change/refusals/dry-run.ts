@@ -5,15 +5,12 @@ import {overlap} from '#core/message/subject.ts'
 import {counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
-  ApiError,
   type FailedRequest,
   findFailedRequest,
-  ifFound,
-  isOffline,
   type JetStreamApi,
-  withErrorPrefix,
   withRequest,
 } from '../../api/api.ts'
+import {ApiError, ifFound, isOffline, withErrorPrefix} from '../../api/api-error.ts'
 import {type ConsumerConfig, listReachableConsumers} from '../../api/consumers.ts'
 import type {ConsumerOperation, StreamOperation} from '../../api/destructive/operation.ts'
 import {ErrorCode} from '../../api/error-codes.ts'

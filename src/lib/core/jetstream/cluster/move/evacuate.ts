@@ -1,5 +1,5 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {ApiError} from '../../api/api.ts'
+import {ApiError} from '../../api/api-error.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import type {RaftGroup} from '../step-down.ts'
 import {type WaitOptions, waitForMove} from './wait.ts'

@@ -1,5 +1,6 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {AccountDefaults} from '#core/jetstream/change/complete.ts'
 import {DryRun, tryDryRunRequest} from '#core/jetstream/change/refusals/dry-run.ts'

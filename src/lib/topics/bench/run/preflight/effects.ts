@@ -2,7 +2,8 @@
 // `Loss` counts the deleted messages, and a `Forecast` adds the stream and the text of the warning.
 
 import {type Integer, minInteger, plus} from '#core/base/integers.ts'
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {consumerInfo} from '#core/jetstream/api/consumers.ts'
 import {type Forecast, toForecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {type Loss, lossOfAtMost, NO_LOSS} from '#core/jetstream/api/destructive/loss.ts'

@@ -3,7 +3,8 @@
 //   Purging it is only reported.
 // - Any other stream is foreign. Its losses get a warning, and purging it needs a confirmation.
 
-import {ifFound, type JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {
   type Forecast,
   type LossPlan,

@@ -4,7 +4,7 @@
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minOfList} from '#core/base/integers.ts'
-import {ifFound} from '#core/jetstream/api/api.ts'
+import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {bytes, duration} from '#core/output/human.ts'

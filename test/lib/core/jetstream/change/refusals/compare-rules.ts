@@ -1,5 +1,6 @@
 import {afterEach, beforeAll, expect, test} from 'vitest'
-import {type ApiError, JetStreamApi} from '#core/jetstream/api/api.ts'
+import {JetStreamApi} from '#core/jetstream/api/api.ts'
+import type {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {type StreamConfig, streamNames} from '#core/jetstream/api/streams.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
