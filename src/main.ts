@@ -6,7 +6,7 @@ import {describeError, ExitCode} from '#core/base/errors.ts'
 import {exitProcess} from '#core/output/exit.ts'
 import {writePlainError} from '#core/output/plain-error.ts'
 import type {Text} from '#core/output/sanitize.ts'
-import {isErrorTerminal, leaveTerminal} from '#core/output/terminal.ts'
+import {isErrorTerminal, preventTerminalReset} from '#core/output/terminal.ts'
 import type {ShellSession} from '#core/program.ts'
 import {load as loadByName, readBuildFile} from '#loader'
 import {mayHidePlugin} from '#topics/plugins/first-names.ts'
@@ -35,7 +35,7 @@ let index: Index | undefined
 
 /** Runs the command line of this process, and ends it. */
 export async function start(): Promise<void> {
-  process.on('exit', leaveTerminal)
+  process.on('exit', preventTerminalReset)
   const ending = toEnding(await runLine(process.argv.slice(2)))
   // In a terminal, `exitProcess` turns the exit code 130 into death by SIGINT. A plugin or the
   // command of `server exec` can exit with 130 for reasons of its own, so that code is kept.
@@ -241,8 +241,8 @@ async function print(text: Text): Promise<number> {
 }
 
 async function printOnStderr(text: Text): Promise<void> {
-  const {endOutput, writeError} = await load('stdout')
-  writeError(text)
+  const {endOutput, writeStderr} = await load('stdout')
+  writeStderr(text)
   await endOutput()
 }
 

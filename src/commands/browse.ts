@@ -7,7 +7,7 @@ import {type DecodeFlags, decodeFlags} from '#core/codecs/flags.ts'
 import {NatsCommand} from '#core/command.ts'
 import {closeConnection} from '#core/connection/connect.ts'
 import {findContext} from '#core/connection/context-store/store.ts'
-import {withSystemLogin} from '#core/connection/login/local-login.ts'
+import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {findSystemContext, withLoginOf} from '#core/connection/settings/partner.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {examples, readOnly} from '#core/flags/flags.ts'
@@ -125,7 +125,7 @@ export default class Browse extends NatsCommand {
     // Each refresh would repeat a refused request.
     const api = createApi(nc, settings).with({need: 'ifPermitted'})
     const servers = this.serversOf(settings, new LiveServers(nc, api.timeout))
-    const hasSystemLogin = Boolean(findSystemContext(settings) ?? withSystemLogin(settings))
+    const hasSystemLogin = Boolean(findSystemContext(settings) ?? withLocalSystemLogin(settings))
     const outage = new OutageSummary(hasSystemLogin ? servers : undefined)
     return {
       outage,
@@ -179,7 +179,7 @@ export default class Browse extends NatsCommand {
     const connect = async () => {
       const context = findSystemContext(settings)
       const login =
-        context === undefined ? withSystemLogin(settings) : withLoginOf(context, settings)
+        context === undefined ? withLocalSystemLogin(settings) : withLoginOf(context, settings)
       if (!login) return own
       const nc = await this.connections.open(login)
       this.shown.push(nc)

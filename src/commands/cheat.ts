@@ -5,7 +5,7 @@ import {didYouMean, expandExamples} from '#core/base/flag-words.ts'
 import {quote} from '#core/base/text.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
-import {makeFolder, readIfExists} from '#core/os/files.ts'
+import {makeFolder, readTextIfExists} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
 import type {Topic} from '#core/program.ts'
@@ -54,7 +54,7 @@ export default class Cheat extends NatsCommand {
         text: sheet(ids),
       }))
       const changed = files.filter(
-        ({path, text}) => existsSync(path) && readIfExists(path) !== text,
+        ({path, text}) => existsSync(path) && readTextIfExists(path) !== text,
       )
 
       if (changed.length > 0) {

@@ -137,6 +137,6 @@ export default class Events extends NatsCommand<Json> {
             interrupt,
             reporter,
           )
-    await output.whileRead(work)
+    await output.untilReaderExits(work)
   }
 }

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {type Settings, servers} from '#core/connection/settings/settings.ts'
+import {resolveServers, type Settings} from '#core/connection/settings/settings.ts'
 import {durationFlag, examples, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {findPipeOrDevice} from '#core/os/files.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
@@ -51,9 +51,9 @@ export default class Latency extends BenchCommand {
     const settings = await this.settings()
     this.receivingSettings = {
       ...settings,
-      server: servers({value: url, source: {from: 'flag', name: '--server-b'}}),
+      server: resolveServers({value: url, source: {from: 'flag', name: '--server-b'}}),
     }
-    // `servers` falls back to the default server if the text names none, such as `,`.
+    // `resolveServers` falls back to the default server if the text names none, such as `,`.
     if (this.receivingSettings.server.source.from === 'default') {
       throw new UsageError('--server-b must name a server')
     }
@@ -69,15 +69,15 @@ export default class Latency extends BenchCommand {
       throughput: rate,
       msgs,
       assert: flags.assert,
-      // This only tells the kind that there is a second server. `host` connects to it.
+      // This only tells the kind that there is a second server. `prepareEnvironment` connects to it.
       'server-b': url,
       histogram: histogram && toHistogramPath(histogram),
     })
   }
 
   /** Called by `bench`. Adds the receiving connection to the environment of the benchmark. */
-  protected override async host(): Promise<EngineEnvironment> {
-    const host = await super.host()
+  protected override async prepareEnvironment(): Promise<EngineEnvironment> {
+    const host = await super.prepareEnvironment()
     const connection = await this.connections.open(this.receivingSettings)
     return {
       ...host,

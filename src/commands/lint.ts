@@ -1,6 +1,6 @@
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {sameConnection} from '#core/connection/same-connection.ts'
+import {selectConnectionFlags} from '#core/connection/same-connection.ts'
 import {Args, durationFlag, examples, Flags, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {shortList} from '#core/output/human.ts'
 import type {LintCheckName} from '#topics/diagnosis/lint/catalog.ts'
@@ -53,7 +53,7 @@ export default class Lint extends NatsCommand {
     const {check = RULE_NAMES, skip = [], idle = MONTH_MS} = flags
     const checks = check.filter((name) => !skip.includes(name))
 
-    const options = {stream: args.stream, checks, idle, flags: sameConnection(flags)}
+    const options = {stream: args.stream, checks, idle, flags: selectConnectionFlags(flags)}
     const {
       report,
       missing = [],

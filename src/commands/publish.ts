@@ -45,7 +45,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
   static override contradictions = [contradictions]
   static override redundantFlags = redundantFlags
   // The Go client reads this time as UTC if it has no zone.
-  static override goClient: GoCompatibility = {times: ['schedule-at']}
+  static override goClient: GoCompatibility = {utcTimeInputs: ['schedule-at']}
 
   /**
    * `elapsed` is in nanoseconds. With `--jetstream`, each message has a line with its

@@ -72,7 +72,7 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
     ...drainFlags,
   }
   static override contradictions = [{command: ['echo']}]
-  static override goClient: GoCompatibility = {drains: true}
+  static override goClient: GoCompatibility = {exitsZeroAfterSignal: true}
 
   /** One line per request. */
   async run() {

@@ -61,7 +61,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
   /** `rtt` is the time until the reply. */
   async run() {
     const {args, flags} = await this.parse(Request)
-    const requests = await this.readRequests(args.subject, args.body, flags)
+    const requests = await this.prepareRequests(args.subject, args.body, flags)
     const untilEmpty = flags['wait-for-empty'] ?? false
     const replies = flags.replies ?? (untilEmpty ? 0 : 1)
     const expectsSeveral = replies > 1 || untilEmpty
@@ -75,7 +75,7 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       // The longest wait between two replies.
       gap: flags['reply-timeout'] ?? (expectsSeveral ? NEXT_REPLY_MS : undefined),
       // In the Go client, --timeout ends at the first reply, and the round trip time extends `gap`.
-      followsReplies: expectsSeveral && followsGoClient(),
+      waitsLikeGoClient: expectsSeveral && followsGoClient(),
     }).catch((error) => throwWithStreamHint(error, args.subject, () => this.jetstream()))
   }
 }

@@ -9,7 +9,7 @@ import {toExitCode} from '#core/os/signals.ts'
 import {exitProcess} from '#core/output/exit.ts'
 import type {LineEditor} from '#core/output/prompt/line-editor.ts'
 import {forwardTo} from '#core/output/reporter.ts'
-import {writeError} from '#core/output/stdout.ts'
+import {writeStderr} from '#core/output/stdout.ts'
 import {isInputTerminal, isOutputTerminal} from '#core/output/terminal.ts'
 import {createLineEditor, remember, savedForm} from '#topics/shell/history.ts'
 import {globalWords, Shell} from '#topics/shell/shell.ts'
@@ -73,7 +73,7 @@ export default class ShellCommand extends NatsCommand {
 
   /** Runs commands from the terminal until Ctrl+D or `exit`. */
   private async prompt(shell: Shell): Promise<void> {
-    writeError(GREETING)
+    writeStderr(GREETING)
     for (let isOpen = true; isOpen; ) {
       const {context, place} = shell
       const editor = createLineEditor(shell)
@@ -86,7 +86,7 @@ export default class ShellCommand extends NatsCommand {
         if (command !== undefined) {
           remember(context, command)
           const saved = savedForm(command)
-          if (saved) editor.keep(saved)
+          if (saved) editor.addToHistory(saved)
           isOpen = (await editor.lend(() => shell.run(command))) !== 'exit'
         }
 

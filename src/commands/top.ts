@@ -6,15 +6,15 @@ import {
   countFlag,
   examples,
   Flags,
-  limit,
   numberFlag,
+  numberLimit,
   textFlag,
   withDefaultsInHelp,
 } from '#core/flags/flags.ts'
-import {writeNamedFile} from '#core/os/output-file.ts'
+import {writePrivateReport} from '#core/os/output-file.ts'
 import {showLive} from '#core/output/live/live-screen.ts'
 import {monitor, parseSeconds} from '#core/system-api/flags.ts'
-import {nameAfterOutage, onlyServer} from '#core/system-api/servers.ts'
+import {findOnlyServerName, nameAfterOutage} from '#core/system-api/servers.ts'
 import {
   createPortSource,
   createSystemSource,
@@ -65,7 +65,7 @@ export default class Top extends NatsCommand {
     subs: Flags.boolean({summary: 'Show the subscriptions of each connection'}),
     raw: Flags.boolean({char: 'b', summary: 'Show exact numbers'}),
     'max-refresh': {
-      ...limit(0)({summary: 'Stop after this many updates', meaning: 'no limit'}),
+      ...numberLimit(0)({summary: 'Stop after this many updates', meaning: 'no limit'}),
       char: 'r' as const,
     },
     output: Flags.string({
@@ -88,7 +88,7 @@ export default class Top extends NatsCommand {
 
     const {timeout} = await this.settings()
     const servers = await this.servers(flags)
-    const name = args.name ?? (await onlyServer(servers))
+    const name = args.name ?? (await findOnlyServerName(servers))
 
     const source = flags.monitor
       ? createPortSource(servers)
@@ -134,7 +134,7 @@ export default class Top extends NatsCommand {
         : renderDelimited(result, view, delimiter).trimEnd()
 
     if (output === undefined || output === '-') this.log(text)
-    else writeNamedFile(output, `${text}\n`, this.reporter)
+    else writePrivateReport(output, `${text}\n`, this.reporter)
 
     return result
   }

@@ -1,6 +1,6 @@
 import {dirname, join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {makeFolder, readIfExists, replaceFile} from '#core/os/files.ts'
+import {makeFolder, readTextIfExists, replaceFile} from '#core/os/files.ts'
 import {dataHome, homeFolder} from '#core/os/platform.ts'
 import type {ShellName} from './shells.ts'
 
@@ -18,7 +18,7 @@ export function install(
     data: dataHome(),
     config: process.env.XDG_CONFIG_HOME || join(homeFolder(), '.config'),
   })
-  const before = readIfExists(file)
+  const before = readTextIfExists(file)
   if (before !== undefined && before !== script && !force) {
     throw new CliError(`${file} exists with different content`, {
       exitCode: ExitCode.Conflict,

@@ -5,7 +5,7 @@ import {parsePlainJson} from '#core/base/json.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {openConnection} from '#core/connection/connect.ts'
 import {contextInUse} from '#core/connection/context-store/store.ts'
-import {withSystemLogin} from '#core/connection/login/local-login.ts'
+import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {listPasswordManagerSettings} from '#core/connection/login/secrets.ts'
 import {
   resolveSettings,
@@ -116,7 +116,7 @@ async function requestNames(
 
   const timeout = {...settings.timeout, value: MAX_WAIT_MS}
   const complete = await withServersOfNsc({...settings, timeout})
-  const system = SYSTEM_KINDS.includes(kind) ? withSystemLogin(complete) : undefined
+  const system = SYSTEM_KINDS.includes(kind) ? withLocalSystemLogin(complete) : undefined
   const connection = await openConnection(system ?? complete, {reporter: SILENT})
   await lists[kind](createApi(connection, complete), place, (name) => void found.add(name))
   return true

@@ -1,4 +1,4 @@
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
 import {isSystemStream} from '#core/jetstream/api/name.ts'
 import {listPlugins} from '#topics/plugins/find.ts'
@@ -10,7 +10,7 @@ const local = {
   context: () =>
     listContexts().contexts.map(({name, context}) => ({
       value: name,
-      about: context.description || maskUrls(context.url),
+      about: context.description || maskServerUrls(context.url),
     })),
   server: servers,
   plugin: () => {

@@ -8,7 +8,7 @@ import {
   isSameName,
 } from '#core/base/synonyms.ts'
 import {shellLine} from '#core/base/text.ts'
-import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
+import {ASCII_DASH_HINT, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
 import {suggestFlag} from '#core/flags/suggest-flag.ts'
 import type {Index, Node, UnknownCommand, UnknownLeadingFlag} from '../argv.ts'
 import type {Command} from './declarations.ts'
@@ -40,7 +40,7 @@ function findAdvice(error: UnknownCommand | UnknownLeadingFlag): string | undefi
   if ('flag' in error) return suggestMode(error.id)
 
   const {word, topic, id, isSecret} = error
-  if (TYPOGRAPHIC_DASH.test(word)) return ASCII_DASH
+  if (TYPOGRAPHIC_DASH.test(word)) return ASCII_DASH_HINT
   if (findSimilarWord(word, Object.keys(topic.children))) return undefined
   return suggestMode(id, isSecret || !word ? undefined : word)
 }

@@ -1,7 +1,7 @@
 import {readdirSync, readFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
-import {pass, type Text} from '#core/output/sanitize.ts'
+import {renderText, type Text} from '#core/output/sanitize.ts'
 import {index, ROOT, readBuildFile} from '#support/program/build.ts'
 import {nats} from '#support/run/cli.ts'
 import {interpret} from '../../src/argv.ts'
@@ -9,7 +9,7 @@ import {findLinkTarget, renderGuide} from '../../src/help/guide.ts'
 import {guideGroups, guides} from '../../src/help/guides.ts'
 
 const plain = (text: Text) =>
-  [...pass(text, {terminal: false, colors: false, columns: Infinity})].join('')
+  [...renderText(text, {terminal: false, colors: false, columns: Infinity})].join('')
 
 test('a guide keeps headings, lists, code and tables readable without markup', async () => {
   const page = `# Title

@@ -15,7 +15,7 @@ import type {AddressInfo} from 'node:net'
 import {join} from 'node:path'
 import {expect, test} from 'vitest'
 import {parse} from 'yaml'
-import {KEPT} from '#core/connection/context-store/store.ts'
+import {KEPT_CONTEXT_VARIABLE} from '#core/connection/context-store/store.ts'
 import {certificateAuthority, tlsConfig} from '#support/fixtures/certs.ts'
 import {atEnd, temporaryFolder} from '#support/lifetime.ts'
 import {ROOT} from '#support/program/build.ts'
@@ -91,7 +91,10 @@ test('install.sh keeps every other program that has its name, and replaces only 
 
   const replaced = `Installed nats 1.1.0 as ${path}, in place of the earlier installation.\n`
   expect((await run()).stdout).toBe(replaced)
-  writeFileSync(path, `\0another version of this program, which contains ${KEPT}\0`)
+  writeFileSync(
+    path,
+    `\0another version of this program, which contains ${KEPT_CONTEXT_VARIABLE}\0`,
+  )
   expect((await run()).stdout).toBe(replaced)
 
   writeFileSync(path, 'a newer Go client')

@@ -4,7 +4,7 @@ import {CliError, Exit, ExitCode, UsageError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, countFlag, examples, Flags, force, textOrNoneFlag} from '#core/flags/flags.ts'
-import {isStdout, readNamedFile} from '#core/os/files.ts'
+import {isStdout, readNamedText} from '#core/os/files.ts'
 import {writeReport} from '#core/os/output-file.ts'
 import {counted} from '#core/output/human.ts'
 import {Archive} from '#core/system-api/archive.ts'
@@ -69,7 +69,7 @@ export default class AuditAnalyze extends NatsCommand {
     }
 
     const analysis = load
-      ? parseAnalysis(readNamedFile(load, {absentCode: ExitCode.NotFound}), load, most)
+      ? parseAnalysis(readNamedText(load, {absentCode: ExitCode.NotFound}), load, most)
       : await this.examine(file, flags)
 
     if (save) {

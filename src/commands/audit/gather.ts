@@ -4,7 +4,7 @@ import {NatsCommand} from '#core/command.ts'
 import {emptyMeansNotGiven, examples, Flags, textFlag, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
 import {isStdout, refuseStdout} from '#core/os/files.ts'
-import {watchReplacement, writeNamedFile} from '#core/os/output-file.ts'
+import {watchReplacement, writePrivateReport} from '#core/os/output-file.ts'
 import {bytes, counted, fileTime} from '#core/output/human.ts'
 import {Progress} from '#core/output/live/progress.ts'
 import {UNNAMED} from '#core/system-api/answer.ts'
@@ -139,7 +139,7 @@ If a server does not answer, the archive lists what is missing, and the exit cod
 
   private save(settings: GatherSettings, file: string) {
     const content = toConfigFile(settings)
-    writeNamedFile(file, `${toJson(content, 2)}\n`, this.reporter)
+    writePrivateReport(file, `${toJson(content, 2)}\n`, this.reporter)
     this.notice(`Saved the settings in ${file}`)
     return {config: file, settings: content}
   }

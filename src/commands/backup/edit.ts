@@ -49,7 +49,7 @@ A message must pass all kinds of filters. Repeated values of one flag are altern
   static override commonFlags = ['subject', 'exclude-subject', 'after', 'before', 'dry-run']
   static override flags = withGroups(GROUPS, {...editFlags, progress: progressFlag})
   static override contradictions = [{'kv-compact': ['last-per-subject'] as const}]
-  static override goClient: GoCompatibility = {times: ['after', 'before']}
+  static override goClient: GoCompatibility = {utcTimeInputs: ['after', 'before']}
 
   async run() {
     const {args, flags} = await this.parse(BackupEdit)

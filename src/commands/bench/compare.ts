@@ -2,18 +2,18 @@ import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
 import {Args, textFlag} from '#core/flags/flags.ts'
 import {createAssertFlag} from '#topics/bench/plan/flags.ts'
-import {checkAll} from '#topics/bench/report/compare/check-all.ts'
+import {checkAllResults} from '#topics/bench/report/compare/check-all.ts'
 import {
-  forReport,
   groupResults,
+  labelForReport,
   listComparisonWarnings,
   listUnmatched,
   renderComparison,
   toComparisonJson,
 } from '#topics/bench/report/compare/compare.ts'
 import {readResults} from '#topics/bench/report/compare/read.ts'
-import {openReports} from '#topics/bench/report/files.ts'
-import {describeFailed, parseAssertion} from '#topics/bench/result/assertions.ts'
+import {prepareReports} from '#topics/bench/report/files.ts'
+import {describeFailedAssertions, parseAssertion} from '#topics/bench/result/assertions.ts'
 
 export default class BenchCompare extends NatsCommand {
   readonly impact = 'reads'
@@ -50,7 +50,7 @@ export default class BenchCompare extends NatsCommand {
     // The report and the exit code must not be lost if the reader of stdout exits early.
     this.changes.begin()
     const assertions = (flags.assert ?? []).map(parseAssertion)
-    const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
+    const reports = prepareReports({html: flags.html}, this.reporter, this.jsonOutput)
     if (args.files.filter((file) => file === '-').length > 1) {
       throw new UsageError('stdin (-) can be given only once')
     }
@@ -73,17 +73,21 @@ export default class BenchCompare extends NatsCommand {
     for (const warning of warnings) this.inform(warning)
     // Prints on stdout, or on stderr if the report is written to stdout.
     this.logBeside(reports, () => renderComparison(files))
-    const checksWithText = checkAll(groups, assertions)
+    const checksWithText = checkAllResults(groups, assertions)
     const checksForJson = checksWithText.map(({text: _, ...finding}) => finding)
     const comparison = {groups: toComparisonJson(groups), assertions: checksForJson, warnings}
     const findingsForHtml = {warnings, assertions: checksWithText}
-    const saved = await reports.write(forReport(groups, isSingleFile), comparison, findingsForHtml)
+    const saved = await reports.write(
+      labelForReport(groups, isSingleFile),
+      comparison,
+      findingsForHtml,
+    )
     for (const sentence of saved) this.notice(sentence)
 
     const failed = checksWithText.filter(({held}) => !held).map(({text}) => text)
     if (failed.length === 0) return comparison
 
-    throw new CliError(describeFailed(failed), {
+    throw new CliError(describeFailedAssertions(failed), {
       exitCode: ExitCode.Different,
       result: comparison,
     })

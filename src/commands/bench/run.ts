@@ -3,18 +3,18 @@ import {Args, examples, Flags, force, textFlag} from '#core/flags/flags.ts'
 import {reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {addLosses} from '#core/jetstream/api/destructive/loss.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
-import {checkStreams} from '#topics/bench/commands/plan-file/check-streams.ts'
+import {checkStreamConflicts} from '#topics/bench/commands/plan-file/check-streams.ts'
 import {
   loadPlan,
   renderPlanFile,
-  renderResults,
+  renderPlanResults,
   selectStages,
 } from '#topics/bench/commands/plan-file/read.ts'
 import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import {agentFlags} from '#topics/bench/plan/flags.ts'
-import {forReport, groupResults} from '#topics/bench/report/compare/compare.ts'
+import {groupResults, labelForReport} from '#topics/bench/report/compare/compare.ts'
 import {listLeaderWarnings} from '#topics/bench/report/compare/leader.ts'
-import {openReports} from '#topics/bench/report/files.ts'
+import {prepareReports} from '#topics/bench/report/files.ts'
 
 export default class BenchRun extends BenchCommand {
   readonly impact = 'deletes'
@@ -57,8 +57,8 @@ export default class BenchRun extends BenchCommand {
 
     const planFile = await loadPlan(args.plan, this.interrupt)
     const stages = selectStages(planFile.stages, flags.stage)
-    checkStreams(stages)
-    const reports = openReports({html: flags.html}, this.reporter, this.jsonOutput)
+    checkStreamConflicts(stages)
+    const reports = prepareReports({html: flags.html}, this.reporter, this.jsonOutput)
     // A plan file has stages of jobs, and the "plan" of a job is the settings of one benchmark.
     const jobPlans = stages.flatMap(({jobs}) => jobs.map((job) => job.plan))
     if (flags['dry-run']) {
@@ -78,7 +78,7 @@ export default class BenchRun extends BenchCommand {
     }
 
     const {runStages} = await import('#topics/bench/commands/plan-file/run.ts')
-    const environment = await this.host(flags)
+    const environment = await this.prepareEnvironment(flags)
     // Shows what the jobs will delete, and asks if necessary. Requests that delete need the result.
     const announcement = await this.announcePlans(jobPlans, flags)
     const observer = await this.showProgress()
@@ -91,14 +91,14 @@ export default class BenchRun extends BenchCommand {
     for (const result of results) this.warnAbout(result)
 
     if (results.length > 0) {
-      this.logBeside(reports, () => renderResults(results))
+      this.logBeside(reports, () => renderPlanResults(results))
       // The report treats the results like a single file that is given to `bench compare`.
       const groups = groupResults([results.map((result) => ({file: args.plan, result}))])
       for (const text of groups.flatMap(({entries}) => listLeaderWarnings(entries))) {
         this.inform(text)
       }
       const isSingleFile = true
-      const saved = await reports.write(forReport(groups, isSingleFile), results)
+      const saved = await reports.write(labelForReport(groups, isSingleFile), results)
       for (const sentence of saved) this.notice(sentence)
     }
 
@@ -120,7 +120,7 @@ export default class BenchRun extends BenchCommand {
       return undefined
     }
 
-    const {plan: lossPlan, hasForeignLoss} = await this.forecastPlans(plans, {'dry-run': true})
+    const {lossPlan, hasForeignLoss} = await this.checkAndForecastLoss(plans, {'dry-run': true})
     const {forecasts = []} = lossPlan
     reportForecasts(forecasts, this.reporter)
     const {messages} = addLosses(forecasts.map(({loss}) => loss))

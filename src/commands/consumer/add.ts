@@ -19,7 +19,7 @@ import {findConsumerWarnings} from '#core/jetstream/change/warnings.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
-import {writeNamedFile} from '#core/os/output-file.ts'
+import {writePrivateReport} from '#core/os/output-file.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Place} from '#topics/consumer/config/build.ts'
 import {addFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
@@ -79,7 +79,7 @@ export default class ConsumerAdd extends NatsCommand {
   static override takesPrintedValues = true
   static override contradictions = [contradictions, {'dry-run': ['output']}]
   static override argumentAdvice = {invalid: 'give a subject with --filter'}
-  static override goClient: GoCompatibility = {times: ['deliver', 'pause']}
+  static override goClient: GoCompatibility = {utcTimeInputs: ['deliver', 'pause']}
 
   async run(): Promise<ConsumerConfig | ConsumerInfo | (LossRecord & {dry_run: true})> {
     const {args, flags, raw} = await this.parse(ConsumerAdd)
@@ -156,7 +156,7 @@ export default class ConsumerAdd extends NatsCommand {
     for (const text of findConsumerWarnings('Consumer', config)) this.warn(text)
     if (validate) this.log(`${toJson(config, 2)}\n\nConfiguration is a valid Consumer`)
     if (output !== undefined) {
-      writeNamedFile(output, `${toJson(config, 2)}\n`, this.reporter)
+      writePrivateReport(output, `${toJson(config, 2)}\n`, this.reporter)
       this.notice(`Wrote the configuration to ${output}`)
     }
     return config

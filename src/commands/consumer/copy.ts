@@ -48,7 +48,7 @@ export default class ConsumerCopy extends NatsCommand {
   static override takesPrintedValues = true
   static override keepsSettings = true
   static override contradictions = [contradictions]
-  static override goClient: GoCompatibility = {times: ['deliver', 'pause']}
+  static override goClient: GoCompatibility = {utcTimeInputs: ['deliver', 'pause']}
 
   async run() {
     const {args, flags, raw} = await this.parse(ConsumerCopy)

@@ -8,7 +8,7 @@ import {isName} from '#core/jetstream/api/name.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {
-  CONSUMER,
+  CONSUMER_IDENTITY,
   changeConfig,
   changeDescription,
   changeFlags,
@@ -71,7 +71,13 @@ export default class ConsumerEdit extends NatsCommand {
     const options = {...flags, file, interactive}
 
     const title = `Consumer ${stream} > ${consumer}`
-    const asset = {title, before, fields: CONSUMER_FIELDS, identity: CONSUMER, about: aboutField}
+    const asset = {
+      title,
+      before,
+      fields: CONSUMER_FIELDS,
+      identity: CONSUMER_IDENTITY,
+      about: aboutField,
+    }
     // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
     // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {

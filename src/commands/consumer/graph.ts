@@ -1,7 +1,7 @@
 import {growth} from '#core/base/integers.ts'
 import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
-import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {consumerInfo, pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {drawPlots, needTerminal} from '#core/output/live/graph.ts'
 
@@ -16,7 +16,7 @@ export default class ConsumerGraph extends NatsCommand {
     const {args, flags} = await this.parse(ConsumerGraph)
     needTerminal()
     const api = await this.jetstream()
-    const {stream, consumer} = await pickBoth(api, args, {all: flags.all})
+    const {stream, consumer} = await pickStreamAndConsumer(api, args, {all: flags.all})
 
     const delivered = growth()
     const acknowledged = growth()

@@ -33,8 +33,10 @@ export default class ConsumerInfo extends NatsCommand {
       )
     }
     if (countRedeliveries(info) > 0) {
-      const {LIMIT_BUFFERS, mayBufferTooMuch} = await import('#core/jetstream/health/advice.ts')
-      if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS.text}`)
+      const {LIMIT_BUFFERS_ADVICE, mayBufferTooMuch} = await import(
+        '#core/jetstream/health/advice.ts'
+      )
+      if (mayBufferTooMuch(info)) this.notice(`Hint: ${LIMIT_BUFFERS_ADVICE.text}`)
       const watch = shellLine`nats consumer watch ${info.stream_name} ${info.name}`
       this.notice(`To see why messages are redelivered: ${watch}`)
     }

@@ -4,7 +4,7 @@ import type {Integer} from '#core/base/integers.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
 import {Args, confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {pickBoth} from '#core/jetstream/api/consumers.ts'
+import {pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {counted, dateTime, goDuration} from '#core/output/human.ts'
@@ -44,7 +44,7 @@ export default class ConsumerPause extends BulkCommand {
   }
   static override flags = {all: pickFromAllFlag, ...confirmationFlags}
   // If only a time follows the stream, it is parsed as the argument `consumer`.
-  static override goClient: GoCompatibility = {times: ['consumer', 'until']}
+  static override goClient: GoCompatibility = {utcTimeInputs: ['consumer', 'until']}
 
   /** With several names or a pattern, an array of these objects. */
   async run(): Promise<Paused | Paused[]> {
@@ -64,7 +64,7 @@ export default class ConsumerPause extends BulkCommand {
       return this.changeSeveral({table: renderConsumers(consumers), effect, steps}, flags)
     }
 
-    const {stream, consumer} = await pickBoth(
+    const {stream, consumer} = await pickStreamAndConsumer(
       api,
       {stream: args.stream, consumer: words[0]},
       pickOptions(flags),

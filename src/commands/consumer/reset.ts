@@ -3,7 +3,7 @@ import {toRequirement} from '#core/base/server-versions.ts'
 import {NatsCommand} from '#core/command.ts'
 import {confirmationFlags, examples, sequenceFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {pickBoth} from '#core/jetstream/api/consumers.ts'
+import {pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {resetConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
@@ -40,7 +40,7 @@ export default class ConsumerReset extends NatsCommand {
     const {args, flags} = await this.parse(ConsumerReset)
     const api = await this.jetstream()
     // The server does not respond to a reset if the consumer does not exist.
-    const {stream, consumer} = await pickBoth(api, args, {
+    const {stream, consumer} = await pickStreamAndConsumer(api, args, {
       all: flags.all,
       select: !flags.force,
       mustExist: true,

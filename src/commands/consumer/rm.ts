@@ -2,11 +2,15 @@ import {UsageError} from '#core/base/errors.ts'
 import {confirmationFlags, examples} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifOnline} from '#core/jetstream/api/api-error.ts'
-import {type ConsumerInfo, consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {
+  type ConsumerInfo,
+  consumerInfo,
+  pickStreamAndConsumer,
+} from '#core/jetstream/api/consumers.ts'
 import {deleteConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
 import {forecastDeletedConsumers} from '#core/jetstream/loss/forecast.ts'
-import {checkSame, inspectForRemoval, isRemovable} from '#core/jetstream/loss/remove.ts'
+import {checkSame, inspectForRemoval, isKnownToExist} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {renderConsumers} from '#topics/consumer/table.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
@@ -60,7 +64,7 @@ export default class ConsumerRm extends BulkCommand {
       )
     }
 
-    const {stream, consumer} = await pickBoth(
+    const {stream, consumer} = await pickStreamAndConsumer(
       api,
       {stream: args.stream, consumer: words[0]},
       pickOptions(flags),
@@ -76,8 +80,8 @@ export default class ConsumerRm extends BulkCommand {
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
     const status = infoOrOffline === 'offline' ? ' (offline, position unknown)' : ''
     const effect = `delete Consumer ${stream} > ${consumer}${status}`
-    // `isRemovable` sends no request: it tells whether the server has answered the one above.
-    const change = {effect, forecasts, isChange: isRemovable(api, stream, consumer)}
+    // `isKnownToExist` sends no request: it tells whether the server has answered the one above.
+    const change = {effect, forecasts, isChange: isKnownToExist(api, stream, consumer)}
     return this.changeOne(change, this.createRemovalStep(api, stream, consumer, shown), flags)
   }
 

@@ -1,6 +1,6 @@
 import {after} from '#core/base/timer.ts'
 import {NatsCommand} from '#core/command.ts'
-import {sameConnection} from '#core/connection/same-connection.ts'
+import {selectConnectionFlags} from '#core/connection/same-connection.ts'
 import {examples, positiveDuration} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
@@ -45,12 +45,12 @@ In a terminal, a busy consumer gets one line a second, and single lines only for
     const cancelTimer = flags.duration && after(flags.duration, () => stopWatch.abort())
     const watching = watcher.run(AbortSignal.any([this.interrupt, stopWatch.signal]))
     // `watching` is still running if the reader of stdout has exited first. The abort ends it.
-    const observation = await output.whileRead(watching).finally(() => {
+    const observation = await output.untilReaderExits(watching).finally(() => {
       stopWatch.abort()
       if (cancelTimer) cancelTimer()
     })
 
-    const summary = summarize(observation, sameConnection(flags))
+    const summary = summarize(observation, selectConnectionFlags(flags))
     this.log(renderSummary(summary, observation))
     this.emit(summary)
   }

@@ -1,5 +1,5 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts, selectedContext} from '#core/connection/context-store/store.ts'
 import {examples, Flags} from '#core/flags/flags.ts'
@@ -55,7 +55,7 @@ export default class ContextLs extends ContextBaseCommand {
     } else {
       const rows = described.map(([name, description, context]) => {
         const marks = `${name === selected ? '*' : ''}${context.read_only ? READ_ONLY : ''}`
-        return [name + marks, description, maskUrls(context.url)]
+        return [name + marks, description, maskServerUrls(context.url)]
       })
       this.log(
         renderTable('Known Contexts', ['Name', 'Description', 'Servers'], rows, {

@@ -1,6 +1,6 @@
 // A mirror stores its keys under the prefix of its origin. So after --no-mirror has changed the
 // configuration, the keys are renamed: copied to the bucket's own prefix, and purged. Until that is
-// complete, the metadata has the old prefix (OLD_PREFIX), with which another run can continue.
+// complete, the metadata has the old prefix (OLD_PREFIX_KEY), with which another run can continue.
 import {Exit, ExitCode} from '#core/base/errors.ts'
 import {shellLine} from '#core/base/text.ts'
 import {confirmationFlags, examples, withGroups} from '#core/flags/flags.ts'
@@ -11,7 +11,7 @@ import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {bucketInfo, KV} from '#core/jetstream/bucket/kind.ts'
 import type {EditPreview} from '#core/jetstream/change/edit.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
-import {OLD_PREFIX} from '#core/jetstream/config/metadata.ts'
+import {OLD_PREFIX_KEY} from '#core/jetstream/config/metadata.ts'
 import {counted} from '#core/output/human.ts'
 import {BucketEditCommand} from '#topics/bucket/edit-command.ts'
 import {changeKvConfig, editFlags, kvGroups, renderKvInfo} from '#topics/kv/config.ts'
@@ -40,12 +40,12 @@ export default class KvEdit extends BucketEditCommand {
     const endingMirror = flags['no-mirror'] ? before.mirror : undefined
     const prepared = endingMirror ? await this.prepareRenaming(api, before, config) : undefined
     if (prepared && !flags['dry-run']) {
-      config.metadata = {...config.metadata, [OLD_PREFIX]: prepared.prefix}
+      config.metadata = {...config.metadata, [OLD_PREFIX_KEY]: prepared.prefix}
     }
 
     const wanted = {config, bucket: KV}
     // The prefix was added above, or by an earlier run that was stopped.
-    const hasKeysToRename = config.metadata?.[OLD_PREFIX] !== undefined
+    const hasKeysToRename = config.metadata?.[OLD_PREFIX_KEY] !== undefined
     const shouldRename = hasKeysToRename && flags['no-mirror']
     const editing = this.editBucket(api, before, wanted, flags)
     const {info: changed, announcement} = await editing.catch((error) => {

@@ -29,7 +29,7 @@ import {bytes, counted, goDuration} from '#core/output/human.ts'
 import {deleteBucket} from '#topics/bucket/delete.ts'
 import {removeMarkers, removeObject} from '#topics/object/commit.ts'
 import {
-  ABANDONED,
+  ABANDONED_UPLOAD_MS,
   findOrphanedChunks,
   readContents,
   removeOrphans,
@@ -93,7 +93,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     }
 
     if (markers) return this.removeMarkers(bucket, flags)
-    if (orphans) return this.removeOrphans(bucket, flags, olderThan ?? ABANDONED)
+    if (orphans) return this.removeOrphans(bucket, flags, olderThan ?? ABANDONED_UPLOAD_MS)
 
     if (isWhole(args.file, flags)) {
       const api = await this.jetstream()

@@ -1,7 +1,7 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {Exit, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {withSystemLogin} from '#core/connection/login/local-login.ts'
+import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {
   findAccountContext,
   findSystemContext,
@@ -161,7 +161,7 @@ export default class ServerDoctor extends NatsCommand {
   private async readAccount(system: System, others: OtherContexts) {
     const own = await this.settings()
     const settings = others.account ? withLoginOf(others.account, own) : own
-    if (!others.system && !others.account && !withSystemLogin(settings)) return undefined
+    if (!others.system && !others.account && !withLocalSystemLogin(settings)) return undefined
     return readOwnAccount(system, async () =>
       createApi(await this.connections.open(settings), settings),
     )

@@ -1,6 +1,6 @@
 import {randomUUID} from 'node:crypto'
 import {PassedOnExit, UsageError} from '#core/base/errors.ts'
-import {Args, examples, Flags, mayBeEmpty, port} from '#core/flags/flags.ts'
+import {Args, examples, Flags, mayBeEmpty, tcpPortFlag} from '#core/flags/flags.ts'
 import {runCommand} from '#core/output/programs.ts'
 import {isErrorTerminal} from '#core/output/terminal.ts'
 import {AnyLogin} from '#topics/server-run/any-login.ts'
@@ -42,7 +42,7 @@ export default class ServerExec extends LaunchCommand {
   }
   static override commonFlags = ['jetstream', 'cluster', 'config', 'apply', 'install']
   static override flags = {
-    port: port({summary: 'Port for clients (default: a free one)'}),
+    port: tcpPortFlag({summary: 'Port for clients (default: a free one)'}),
     ...serverFlags,
     'no-system-account': Flags.boolean({
       summary: 'Do not add a system account user; server 2.9 then also accepts any login',

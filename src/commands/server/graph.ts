@@ -6,9 +6,9 @@ import {fitToModel} from '#core/system-api/conform.ts'
 import {
   askOne,
   byNameOrId,
+  findOnlyServerName,
   isServerId,
   nameAfterOutage,
-  onlyServer,
 } from '#core/system-api/servers.ts'
 
 const TRAFFIC = {msgs: 0}
@@ -38,7 +38,7 @@ export default class ServerGraph extends NatsCommand {
     const {args, flags} = await this.parse(ServerGraph)
     needTerminal()
     const servers = await this.servers()
-    let server = args.server ?? (await onlyServer(servers))
+    let server = args.server ?? (await findOnlyServerName(servers))
     let hasAnswered = true
 
     const messages = growth()

@@ -4,7 +4,7 @@ import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {CliError} from '#core/base/errors.ts'
-import {examples, port, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
+import {examples, tcpPortFlag, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Operator} from '#topics/auth/store/store.ts'
 import {checkContexts, type SavedContexts, saveContexts} from '#topics/server-run/contexts.ts'
@@ -52,7 +52,7 @@ export default class ServerRun extends LaunchCommand<
   static override commonFlags = ['jetstream', 'port', 'cluster', 'store-dir', 'config', 'install']
   static override flags = withDefaultsInHelp(
     {
-      port: port({
+      port: tcpPortFlag({
         summary: 'Port for clients, 0 for a free one; in a cluster, that of the first server',
       }),
       ...serverFlags,
@@ -67,7 +67,7 @@ export default class ServerRun extends LaunchCommand<
     {operator: ['config', 'context'] as const},
     {'no-restart': ['restart-delay'] as const},
   ]
-  static override goClient: GoCompatibility = {drains: true}
+  static override goClient: GoCompatibility = {exitsZeroAfterSignal: true}
 
   /** Printed once clients can connect. */
   async run() {

@@ -34,7 +34,7 @@ If the service returns an error, it is printed with its code, and the exit code 
     const {args, flags} = await this.parse(ServiceRequest)
     const {service, endpoint} = args
     checkName('service', service)
-    const requests = await this.readRequests(service, args.payload, flags)
+    const requests = await this.prepareRequests(service, args.payload, flags)
 
     const {timeout} = await this.settings()
     const services = new Services(await this.connect(), timeout.value)
@@ -45,6 +45,6 @@ If the service returns an error, it is printed with its code, and the exit code 
       )
     }
     const options = {subject, replies, untilEmpty: false, timeout: timeout.value}
-    await this.exchange(requests, {...options, fault: readServiceError})
+    await this.exchange(requests, {...options, findFault: readServiceError})
   }
 }

@@ -23,7 +23,7 @@ import {findStreamWarnings} from '#core/jetstream/change/warnings.ts'
 import {withFieldNames} from '#core/jetstream/config/field-names.ts'
 import {checkConfig} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
-import {writeNamedFile} from '#core/os/output-file.ts'
+import {writePrivateReport} from '#core/os/output-file.ts'
 import {streamAdvice} from '#topics/diagnosis/lint/catalog.ts'
 import {
   addFlags,
@@ -134,7 +134,7 @@ export default class StreamAdd extends NatsCommand {
     if (file) checkKnownFields(file, STREAM_FIELDS)
     if (validate) this.log(`${toJson(draft, 2)}\n\nConfiguration is a valid Stream`)
     if (output !== undefined) {
-      writeNamedFile(output, `${toJson(draft, 2)}\n`, this.reporter)
+      writePrivateReport(output, `${toJson(draft, 2)}\n`, this.reporter)
       this.notice(`Wrote the configuration of ${config.name} to ${output}`)
     }
     return draft

@@ -8,7 +8,7 @@ import {
   changeDescription,
   changeFlags,
   type EditPreview,
-  STREAM,
+  STREAM_IDENTITY,
   wantsEditor,
 } from '#core/jetstream/change/edit.ts'
 import {editStream} from '#core/jetstream/change/save-stream.ts'
@@ -74,7 +74,13 @@ export default class StreamEdit extends NatsCommand {
     const options = {...flags, file, interactive: wantsEditor(namesOfGiven(raw), flags.interactive)}
 
     const title = `Stream ${before.name}`
-    const asset = {title, before, fields: STREAM_FIELDS, identity: STREAM, about: aboutField}
+    const asset = {
+      title,
+      before,
+      fields: STREAM_FIELDS,
+      identity: STREAM_IDENTITY,
+      about: aboutField,
+    }
     // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
     // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {

@@ -71,9 +71,9 @@ export default class StreamReport extends NatsCommand {
 
     const {text, result, warnings, unreachable} = await round()
     if (flags.dot) {
-      const {writeNamedFile} = await import('#core/os/output-file.ts')
+      const {writePrivateReport} = await import('#core/os/output-file.ts')
       const {toDot} = await import('#topics/stream/dot.ts')
-      writeNamedFile(flags.dot, toDot(result.replication), this.reporter)
+      writePrivateReport(flags.dot, toDot(result.replication), this.reporter)
     }
     const usesStdout =
       !this.jsonOutput &&

@@ -12,7 +12,7 @@ import {forecastDeletedStream} from '#core/jetstream/loss/forecast.ts'
 import {
   describeStreamContent,
   inspectForRemoval,
-  isRemovable,
+  isKnownToExist,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
@@ -86,9 +86,9 @@ export default class StreamRm extends BulkCommand {
       return info
     }
 
-    // `isRemovable` sends no request: it tells whether the server has shown the stream above.
+    // `isKnownToExist` sends no request: it tells whether the server has shown the stream above.
     return this.changeOne(
-      {effect, streams: [stream], forecasts, isChange: isRemovable(api, stream)},
+      {effect, streams: [stream], forecasts, isChange: isKnownToExist(api, stream)},
       this.createRemovalStep(stream, info, remove),
       flags,
     )

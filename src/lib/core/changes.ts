@@ -9,7 +9,7 @@ import type {Replacement} from '#core/output/layout/replaced.ts'
 import {type QuestionKind, shouldAsk} from '#core/output/prompt/questions.ts'
 import {type Reporter, toWarning} from '#core/output/reporter.ts'
 import {styled, type Text} from '#core/output/sanitize.ts'
-import {beforeEnd, continueWithoutOutput, keepForPrompt, writeError} from '#core/output/stdout.ts'
+import {beforeEnd, continueWithoutOutput, keepForPrompt, writeStderr} from '#core/output/stdout.ts'
 import {isErrorTerminal, isOutputTerminal} from '#core/output/terminal.ts'
 
 type CommandOutput = {
@@ -69,7 +69,7 @@ export class Changes {
   show(text: Text, {force, 'dry-run': isDryRun}: {force?: boolean; 'dry-run'?: boolean}): void {
     if (!isDryRun) this.begin()
     const isAsking = !force && !isDryRun && shouldAsk('required')
-    if (isAsking && !this.isStdoutSeen()) writeError(styled`${text}\n`)
+    if (isAsking && !this.isStdoutSeen()) writeStderr(styled`${text}\n`)
     else this.output.log(text)
   }
 

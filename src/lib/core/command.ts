@@ -35,15 +35,15 @@ import {Interruption} from '#core/os/signals.ts'
 import {type Notice, Reporter} from '#core/output/reporter.ts'
 import {styled, type Text, useColorScheme} from '#core/output/sanitize.ts'
 import {
-  checkOutput,
-  finishOutput,
   flush,
   OutputClosed,
   printError,
   printLastLines,
+  throwIfOutputFailed,
+  waitForAllOutput,
   watchOutput,
   write,
-  writeError,
+  writeStderr,
 } from '#core/output/stdout.ts'
 import {writeNotice} from '#core/output/write-notice.ts'
 import type {RunningProgram} from '#core/program.ts'
@@ -164,7 +164,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     // A command may have asked for more time after a signal, but a stalled reader does not get it.
     this.interruption.limitGrace()
     try {
-      await finishOutput()
+      await waitForAllOutput()
       return ending
     } catch (error) {
       if (ending.exitCode !== ExitCode.Done) return ending
@@ -184,7 +184,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       const running = this.run().finally(printLastLines)
       const result = await Promise.race([running, forcedToEnd, outputFailed])
       printResult(result, this.jsonOutput)
-      checkOutput()
+      throwIfOutputFailed()
       if (this.lostWildcardAdvice) this.warn(this.lostWildcardAdvice)
       return {goClient, exitCode: ExitCode.Done, signalCode: this.interruption.exitCode, result}
     } catch (error) {
@@ -263,7 +263,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
       },
       pool: this.program?.session,
       // Read-only settings refuse to connect if this is set, and give it as the reason.
-      change:
+      changeDescription:
         impact === 'reads'
           ? undefined
           : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
@@ -354,7 +354,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
   /** Like `log`, but on stderr if the command writes a file to stdout. */
   protected logBeside({usesStdout}: {usesStdout: boolean}, render: () => Text): void {
-    if (usesStdout) writeError(styled`${render()}\n`)
+    if (usesStdout) writeStderr(styled`${render()}\n`)
     else this.log(render)
   }
 
@@ -385,7 +385,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     // is indented by the width of the time.
     const maySuggestCommand = this.connections && !notice.isData
     const text = maySuggestCommand
-      ? this.connections.addFlags(notice.text, 'hh:mm:ss '.length)
+      ? this.connections.addConnectionFlags(notice.text, 'hh:mm:ss '.length)
       : notice.text
     writeNotice({...notice, text})
   }

@@ -44,7 +44,7 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
   const shouldAddFlags =
     !(error instanceof ConnectionError) || described.hint?.includes('nats context explain')
   if (connections && described.hint && shouldAddFlags) {
-    described.hint = connections.addFlags(described.hint, 'nats: hint: '.length)
+    described.hint = connections.addConnectionFlags(described.hint, 'nats: hint: '.length)
   }
   if (lostWildcardAdvice && !(error instanceof InvalidLiteralSubject)) {
     // Whatever else has failed, the command cannot work with this subject.
@@ -53,7 +53,7 @@ export async function explainFailure(error: unknown, run: FailedRun): Promise<Er
 
   const {
     unusedSystemContext: system,
-    overruled: overruledWarning,
+    overruledWarning,
     hasFailed: hasFailedToConnect,
   } = connections ?? {}
   if (system && described.exitCode === ExitCode.Auth) {

@@ -2,7 +2,7 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {addConnectionFlags, sameConnection} from '#core/connection/same-connection.ts'
+import {addConnectionFlags, selectConnectionFlags} from '#core/connection/same-connection.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
 import {nats} from '#support/run/cli.ts'
 import {NOWHERE} from '#support/servers/nowhere.ts'
@@ -172,7 +172,7 @@ test.each([
   [{'socks-proxy': 'socks5://u:secret@proxy:1080'}, '--socks-proxy socks5://u:***@proxy:1080'],
 ])('%j is repeated as %s', (flags, shown) => {
   expect(
-    sameConnection({...flags, 'no-context': true})
+    selectConnectionFlags({...flags, 'no-context': true})
       .slice(1)
       .join(' '),
   ).toBe(shown)

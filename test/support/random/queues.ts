@@ -146,7 +146,7 @@ class Simulation {
     let sampled = 0
     const sample = () => {
       tally.latencies.flush()
-      recorder.sample(sampled + 50)
+      recorder.assignToIntervals(sampled + 50)
       timeline.messages.push(tally.messages)
       sampled += 100
     }
@@ -160,7 +160,7 @@ class Simulation {
     this.now = tally.ended + BETWEEN_STEPS_MS
     const client = {
       ...tally.report({client: 0, role: 'requester'}, 'request', 0),
-      ...tally.balance(count),
+      ...tally.summarizeSending(count),
       rtt: 0.2,
     }
     const load = {utilization: 0.2, delay_p99: 1}

@@ -3,7 +3,7 @@ import {copyDeeply} from '#core/base/objects.ts'
 import {shellLine} from '#core/base/text.ts'
 import {nameProblem} from '#core/connection/context-store/context.ts'
 import {confirmationFlags, examples, Flags} from '#core/flags/flags.ts'
-import {readIfExists} from '#core/os/files.ts'
+import {readTextIfExists} from '#core/os/files.ts'
 import {compareAccess} from '#topics/auth/access/compare.ts'
 import {announceEdit} from '#topics/auth/access/effect.ts'
 import {addRevocation} from '#topics/auth/account/revocations.ts'
@@ -114,7 +114,8 @@ function findTarget(account: Account, name?: string, revokes = false): Target | 
   if (revokes && kindOfKey(name) === 'user') return {name, key: name}
 
   const file = userFile(account, name)
-  const isDamaged = !nameProblem(name) && readIfExists(file) !== undefined && !findUserInFile(file)
+  const isDamaged =
+    !nameProblem(name) && readTextIfExists(file) !== undefined && !findUserInFile(file)
   if (!isDamaged) return undefined
 
   const copy = findUserInFile(credsFile(account.operator.name, account.name, name))

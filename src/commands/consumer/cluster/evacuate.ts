@@ -5,7 +5,7 @@ import {examples} from '#core/flags/flags.ts'
 import {pickConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {evacuateConsumer} from '#core/jetstream/api/destructive/requests.ts'
 import {consumerArgs, pickFromAllFlag, pickOptions} from '#core/jetstream/api/pick.ts'
-import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {requireBehaviour} from '#core/jetstream/api/requirements.ts'
 import {streamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type Evacuated,
@@ -29,7 +29,7 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
   async run(): Promise<{stream: string; consumer: string} & Evacuated> {
     const {args, flags} = await this.parse(ConsumerClusterEvacuate)
     const api = await this.jetstream()
-    await requireServer(api, 'evacuating a consumer', 'moveControl')
+    await requireBehaviour(api, 'evacuating a consumer', 'moveControl')
 
     const {stream, consumer, info} = await pickConsumerInfo(api, args, pickOptions(flags))
     const group = consumerGroup(api, stream, consumer)

@@ -1,6 +1,6 @@
 import {NatsCommand} from '#core/command.ts'
 import {examples, force, textFlag} from '#core/flags/flags.ts'
-import {consumerInfo, pickBoth} from '#core/jetstream/api/consumers.ts'
+import {consumerInfo, pickStreamAndConsumer} from '#core/jetstream/api/consumers.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {consumerGroup, stepDown} from '#core/jetstream/cluster/step-down.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
@@ -20,7 +20,10 @@ export default class ConsumerClusterStepDown extends NatsCommand {
   async run() {
     const {args, flags} = await this.parse(ConsumerClusterStepDown)
     const api = await this.jetstream()
-    const {stream, consumer} = await pickBoth(api, args, {all: flags.all, select: !flags.force})
+    const {stream, consumer} = await pickStreamAndConsumer(api, args, {
+      all: flags.all,
+      select: !flags.force,
+    })
 
     const group = consumerGroup(api, stream, consumer)
     const leader = await stepDown(api, group, {preferred: flags.preferred, reporter: this.reporter})

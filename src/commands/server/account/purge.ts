@@ -12,7 +12,7 @@ import {bytes, counted} from '#core/output/human.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
 import {findMetaGroup} from '#core/system-api/meta.ts'
-import {accountId, collectAnswers, type Servers} from '#core/system-api/servers.ts'
+import {collectAnswers, resolveAccountId, type Servers} from '#core/system-api/servers.ts'
 
 const POLL_MS = 100
 
@@ -36,7 +36,7 @@ export default class ServerAccountPurge extends NatsCommand {
     const api = await this.jetstream()
     const servers = await selectDomain(system, api, domain)
 
-    const id = await accountId(servers, account)
+    const id = await resolveAccountId(servers, account)
     const {streams, answered, down} = await streamsOfAccount(servers, id)
     if (down.length > 0) {
       this.warn(

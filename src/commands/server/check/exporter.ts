@@ -1,7 +1,7 @@
 import type {GoCompatibility} from '#core/base/compat.ts'
 import {type ErrorDescription, ExitCode, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {examples, Flags, port, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
+import {examples, Flags, tcpPortFlag, textFlag, withDefaultsInHelp} from '#core/flags/flags.ts'
 import {outputFlags, writeOutfile} from '#topics/diagnosis/check/command.ts'
 import {readChecks} from '#topics/diagnosis/check/config-file.ts'
 import {startExporter} from '#topics/diagnosis/check/exporter.ts'
@@ -27,7 +27,7 @@ export default class ServerCheckExporter extends NatsCommand<{url: string}> {
         helpValue: 'FILE',
         summary: 'YAML file with the checks',
       }),
-      port: port({summary: 'Port to listen on, 0 for a free one'}),
+      port: tcpPortFlag({summary: 'Port to listen on, 0 for a free one'}),
       host: textFlag('HOST', 'Address to listen on'),
       'https-key': textFlag('FILE', 'Private key for HTTPS (PEM)'),
       'https-certificate': textFlag('FILE', 'Certificate for HTTPS (PEM)'),

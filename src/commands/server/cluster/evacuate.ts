@@ -2,7 +2,7 @@ import {NatsCommand} from '#core/command.ts'
 import {Args, examples} from '#core/flags/flags.ts'
 import {ALL_STREAMS} from '#core/jetstream/api/destructive/announcement.ts'
 import {evacuateServer} from '#core/jetstream/api/destructive/requests.ts'
-import {requireVersion} from '#core/jetstream/api/requirements.ts'
+import {requireBehaviourOfVersion} from '#core/jetstream/api/requirements.ts'
 import {moveFlags} from '#core/jetstream/cluster/move/flags.ts'
 import {counted} from '#core/output/human.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
@@ -45,7 +45,7 @@ export default class ServerClusterEvacuate extends NatsCommand {
 
     const {answers} = await collectAnswers(servers, {kind: 'JSZ'})
     const leader = answers.find(isMetaLeader) ?? answers[0]
-    if (leader) requireVersion(leader.server.ver, 'evacuating a server', 'moveControl')
+    if (leader) requireBehaviourOfVersion(leader.server.ver, 'evacuating a server', 'moveControl')
     const group = toMetaGroup(answers)
     const member = await pickMember(group, args.server)
     const {name: server, peer} = member

@@ -5,7 +5,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Forecast} from '#core/jetstream/api/destructive/announcement.ts'
 import {cancelMove} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions, pickStream, streamArg} from '#core/jetstream/api/pick.ts'
-import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {requireBehaviour} from '#core/jetstream/api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {describeMove} from '#core/jetstream/cluster/cluster-info.ts'
 import {moveFlags} from '#core/jetstream/cluster/move/flags.ts'
@@ -33,7 +33,7 @@ export default class StreamClusterCancelMove extends NatsCommand {
   async run(): Promise<Cancelled> {
     const {args, flags} = await this.parse(StreamClusterCancelMove)
     const api = await this.jetstream()
-    await requireServer(api, 'cancelling a move', 'moveControl')
+    await requireBehaviour(api, 'cancelling a move', 'moveControl')
 
     const stream = await pickStream(api, args.stream, pickOptions(flags))
     const info = await streamInfo(api, stream).catch((error) => {

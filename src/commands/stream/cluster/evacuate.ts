@@ -3,7 +3,7 @@ import {NatsCommand} from '#core/command.ts'
 import {examples} from '#core/flags/flags.ts'
 import {evacuateStream} from '#core/jetstream/api/destructive/requests.ts'
 import {pickFromAllFlag, pickOptions, streamArg} from '#core/jetstream/api/pick.ts'
-import {requireServer} from '#core/jetstream/api/requirements.ts'
+import {requireBehaviour} from '#core/jetstream/api/requirements.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
 import {
   type Evacuated,
@@ -28,7 +28,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
   async run(): Promise<{stream: string} & Evacuated> {
     const {args, flags} = await this.parse(StreamClusterEvacuate)
     const api = await this.jetstream()
-    await requireServer(api, 'evacuating a stream', 'moveControl')
+    await requireBehaviour(api, 'evacuating a stream', 'moveControl')
 
     const info = await pickStreamInfo(api, args.stream, pickOptions(flags))
     const {name: stream, num_replicas: replicas} = info.config

@@ -26,14 +26,14 @@ export type GoCompatibility = {
   /** Monitoring systems read its exit codes as OK, warning, critical and unknown. */
   isCheck?: boolean
   /** The Go client handles signals in this command and exits with 0. In others, it is killed. */
-  drains?: boolean
+  exitsZeroAfterSignal?: boolean
   /**
    * A warning for when all these flags are given: the result then differs from that of the Go
    * client without an error.
    */
   difference?: {flags: readonly string[]; text: string}
   /** The flags and arguments in which the Go client reads a time without a zone as UTC. */
-  times?: readonly string[]
+  utcTimeInputs?: readonly string[]
 }
 
 /** How a command line ended. */
@@ -62,7 +62,7 @@ export function chooseExitCode(ending: Ending): number {
   const {exitCode, goClient = {}, kind, signalCode} = ending
   if (!followsGoClient() || kind === 'passed on') return exitCode
 
-  if (exitCode === Done) return goClient.drains ? Done : (signalCode ?? Done)
+  if (exitCode === Done) return goClient.exitsZeroAfterSignal ? Done : (signalCode ?? Done)
   if (exitCode > LAST_CODE_WITHOUT_SIGNAL) return exitCode
   // A check keeps its status, except after these two mistakes in its command line.
   if (kind === 'thresholds') return CHECK_CRITICAL
@@ -78,6 +78,6 @@ export function chooseExitCode(ending: Ending): number {
  *
  * @throws CliError (1) only with NATS_COMPAT=go, because the Go client fails in that case
  */
-export function refuseNoConnections(): void {
+export function failEmptyReportLikeGoClient(): void {
   if (followsGoClient()) throw new CliError('did not get results from any servers')
 }

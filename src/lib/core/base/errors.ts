@@ -129,11 +129,11 @@ export class PassedOnExit extends Exit {
 }
 
 /** The end of a hint. It names all payload limits, because a server reports only the lowest. */
-export const PAYLOAD_LIMITS =
+export const PAYLOAD_LIMITS_TEXT =
   'the payload limit of the user or the account (`nats auth explain FILE.creds`), or max_payload of the server'
 
 /** The hint for messages that are too large. */
-export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS}`
+export const PAYLOAD_HINT = `maximum payload exceeded: raise ${PAYLOAD_LIMITS_TEXT}`
 
 /**
  * Part of each hint that asks for another login. `addConnectionFlags` searches for this text, and
@@ -307,7 +307,7 @@ export function isUnanswered(error: unknown): boolean {
  * interrupted. It changes a given CliError in place. The warning goes into the message, because
  * other code may replace the hint.
  */
-export function toPendingChange(cause: unknown): CliError {
+export function markAsPendingChange(cause: unknown): CliError {
   const error = cause instanceof CliError ? cause : toCliError(cause)
   error.message += '; the request may still be carried out, so check before you repeat it'
   return error

@@ -82,7 +82,7 @@ export function findSimilarWord(word: string, known: string[]): string | undefin
 }
 
 /** Like `findSimilarWord`, for the name of a stream or consumer, where the case may be wrong too. */
-export function nearestName(name: string, names: string[]): string | undefined {
+export function findSimilarIgnoringCase(name: string, names: string[]): string | undefined {
   const lower = names.map((other) => other.toLowerCase())
   const near = findSimilarWord(name.toLowerCase(), lower)
   return names.find((other) => other.toLowerCase() === near)
@@ -90,7 +90,7 @@ export function nearestName(name: string, names: string[]): string | undefined {
 
 /** The hint for a name that does not exist; undefined if none is similar. */
 export function didYouMean(name: string, names: string[] = []): string | undefined {
-  const near = nearestName(name, names)
+  const near = findSimilarIgnoringCase(name, names)
   return near && near !== name ? `did you mean ${near}?` : undefined
 }
 

@@ -81,7 +81,7 @@ function maskUrlInWord(word: string): string {
  * Unlike `maskSecrets`, it needs no scheme. An invalid port is masked too, because it may be part
  * of a password.
  */
-export function maskUrls(urls: string): string {
+export function maskServerUrls(urls: string): string {
   const masked = urls.split(',').map((url) => {
     if (url.includes('@')) {
       // Keeps the scheme ($1) and `user:` ($2), if any, and masks the rest up to the last `@`.

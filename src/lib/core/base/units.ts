@@ -67,7 +67,7 @@ export function formatNanoseconds(
 }
 
 /** Like parseNanoseconds, but in milliseconds with fractions. */
-export function parseDuration(text: string): number | undefined {
+export function parseMilliseconds(text: string): number | undefined {
   const nanoseconds = parseNanoseconds(text)
   return nanoseconds === undefined ? undefined : Number(nanoseconds) / NS_PER_MS
 }
@@ -175,7 +175,7 @@ export function parseTime(text: string): Date | undefined {
 }
 
 /** Formats nanoseconds since the epoch as RFC 3339. */
-export function nanoTime(time: bigint): string {
+export function formatNanoTime(time: bigint): string {
   // Before 1970, `%` is negative, but the fraction must count forwards from a whole second.
   const fraction = ((time % SECOND) + SECOND) % SECOND
   const seconds = new Date(Number((time - fraction) / SECOND) * 1000)
@@ -185,7 +185,7 @@ export function nanoTime(time: bigint): string {
 }
 
 /**
- * The reverse of nanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone
+ * The reverse of formatNanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone
  * begin at midnight in UTC.
  */
 export function parseNanoTime(text: string): bigint | undefined {
@@ -199,7 +199,7 @@ let lastTime = Number.NaN
 let lastText = ''
 
 /** Formats milliseconds since the epoch as RFC 3339. Cached: many messages have the same time. */
-export function isoTime(time: number): string {
+export function formatIsoTime(time: number): string {
   if (time !== lastTime) {
     lastTime = time
     lastText = new Date(time).toISOString()

@@ -5,7 +5,7 @@
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import type {Doubt} from '#core/expression/assumptions.ts'
 import {Condition} from '#core/expression/condition.ts'
 import {PRINTED} from '#core/expression/evaluate.ts'
@@ -71,39 +71,39 @@ export class MessageScope {
     this.inspect = inspect
   }
 
-  protected use(): Message | undefined {
+  protected useMessage(): Message | undefined {
     this.isMessageUsed = true
     return this.message
   }
 
   get subject() {
-    return this.use()?.subject
+    return this.useMessage()?.subject
   }
 
   get reply() {
-    return this.use()?.reply
+    return this.useMessage()?.reply
   }
 
   get size() {
-    return this.use()?.data.length
+    return this.useMessage()?.data.length
   }
 
   get headers() {
-    return new HeaderFields(this.use()?.headers)
+    return new HeaderFields(this.useMessage()?.headers)
   }
 
   get data() {
-    const data = this.use()?.data
+    const data = this.useMessage()?.data
     this.text ??= data && toTextOrBase64(Buffer.from(data))
     return this.text
   }
 
   get time() {
-    return this.use() && isoTime(Math.floor(this.milliseconds ?? Date.now()))
+    return this.useMessage() && formatIsoTime(Math.floor(this.milliseconds ?? Date.now()))
   }
 
   get decoded() {
-    this.use()
+    this.useMessage()
     // A body without a value has no fields either.
     this.body ??= this.inspect?.() ?? {}
     return this.body

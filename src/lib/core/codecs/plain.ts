@@ -1,5 +1,5 @@
 import {type Integer, toInteger} from '#core/base/integers.ts'
-import {NANOSECONDS, nanoTime} from '#core/base/units.ts'
+import {formatNanoTime, NANOSECONDS} from '#core/base/units.ts'
 import {MAX_DIGITS, tooManyDigits} from './limits.ts'
 
 // The parts of decoded values, in the form that JSON can represent. docs/reference/output.md describes them.
@@ -24,7 +24,7 @@ export const canFormatTime = (nanoseconds: bigint): boolean =>
 
 /** Formats nanoseconds since the epoch as RFC 3339, without a fraction of zeros. */
 export function toTime(nanoseconds: bigint): string {
-  if (nanoseconds % NANOSECONDS.ms !== 0n) return nanoTime(nanoseconds).replace(/000Z$/, 'Z')
+  if (nanoseconds % NANOSECONDS.ms !== 0n) return formatNanoTime(nanoseconds).replace(/000Z$/, 'Z')
   const text = new Date(Number(nanoseconds / NANOSECONDS.ms)).toISOString()
   return text.endsWith('.000Z') ? `${text.slice(0, -'.000Z'.length)}Z` : text
 }

@@ -37,7 +37,7 @@ type Options = {
    * What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that
    * only reads.
    */
-  change?: string
+  changeDescription?: string
 }
 
 /**
@@ -76,7 +76,7 @@ export class Connections {
   /**
    * A warning that a variable has overruled the selected context. It is printed after a failure.
    */
-  overruled?: string
+  overruledWarning?: string
   /** Whether the connection with the settings of the command could not be opened. */
   hasFailed = false
   /** Whether one of the connections has the setting --minimal-requests. */
@@ -85,7 +85,7 @@ export class Connections {
    * Adds the connection flags of this command to a text that suggests another command.
    * `checkAndConnect` replaces this function, so nothing is added before the command connects.
    */
-  addFlags = (text: string, _indent: number): string => text
+  addConnectionFlags = (text: string, _indent: number): string => text
 
   constructor(flags: ConnectionFlags, options: Options) {
     this.flags = flags
@@ -120,7 +120,7 @@ export class Connections {
     if (this.context && names.some((name) => settings[name]?.source.from === 'environment')) {
       const {describeOverruled} = await import('./overruled.ts')
       const warning = describeOverruled(settings, this.context)
-      if (!isContextNamed(this.flags)) this.overruled = warning
+      if (!isContextNamed(this.flags)) this.overruledWarning = warning
       else if (warning) this.options.events.reporter.warn(warning)
     }
     return settings
@@ -181,9 +181,9 @@ export class Connections {
   }
 
   private async chooseSystem(): Promise<NatsConnection> {
-    const {withSystemLogin} = await import('./login/local-login.ts')
+    const {withLocalSystemLogin} = await import('./login/local-login.ts')
     const settings = await this.settings()
-    const local = withSystemLogin(settings)
+    const local = withLocalSystemLogin(settings)
     if (local) return this.useAsMainIfNone(this.open(local))
     if (!(await this.chooseSystemContext())) return this.connect()
 
@@ -193,7 +193,7 @@ export class Connections {
 
     // Close the unused connection, or reports would count it among the clients of the server.
     if (own !== this.mainConnection) await this.release(own, true)
-    return this.switchToSystemContext()
+    return this.connectWithSecondLogin()
   }
 
   /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
@@ -208,10 +208,10 @@ export class Connections {
    */
   async chooseSystemContext(): Promise<string | undefined> {
     const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
-    const {withSystemLogin} = await import('./login/local-login.ts')
+    const {withLocalSystemLogin} = await import('./login/local-login.ts')
     const own = await this.settings()
-    const name = hasOwnLogin(own) || withSystemLogin(own) ? undefined : findSystemContext(own)
-    if (!this.options.change) return name
+    const name = hasOwnLogin(own) || withLocalSystemLogin(own) ? undefined : findSystemContext(own)
+    if (!this.options.changeDescription) return name
 
     // A command that changes something never switches to another user by itself.
     this.unusedSystemContext = name
@@ -222,7 +222,7 @@ export class Connections {
    * Connects with the second login, after the own user was refused. There must be one: see
    * `hasSecondLogin`.
    */
-  switchToSystemContext(): Promise<NatsConnection> {
+  connectWithSecondLogin(): Promise<NatsConnection> {
     this.secondLoginConnection ??= this.useAsMainIfNone(this.open(this.loadSecondLogin()))
     return this.secondLoginConnection
   }
@@ -257,15 +257,15 @@ export class Connections {
 
   /** Refuses a change with read-only settings, and notes what later messages need to know. */
   private async checkAndConnect(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
-    const {events, pool, change} = this.options
+    const {events, pool, changeDescription} = this.options
     const resolved = await settings
     if (resolved['minimal-requests']?.value) this.isMinimal = true
     const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
-    if (change) refuseIfReadOnly(resolved, change)
+    if (changeDescription) refuseIfReadOnly(resolved, changeDescription)
     // The target is that of the command, even if this connection has other settings.
     if (this.ownSettings) this.target ??= describeTarget(await this.ownSettings)
     const {addConnectionFlags} = await import('./same-connection.ts')
-    this.addFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
+    this.addConnectionFlags = (text, indent) => addConnectionFlags(text, this.flags, indent)
 
     // A trace is attached when a connection opens, so it needs a connection of its own.
     if (pool && !events.trace) return pool.connect(resolved, events)

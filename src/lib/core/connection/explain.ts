@@ -1,4 +1,4 @@
-import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {MASK, maskServerUrls} from '#core/base/secrets.ts'
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 import type {Row, Section} from '#core/output/layout/record.ts'
 import {formatUrl} from '#core/wire/server.ts'
@@ -68,7 +68,7 @@ function shownValue(name: SettingName, settings: Settings): string | boolean | u
   const {value} = setting
   if (name === 'password' || name === 'token') return MASK
   if (MAY_BE_SECRET.has(name)) return shownLocation(value, name === 'jwt' || name === 'seed')
-  return name.endsWith('-proxy') ? maskUrls(value) : value
+  return name.endsWith('-proxy') ? maskServerUrls(value) : value
 }
 
 /** The credentials for a server: sent ones, and those not sent. */

@@ -1,7 +1,7 @@
 // Without the flags of the running command, a suggested one would act on another server or domain.
 
 import {LOGIN_FLAGS} from '#core/base/errors.ts'
-import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {MASK, maskServerUrls} from '#core/base/secrets.ts'
 import {quoteForShell, shellLine} from '#core/base/text.ts'
 import {isContextNamed, selectedContext} from './context-store/store.ts'
 import {LOCATIONS, shownLocation} from './login/location.ts'
@@ -26,7 +26,7 @@ const CONNECTION_FLAGS = [
 type Given = {[name: string]: unknown}
 
 /** The arguments that another command needs to reach the same streams, with masked secrets. */
-export function sameConnection(flags: Given): string[] {
+export function selectConnectionFlags(flags: Given): string[] {
   const given: Given = {
     ...flags,
     context: flags.context || findContextOfVariable(flags),
@@ -47,7 +47,7 @@ function maskValue(flag: string, value: string, given: Given): string {
   const hasPassword = Boolean(given.password || process.env.NATS_PASSWORD)
   const isToken = flag === 'token' || (flag === 'user' && !hasPassword)
   if (value !== '' && (isToken || flag === 'password')) return MASK
-  if (flag === 'server' || flag.endsWith('-proxy')) return maskUrls(value)
+  if (flag === 'server' || flag.endsWith('-proxy')) return maskServerUrls(value)
   if (!LOCATIONS.some((name) => name === flag)) return value
   return shownLocation(value, flag === 'jwt' || flag === 'seed')
 }
@@ -98,7 +98,7 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   const lacksDomain = domainFlag !== '' && !text.includes(domainFlag)
   const withDomain = lacksDomain ? parts.map(addDomain).join('') : text
 
-  const flags = shellLine`${sameConnection(others)}`
+  const flags = shellLine`${selectConnectionFlags(others)}`
   if (flags === '' || text.includes(flags)) return withDomain
   return `${withDomain}\n${' '.repeat(indent)}to reach the same server, add ${flags}`
 }

@@ -1,8 +1,8 @@
 import {goDuration} from '#core/output/human.ts'
 import {requestUrl, type Server} from '#core/wire/server.ts'
-import {keepContext, type SavedContext} from './context-store/store.ts'
+import {type SavedContext, variablesToKeepContext} from './context-store/store.ts'
 import {chooseLogin, chooseLoginMethod} from './login/auth.ts'
-import {withSecrets} from './login/embed.ts'
+import {withSecretsForProgram} from './login/embed.ts'
 import {type Settings, textSettings} from './settings/settings.ts'
 
 type PlainTextSetting = Exclude<keyof typeof textSettings, 'server' | 'timeout'>
@@ -14,14 +14,14 @@ export type Variables = {[name: string]: string | undefined}
  * that user, password and token refer to, and the variables that pass on the context.
  */
 export async function exportSettings(settings: Settings, saved?: SavedContext): Promise<Variables> {
-  const variables = connectionVariables(await withSecrets(settings))
+  const variables = connectionVariables(await withSecretsForProgram(settings))
   const overrides = findFlagsWithoutVariable(settings)
-  if (Object.keys(overrides).length === 0) return {...variables, ...keepContext(saved)}
+  if (Object.keys(overrides).length === 0) return {...variables, ...variablesToKeepContext(saved)}
 
   // Without a context, the flags become one that has no file and exists only in the variables.
   const {name = 'flags', path = '', context} = saved ?? {}
   const changed = {name, path, context: {...context, ...overrides}} as SavedContext
-  return {...variables, ...keepContext(changed)}
+  return {...variables, ...variablesToKeepContext(changed)}
 }
 
 /** Flags such as --js-domain, as fields of a context, which is the only way to pass them on. */

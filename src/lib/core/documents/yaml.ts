@@ -178,7 +178,7 @@ export class YamlDocument {
 
     for (const {errors} of this.documents) {
       for (const {pos, message} of errors) {
-        this.fault(pos[0], `not YAML: ${withoutExcerpts(message)}`)
+        this.addFault(pos[0], `not YAML: ${withoutExcerpts(message)}`)
       }
     }
 
@@ -211,18 +211,18 @@ export class YamlDocument {
   }
 
   /** Adds a fault at an offset. If a value is read several times, the same fault is kept once. */
-  fault(at: number, message: string): void {
+  addFault(at: number, message: string): void {
     this.offsetsByFault.set(`${this.place(at)}: ${message}`, at)
   }
 
   /** All faults in the order of the file, each with file, line and column. */
-  get problems(): string[] {
+  get faults(): string[] {
     return [...this.offsetsByFault].toSorted(([, a], [, b]) => a - b).map(([text]) => text)
   }
 
   /** @throws UsageError with the first faults, if there are any */
   throwFaults(): void {
-    const sorted = this.problems
+    const sorted = this.faults
     if (sorted.length === 0) return
     const more = sorted.length - MAX_SHOWN
     const shown = more > 0 ? [...sorted.slice(0, MAX_SHOWN), `and ${more} more`] : sorted
@@ -238,7 +238,7 @@ export class YamlDocument {
   entries({node, at}: YamlValue, what: string): Map<string, YamlEntry> {
     const entries = new Map<string, YamlEntry>()
     if (!isMap<Node, Node | null>(node)) {
-      this.fault(at, `${what} must be a mapping, with lines of NAME: VALUE`)
+      this.addFault(at, `${what} must be a mapping, with lines of NAME: VALUE`)
       return entries
     }
 
@@ -276,9 +276,9 @@ export class YamlDocument {
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
     if (!isSeq<Node | null>(node)) {
-      this.fault(at, `${name} must be a list, for example ${example ?? '[a, b]'}`)
+      this.addFault(at, `${name} must be a list, for example ${example ?? '[a, b]'}`)
     } else if (node.items.length === 0 && example) {
-      this.fault(at, `${name} is empty`)
+      this.addFault(at, `${name} is empty`)
     } else {
       return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
     }
@@ -312,15 +312,15 @@ export class YamlDocument {
   text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
     const tag = node?.tag
     if (isSeq(node)) {
-      this.fault(at, `${name} must be a single value, not a list`)
+      this.addFault(at, `${name} must be a single value, not a list`)
     } else if (isMap(node)) {
-      this.fault(at, `${name} must be a single value, not a mapping`)
+      this.addFault(at, `${name} must be a single value, not a mapping`)
     } else if (tag && /^!./.test(tag)) {
-      this.fault(at, `${name}: the tag ${tag} is not supported`)
+      this.addFault(at, `${name}: the tag ${tag} is not supported`)
     } else if (isScalar(node) && node.type === 'BLOCK_FOLDED' && node.value === '') {
-      this.fault(at, `${name}: put ">" in quotes; without them, it begins a multi-line string`)
+      this.addFault(at, `${name}: put ">" in quotes; without them, it begins a multi-line string`)
     } else if (!isScalar(node) || (!mayBeEmpty && String(node.value).trim() === '')) {
-      this.fault(at, `${name} is empty`)
+      this.addFault(at, `${name} is empty`)
     } else {
       return String(node.value)
     }
@@ -334,7 +334,7 @@ export class YamlDocument {
     if (found || text === undefined) return found
 
     const near = findSimilarWord(text, [...known])
-    this.fault(
+    this.addFault(
       value.at,
       `${name}: ${quote(text)} is not valid; ${near ? `did you mean ${near}?` : `the choices are ${joinWithAnd(known)}`}`,
     )
@@ -359,7 +359,7 @@ export class YamlDocument {
       if (known.includes(key)) continue
       const near = findMeant?.(key) ?? findSimilarWord(key, [...known])
       const advice = near ? `did you mean ${near}?` : knownText && `it has ${knownText}`
-      this.fault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
+      this.addFault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
     }
   }
 
@@ -372,7 +372,7 @@ export class YamlDocument {
     const seen = new Set<string>()
     for (const {name, at} of named) {
       if (seen.has(name)) {
-        this.fault(at, `two ${what} are called ${quote(name)}; give one another name`)
+        this.addFault(at, `two ${what} are called ${quote(name)}; give one another name`)
       }
       seen.add(name)
     }
@@ -413,7 +413,7 @@ export type YamlFlag = {
  * Returns the value of a field that corresponds to a flag. If it is invalid, adds an error and
  * returns undefined.
  */
-export async function flagValue(
+export async function readFlagValue(
   document: YamlDocument,
   field: YamlEntry,
   flag: YamlFlag,
@@ -440,12 +440,12 @@ async function readOneValue(
 
   if (flag.type === 'boolean') {
     if (/^(true|false)$/i.test(text)) return text.toLowerCase() === 'true'
-    document.fault(at, `${key} must be true or false, not ${quote(text)}`)
+    document.addFault(at, `${key} must be true or false, not ${quote(text)}`)
     return undefined
   }
 
   if (flag.options && !flag.options.includes(text)) {
-    document.fault(
+    document.addFault(
       at,
       `${key}: ${quote(text)} is not valid; the choices are ${joinWithAnd(flag.options)}`,
     )
@@ -456,7 +456,7 @@ async function readOneValue(
     return await flag.parse(text, {}, {...flag, name: key})
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    document.fault(at, describeForFields(error))
+    document.addFault(at, describeForFields(error))
     return undefined
   }
 }
@@ -475,7 +475,7 @@ const describeForFields = ({detail, hint}: UsageError) =>
  * @param fields by flag name
  * @param at the offset of the mapping, for an error that begins with no field
  */
-export function validFields<T>(
+export function catchFieldErrors<T>(
   document: YamlDocument,
   fields: Map<string, YamlEntry>,
   at: number,
@@ -488,7 +488,7 @@ export function validFields<T>(
     const blamedField = [...fields].find(([name]) =>
       new RegExp(`^(--)?${name}(?![\\w-])`).test(error.detail),
     )
-    document.fault(blamedField?.[1].at ?? at, describeForFields(error))
+    document.addFault(blamedField?.[1].at ?? at, describeForFields(error))
     return undefined
   }
 }

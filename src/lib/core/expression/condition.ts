@@ -80,7 +80,7 @@ export class Condition {
    * @param hasMatches whether the condition has selected anything
    * @throws UsageError for a name that neither the types nor the data have
    */
-  confirm(noun: string, hasMatches: boolean, reporter: Reporter): void {
+  checkAgainstData(noun: string, hasMatches: boolean, reporter: Reporter): void {
     const doubts = this.observer.listDoubts(noun, false)
     // It is normal that nothing has some key of a map, such as the metadata. But if a similar key
     // exists and something is selected, the command would go on with a wrong selection.

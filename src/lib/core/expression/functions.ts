@@ -1,5 +1,5 @@
 import {toInteger} from '#core/base/integers.ts'
-import {isoTime, parseNanoseconds} from '#core/base/units.ts'
+import {formatIsoTime, parseNanoseconds} from '#core/base/units.ts'
 import {checkSubject, covers, refusePartialWildcards} from '#core/message/subject.ts'
 import {compare} from './compare.ts'
 import {HeaderValues} from './headers.ts'
@@ -171,7 +171,7 @@ export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
     max: choose((order) => order > 0),
     keys: {arity: [1, 1], takes: CONTAINERS, result: TEXTS, apply: listKeys},
     values: {arity: [1, 1], takes: CONTAINERS, result: listOfEntries, apply: listEntries},
-    now: {arity: [0, 0], result: TIME, apply: (time) => isoTime(Number(time ?? Date.now()))},
+    now: {arity: [0, 0], result: TIME, apply: (time) => formatIsoTime(Number(time ?? Date.now()))},
     date: convert(TIME, toTime),
     duration: convert(DURATION, toDuration),
     all: withPredicate(BOOLEAN, (entries, holds) => entries.every(holds)),

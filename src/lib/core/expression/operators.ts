@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {isInteger, toInteger} from '#core/base/integers.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {formatNanoTime} from '#core/base/units.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import {compare, isEqual} from './compare.ts'
 import {HeaderValues} from './headers.ts'
@@ -94,7 +94,7 @@ function addDuration(a: unknown, b: unknown): unknown {
   if (sum < FIRST_TIME || sum >= LAST_TIME) {
     throw new UsageError('a time must be between the years 0 and 9999')
   }
-  return nanoTime(sum)
+  return formatNanoTime(sum)
 }
 
 function isIn(item: unknown, container: unknown): boolean {

@@ -5,11 +5,11 @@ import {existsSync, fstatSync, readdirSync, statSync} from 'node:fs'
 import type {FlagTable} from '#core/base/flag-words.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
 import {
-  ASCII_DASH,
+  ASCII_DASH_HINT,
   CLOSING_QUOTE,
   OPENING_QUOTE,
   TYPOGRAPHIC_DASH,
-  withoutQuotes,
+  withoutTypographicQuotes,
 } from '#core/base/typography.ts'
 import {type Notice, toWarning} from '#core/output/reporter.ts'
 import type {Syntax} from './syntax.ts'
@@ -126,7 +126,7 @@ function findTypographicDash({text, isArgument}: Word, table: FlagTable): Altera
   if (!isArgument || !TYPOGRAPHIC_DASH.test(text)) return undefined
   const [name = ''] = text.replace(TYPOGRAPHIC_DASH, '').split('=')
   const meant = [`--${name}`, `-${name}`].find((flag) => table.has(flag) || flag === '--help')
-  return meant ? {word: text.split('=')[0]!, advice: ASCII_DASH, meant} : undefined
+  return meant ? {word: text.split('=')[0]!, advice: ASCII_DASH_HINT, meant} : undefined
 }
 
 /** A text in such quotes is split at its spaces, and its end is then a surplus argument. */
@@ -136,7 +136,7 @@ function findTypographicQuote(word: Word): Alteration | undefined {
   if (role === 'text' || !isQuoted) return undefined
 
   // These quotes do not protect a final `>`, so the shell has probably removed one after the dot.
-  const plain = withoutQuotes(text).replace(/\.$/, '.>')
+  const plain = withoutTypographicQuotes(text).replace(/\.$/, '.>')
   return {
     word: text,
     advice: "the shell does not recognize typographic quotes; type ' instead",

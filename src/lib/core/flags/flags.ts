@@ -8,7 +8,7 @@ import {boolean, custom, string} from '@oclif/core/flags'
 import {InvalidArgument, UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_INT64, MAX_UINT64} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
-import {parseBytes, parseCount, parseDuration, parseNanoseconds} from '#core/base/units.ts'
+import {parseBytes, parseCount, parseMilliseconds, parseNanoseconds} from '#core/base/units.ts'
 import type {FlagFacts} from './facts.ts'
 
 export * as Args from '@oclif/core/args'
@@ -113,7 +113,7 @@ export const readNanoseconds = fromZeroTo(MAX_INT64, parseNanoseconds)
 export const durationFlag = numberFlag(
   'DURATION',
   A_DURATION,
-  fromZeroTo(Infinity, parseDuration),
+  fromZeroTo(Infinity, parseMilliseconds),
   DURATION_FACTS,
 )
 
@@ -122,7 +122,7 @@ export const positiveDuration = custom<number>({
   ...DURATION_FACTS,
   helpValue: 'DURATION',
   async parse(input, _context, {name}) {
-    const value = parseDuration(input)
+    const value = parseMilliseconds(input)
     if (value === undefined) throw createInvalidValueError(`--${name}`, input, A_DURATION)
     if (value <= 0) throw new UsageError(`--${name} must be greater than 0`, 'for example 10s')
     return value
@@ -149,7 +149,7 @@ export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, N
 export const countArg = customArg<number>({parse: createParser('', A_COUNT, parseNumber)})
 
 export const durationArg = customArg<number>({
-  parse: createParser('', A_DURATION, fromZeroTo(Infinity, parseDuration)),
+  parse: createParser('', A_DURATION, fromZeroTo(Infinity, parseMilliseconds)),
 })
 
 export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENCE, parseSequence)})
@@ -158,7 +158,7 @@ export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENC
  * The summary of a flag as the description of a setting. It removes the remarks that `toLimitFlag`,
  * `repeatable` and `withDefaultInHelp` append.
  */
-export const aboutFlag = (flag: {summary?: string} | undefined): string | undefined =>
+export const summaryWithoutRemarks = (flag: {summary?: string} | undefined): string | undefined =>
   flag?.summary?.replace(/ \((-1 for [^)]*|repeatable|default [^)]*)\)/g, '')
 
 /**
@@ -380,7 +380,7 @@ const toLimitFlag =
  *
  * @param noLimitValue what the command gets for -1: the API's value for no limit, or its default
  */
-export const limit = (noLimitValue: -1 | 0) =>
+export const numberLimit = (noLimitValue: -1 | 0) =>
   toLimitFlag(integerFlag('COUNT', A_COUNT + OR_NO_LIMIT, readLimit(noLimitValue), NUMBER_FACTS))
 
 /** A limit in bytes. */
@@ -403,7 +403,7 @@ export const durationOrDefault = toLimitFlag(
 )
 
 /** A TCP port, or 0 for a free one. */
-export const port = numberFlag(
+export const tcpPortFlag = numberFlag(
   'PORT',
   'a port; give a number from 1 to 65535, or 0 for a free one',
   (text) => (/^\d+$/.test(text) && Number(text) <= 65535 ? Number(text) : undefined),

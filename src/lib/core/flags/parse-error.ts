@@ -8,7 +8,7 @@ import {
 } from '#core/base/flag-words.ts'
 import {hasSecret, MASK, maskSecrets} from '#core/base/secrets.ts'
 import {quote, truncate} from '#core/base/text.ts'
-import {ASCII_DASH, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
+import {ASCII_DASH_HINT, TYPOGRAPHIC_DASH} from '#core/base/typography.ts'
 import {describeAlteration, findAlterations} from './altered-words.ts'
 import {globalFlags} from './flags.ts'
 import {type ExplainSetting, suggestCommonFlags, suggestFlag} from './suggest-flag.ts'
@@ -110,7 +110,7 @@ function createUnknownFlagError(
   explainSetting?: ExplainSetting,
 ): UsageError {
   if (TYPOGRAPHIC_DASH.test(word)) {
-    return new UsageError(`unknown flag '${shownFlag(written)}'`, ASCII_DASH)
+    return new UsageError(`unknown flag '${shownFlag(written)}'`, ASCII_DASH_HINT)
   }
 
   const hasUser = tokens.some((token) => isFlagToken(token) && token.flag.name === 'user')

@@ -95,11 +95,11 @@ function isWrittenAsField(token: Token, flags: DeclaredFlags): boolean {
 }
 
 /** Removes what differs between printed forms: `Work Queue` is `workqueue`, `S2 Compression` s2. */
-export const simplify = (value: string): string =>
+export const normalizeSpelling = (value: string): string =>
   value.toLowerCase().replaceAll(/[\s_-]|compression$/g, '')
 
 function toDeclaredSpelling({spellings = {}}: DeclaredFlag, value: string): string | undefined {
-  const word = simplify(value)
+  const word = normalizeSpelling(value)
   return Object.hasOwn(spellings, word) ? spellings[word] : word
 }
 
@@ -117,7 +117,7 @@ function replacePrintedValue(token: OptionToken, flag: DeclaredFlag, line: Token
   if (translated !== 'keep') return translated
 
   const declared = flag.options
-    ? flag.options.find((option) => simplify(option) === toDeclaredSpelling(flag, value))
+    ? flag.options.find((option) => normalizeSpelling(option) === toDeclaredSpelling(flag, value))
     : findNumberReplacement(written, flag, value)
   return [declared === undefined || declared === value ? token : {...token, value: declared}]
 }
@@ -128,7 +128,7 @@ function findNumberReplacement(
   flag: DeclaredFlag,
   value: string,
 ): string | undefined {
-  if (flag.canBeUnlimited && simplify(value) === 'unlimited') return '-1'
+  if (flag.canBeUnlimited && normalizeSpelling(value) === 'unlimited') return '-1'
   if (flag.quantity === 'duration') return readJsonDuration(written, flag, value)
 
   const hasCommas = flag.quantity === 'number' && /^[1-9]\d{0,2}(,\d{3})+$/.test(value)

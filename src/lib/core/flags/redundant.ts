@@ -42,7 +42,7 @@ export type RedundantFlags = {
   /** The hint of the error. */
   why: string
   /** A value that is accepted anyway: the default of the Go client, which scripts may pass. */
-  except?: unknown
+  ignoredValue?: unknown
 }
 
 /** The `needs` of a rule, for a single flag. */
@@ -50,11 +50,11 @@ export const needFlag = (name: string) => ({what: `--${name}`, anyOf: [name]})
 
 function findRedundancy(
   flag: string,
-  {beside, needs, why, except}: RedundantFlags,
+  {beside, needs, why, ignoredValue}: RedundantFlags,
   flags: Flags,
 ): Redundancy | undefined {
   const isGiven = (name: string) => flags[name] !== undefined && flags[name] !== false
-  if (!isGiven(flag) || flags[flag] === except) return undefined
+  if (!isGiven(flag) || flags[flag] === ignoredValue) return undefined
 
   const overridingFlag = beside?.find(isGiven)
   const hasEffect = (beside && !overridingFlag) || needs?.anyOf.some(isGiven)

@@ -2,8 +2,8 @@
 // from records, and checks them before anything is sent. A record is a JSON object that describes a
 // message, as `subscribe --json` prints it. With --decode, it also has the body as `decoded`.
 //
-// Callers use two steps. `bodies` reads the input, and does all waiting and loading of code.
-// `messages` is then synchronous: it renders the templates, and checks and encodes each message.
+// Callers use two steps. `readBodies` reads the input, and does all waiting and loading of code.
+// `createMessages` is then synchronous: it renders the templates, and checks and encodes each message.
 
 import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '#core/base/compat.ts'
@@ -123,7 +123,7 @@ export class Composer {
    *
    * @param limit maximum message size of the server, in bytes
    */
-  async *bodies(
+  async *readBodies(
     openInput: () => AsyncIterable<Uint8Array>,
     limit: number,
   ): AsyncGenerator<BodySource[]> {
@@ -190,7 +190,7 @@ export class Composer {
    * @param skip called for invalid lines or records, which are then skipped; without it, their
    *   errors are thrown
    */
-  *messages(
+  *createMessages(
     bodies: BodySource[],
     copies: number,
     skip?: (error: CliError, number: number) => void,
@@ -204,7 +204,7 @@ export class Composer {
       for (let copy = 1; copy <= copies; copy++) {
         const number = this.hasOneBody ? copy : this.bodiesRead
         try {
-          yield Object.assign(this.message(body, copy), {number})
+          yield Object.assign(this.createMessage(body, copy), {number})
         } catch (error) {
           if (!skip || !(error instanceof CliError)) throw this.withPosition(error, number)
           skip(error, number)
@@ -224,7 +224,7 @@ export class Composer {
   }
 
   /** @param copy the number of the copy, from 1, which is the value of {{Count}} */
-  message(body: BodySource, copy: number): Outgoing {
+  createMessage(body: BodySource, copy: number): Outgoing {
     if (typeof body === 'string') return this.fromRecord(body, copy)
 
     const values = {count: copy}

@@ -63,7 +63,7 @@ function readRecord(record: Fields, defaultSubject?: string): RecordedMessage {
     subject: requireSubject(subject),
     reply: reply || undefined,
     // Only the record of a message from a stream has `sequence`.
-    headers: sequence === undefined ? list : withoutFirstWrite(list),
+    headers: sequence === undefined ? list : withoutFirstWriteHeaders(list),
     data: decodeRecordBody('data', data, encoding),
     time,
   }
@@ -109,7 +109,9 @@ function readStored(
   return {
     subject: requireSubject(subject ?? defaultSubject),
     headers:
-      hdrs === undefined ? undefined : withoutFirstWrite(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
+      hdrs === undefined
+        ? undefined
+        : withoutFirstWriteHeaders(decodeHeaders(decodeBase64(hdrs, 'hdrs'))),
     data: decodeBase64(data, 'data'),
     time,
   }
@@ -193,7 +195,7 @@ const FIRST_WRITE_HEADER =
   /^Nmqtt-(Pub|Subject|Mapped)$|^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
 
 /** The headers for another copy of a stored message. */
-export const withoutFirstWrite = (list: HeaderList | undefined) =>
+export const withoutFirstWriteHeaders = (list: HeaderList | undefined) =>
   list?.filter(([name]) => !FIRST_WRITE_HEADER.test(name))
 
 /** @throws CliError with `hint` unless the text is a JSON object */

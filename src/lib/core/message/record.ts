@@ -1,6 +1,6 @@
 import {isUtf8} from 'node:buffer'
 import {parsePlainJson} from '#core/base/json.ts'
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import {encodeHeaders, type HeaderList, headerProblem, type Message} from './headers.ts'
 
 /** A line of `subscribe --json` and `publish --ndjson`. */
@@ -45,7 +45,7 @@ export function encodeRecord(
     ? `,"data":${JSON.stringify(bytes.toString())},"encoding":"utf8"`
     : `,"data":"${bytes.toString('base64')}","encoding":"base64"`
   if (decoded !== undefined) json += `,"decoded":${decoded}`
-  return `${json},"size":${bytes.length},"time":"${isoTime(Math.floor(time))}"${extra}}`
+  return `${json},"size":${bytes.length},"time":"${formatIsoTime(Math.floor(time))}"${extra}}`
 }
 
 /** Whether `publish` accepts a header as text. */

@@ -51,7 +51,7 @@ export type RequestOptions = {
   /**
    * As in the Go client: `timeout` ends at the first reply, and the mean round trip extends `gap`.
    */
-  followsReplies?: boolean
+  waitsLikeGoClient?: boolean
 }
 
 export type Reply = {
@@ -220,7 +220,7 @@ class PendingRequest {
 
   /** To be called after the request was sent. Queued replies come before a failure or a timeout. */
   async *readReplies(): AsyncGenerator<Reply> {
-    const {timeout, followsReplies} = this.options
+    const {timeout, waitsLikeGoClient} = this.options
     // Unlike a timer, a `ResponseWait` does not count the time that our own data delays a reply.
     const cancelTimeout = new ResponseWait(this.nc).after(timeout, () =>
       this.expire('--timeout', formatWaitedTime(timeout, this.started)),
@@ -230,7 +230,7 @@ class PendingRequest {
       while (!this.isAnswered) {
         const reply = this.takeReply()
         if (reply) {
-          if (followsReplies) cancelTimeout()
+          if (waitsLikeGoClient) cancelTimeout()
           yield reply
           this.isAnswered = this.isLast(reply)
           continue
@@ -282,12 +282,12 @@ class PendingRequest {
 
   /** Limits the time between two replies. Returns a function that cancels the limit. */
   private startGapTimer(): (() => void) | undefined {
-    const {gap, silenceFactor = 0, minWait = 0, followsReplies} = this.options
+    const {gap, silenceFactor = 0, minWait = 0, waitsLikeGoClient} = this.options
     const {received, lastRtt, totalRtt} = this
     if (gap === undefined || received === 0) return undefined
 
     // The last reply came `lastRtt` after the request, so `minWait - lastRtt` is left of `minWait`.
-    const silence = followsReplies
+    const silence = waitsLikeGoClient
       ? gap + totalRtt / received
       : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
     return new ResponseWait(this.nc).after(silence, () =>

@@ -2,7 +2,7 @@
 // or JSON. The server takes each of their characters literally.
 
 import {joinWithAnd, quote} from '#core/base/text.ts'
-import {OPENING_QUOTE, withoutQuotes} from '#core/base/typography.ts'
+import {OPENING_QUOTE, withoutTypographicQuotes} from '#core/base/typography.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 type Mistake = {
@@ -17,7 +17,7 @@ const MISTAKES: Mistake[] = [
   {
     pattern: OPENING_QUOTE,
     reason: 'the typographic quotes are part of it',
-    correct: (subject) => [withoutQuotes(subject)],
+    correct: (subject) => [withoutTypographicQuotes(subject)],
   },
   {
     // A quote at either end, or a JSON array: `[a,b]`, or `[a` and `b]` if it was split at commas.

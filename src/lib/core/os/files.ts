@@ -40,7 +40,7 @@ export function statIfExists(path: string): Stats | undefined {
 }
 
 /** The text of a file, or undefined if it does not exist. */
-export function readIfExists(path: string): string | undefined {
+export function readTextIfExists(path: string): string | undefined {
   try {
     return decodeText(readWhole(path), quote(path))
   } catch (error) {
@@ -168,7 +168,7 @@ export function readNamedBytes(
  *
  * @throws CliError like readNamedBytes and decodeText
  */
-export const readNamedFile = (file: string, options: FileOptions = {}): string =>
+export const readNamedText = (file: string, options: FileOptions = {}): string =>
   decodeText(readNamedBytes(file, options), options.name ?? quote(file))
 
 type WriteOptions = {
@@ -248,7 +248,7 @@ function readToEnd(fd: number, maxSize: number, name: string): Buffer {
  * device, or an open file of this process such as /dev/stdin, whose position macOS keeps. The key
  * of such a file changes when it is modified. Undefined for other files, and for folders.
  */
-export function identifyStream(path: string): string | undefined {
+export function identifyReadOnceFile(path: string): string | undefined {
   const stats = statSync(path)
   if (stats.isDirectory()) return undefined
   if (!stats.isFile()) return `${path} ${stats.ino}`

@@ -2,7 +2,7 @@ import {rmSync} from 'node:fs'
 import {dirname} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import {makeFolder, readIfExists, writeWhole} from './files.ts'
+import {makeFolder, readTextIfExists, writeWhole} from './files.ts'
 import {retryWhileLocked} from './platform.ts'
 
 /**
@@ -29,7 +29,7 @@ export async function withLock<T>(
   try {
     return work()
   } finally {
-    if (readIfExists(path) === holder) rmSync(path, {force: true})
+    if (readTextIfExists(path) === holder) rmSync(path, {force: true})
   }
 }
 
@@ -37,7 +37,7 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
   let seen: string | undefined
   let since = 0
   while (!createFile(path, holder)) {
-    const other = readIfExists(path)
+    const other = readTextIfExists(path)
     const now = performance.now()
     if (other !== seen || other === undefined) {
       seen = other
@@ -60,7 +60,7 @@ async function acquire(path: string, holder: string, timeout: number): Promise<v
 function breakLock(path: string, dead: string): void {
   const marker = `${path}.${dead}`
   if (!createFile(marker, '')) return
-  if (readIfExists(path) === dead) rmSync(path, {force: true})
+  if (readTextIfExists(path) === dead) rmSync(path, {force: true})
   rmSync(marker, {force: true})
 }
 

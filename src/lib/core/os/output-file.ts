@@ -195,7 +195,7 @@ export function writeReport(path: string, text: string | Uint8Array, mode: numbe
 }
 
 /** `writeReport` for only this user. It creates missing folders, and reports a replaced file. */
-export function writeNamedFile(path: string, text: string, reporter: Reporter): void {
+export function writePrivateReport(path: string, text: string, reporter: Reporter): void {
   const reportReplaced = watchReplacement(path, reporter)
   makeFolder(dirname(path), 0o700)
   writeReport(path, text, 0o600)

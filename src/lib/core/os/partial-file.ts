@@ -2,7 +2,7 @@ import {createHash, randomUUID} from 'node:crypto'
 import {readdirSync, readFileSync, readlinkSync, rmSync} from 'node:fs'
 import {hostname} from 'node:os'
 import {basename, dirname, join} from 'node:path'
-import {readIfExists, statIfExists} from './files.ts'
+import {readTextIfExists, statIfExists} from './files.ts'
 import {SYSTEM} from './platform.ts'
 
 /** A file that was not written or touched for this long (ms) is abandoned. */
@@ -30,7 +30,7 @@ function hasOwnerEnded(owner: string): boolean {
 }
 
 function isZombie(pid: number): boolean {
-  return /\) Z /.test(readIfExists(`/proc/${pid}/stat`) ?? '')
+  return /\) Z /.test(readTextIfExists(`/proc/${pid}/stat`) ?? '')
 }
 
 /** Whether a name is that of a partial file. */

@@ -1,4 +1,4 @@
-import {pass, perScreen, type Span, type Text} from './sanitize.ts'
+import {createSpan, renderText, type Span, type Text} from './sanitize.ts'
 
 /**
  * On a terminal, breaks a line between words; further lines are indented. Commands and long words
@@ -14,10 +14,10 @@ export const paragraph = (
   indent = 2,
   paint: (text: string) => Text = String,
 ): Span =>
-  perScreen((screen) => {
+  createSpan((screen) => {
     const isWrapped = screen.terminal && !text.includes('\n')
     const lines = isWrapped ? breakLines(text, String(start).length, indent, screen.columns) : text
-    return [...pass(start, screen), ...pass(paint(lines), screen)].join('')
+    return [...renderText(start, screen), ...renderText(paint(lines), screen)].join('')
   })
 
 /**

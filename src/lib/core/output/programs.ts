@@ -11,7 +11,7 @@ import {defaultEditor, isWindows, shellCommand} from '#core/os/platform.ts'
 import {IGNORES_HANGUP, waitForOwnSignal} from '#core/os/signals.ts'
 import {askYes} from './prompt/ask.ts'
 import {shouldAsk} from './prompt/questions.ts'
-import {writeError} from './stdout.ts'
+import {writeStderr} from './stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
 /**
@@ -48,7 +48,7 @@ export async function editText<T, R>(
 
   // Keep the file only if it was edited, because it may contain secrets.
   const onExit = () =>
-    isUnchanged() ? discard() : writeError(`nats: the edited text is kept in ${path}\n`)
+    isUnchanged() ? discard() : writeStderr(`nats: the edited text is kept in ${path}\n`)
   for (;;) {
     let isParsed = false
     try {
@@ -79,7 +79,7 @@ export async function editText<T, R>(
 
 async function wantsAnotherTry(fault: string): Promise<boolean> {
   if (!shouldAsk('optional', {needsStderr: true})) return false
-  writeError(`${fault}\n`)
+  writeStderr(`${fault}\n`)
   return askYes('Edit again?', 'EDITOR', true)
 }
 

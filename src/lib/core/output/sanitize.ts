@@ -46,7 +46,7 @@ export class Span {
 export type Text = string | Span
 
 /** Renders a text for a screen. For a terminal, strings are sanitized. */
-export function* pass(text: Text, screen: Screen): Iterable<string> {
+export function* renderText(text: Text, screen: Screen): Iterable<string> {
   // Do not test the class: help is in another bundle with its own copy.
   if (typeof text !== 'string') yield* text.renderPieces(screen)
   else yield screen.terminal ? sanitize(text) : text
@@ -61,13 +61,13 @@ export function* renderBytes(chunk: Text | Uint8Array, screen: Screen): Iterable
     yield chunk
   } else {
     const text = chunk instanceof Uint8Array ? Buffer.from(chunk).toString() : chunk
-    for (const piece of pass(text, screen)) yield Buffer.from(piece)
+    for (const piece of renderText(text, screen)) yield Buffer.from(piece)
   }
 }
 
 const concatenate = (parts: Text[]): Span =>
   new Span(function* (screen) {
-    for (const part of parts) yield* pass(part, screen)
+    for (const part of parts) yield* renderText(part, screen)
   })
 
 /** A template that keeps the styles of its values: styled`nats: ${red('error:')} ${message}`. */
@@ -121,7 +121,7 @@ export async function styles(): Promise<Styles> {
   const {red, yellow, green, cyan, bold, inverse} = await loadChalk()
   const style = (paint: Paint) => (text: Text) =>
     new Span((screen) => {
-      const shown = [...pass(text, screen)].join('')
+      const shown = [...renderText(text, screen)].join('')
       return [screen.colors ? paint(shown) : shown]
     })
 
@@ -147,5 +147,5 @@ export function useColorScheme(find: () => string): void {
 export const colorScheme = (): string => findScheme()
 
 /** A span from one function. Its result is printed as it is, so the function must sanitize it. */
-export const perScreen = (render: (screen: Screen) => string): Span =>
+export const createSpan = (render: (screen: Screen) => string): Span =>
   new Span((screen) => [render(screen)])

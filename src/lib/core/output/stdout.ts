@@ -55,7 +55,7 @@ export function printLastLines(): void {
  *
  * @throws the error of a write to stdout, unless its reader has exited
  */
-export async function finishOutput(): Promise<void> {
+export async function waitForAllOutput(): Promise<void> {
   flush()
   await waitForReaders()
   const error = findQueue(1)?.error
@@ -63,12 +63,12 @@ export async function finishOutput(): Promise<void> {
 }
 
 /**
- * Like `finishOutput`, and then closes the queues of the pipes. It is for output of no command,
+ * Like `waitForAllOutput`, and then closes the queues of the pipes. It is for output of no command,
  * such as help: in `nats shell`, a queue must not outlast its line, whose sockets are closed.
  */
 export async function endOutput(): Promise<void> {
   try {
-    await finishOutput()
+    await waitForAllOutput()
   } finally {
     closeQueues()
   }
@@ -85,7 +85,7 @@ export function continueWithoutOutput(closed?: () => void): void {
 }
 
 /** @throws the write error that `continueWithoutOutput` has put off, unless the reader exited */
-export function checkOutput(): void {
+export function throwIfOutputFailed(): void {
   const error = discarding?.error
   if (error && !(error instanceof OutputClosed)) throw error
 }
@@ -162,14 +162,14 @@ let isProgressShown = false
 export function showProgress(line: Text): void {
   // The text clears the old line itself, which saves a separate write by `clearProgress`.
   isProgressShown = false
-  writeError(styled`${clearLine}${line}`)
+  writeStderr(styled`${clearLine}${line}`)
   isProgressShown = true
 }
 
 export function clearProgress(): void {
   if (!isProgressShown) return
   isProgressShown = false
-  writeError(clearLine)
+  writeStderr(clearLine)
 }
 
 /** Limits the memory of commands that run for long and never ask. */
@@ -192,7 +192,7 @@ export function takeUnseen(): Text[] {
 }
 
 /** Writes any text to stderr at once, after the batch for stdout. Write errors are ignored. */
-export function writeError(text: Text): void {
+export function writeStderr(text: Text): void {
   clearProgress()
   beforeStderrHook()
   flushOrFail()
@@ -234,7 +234,7 @@ export async function printError(
 ): Promise<void> {
   await printLabelled(label, 'red', message)
   if (hint) await printHint(hint)
-  if (stack && trace) writeError(`${stack}\n`)
+  if (stack && trace) writeStderr(`${stack}\n`)
   else if (stack) await printHint('this is a bug in nats; use --trace to see the stack trace')
 }
 
@@ -243,5 +243,5 @@ export const printHint = (hint: string) => printLabelled('hint:', 'cyan', hint)
 async function printLabelled(label: string, color: 'red' | 'cyan', text: string): Promise<void> {
   const {paragraph} = await import('./paragraph.ts')
   const start = (await styles())[color](label)
-  writeError(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
+  writeStderr(styled`${paragraph(styled`nats: ${start} `, text, 6)}\n`)
 }

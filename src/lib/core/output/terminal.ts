@@ -49,7 +49,7 @@ export const isErrorTerminal = () => isTerminal(2)
  * changed it since: then a shell no longer shows what is typed. Node does this only while
  * descriptors 0 to 2 are the files that it started with, so they are replaced here.
  */
-export function leaveTerminal(): void {
+export function preventTerminalReset(): void {
   if (isWindows || ![0, 1, 2].some(mayBeTerminal)) return
   try {
     const deviceFds = readdirSync('/dev/fd').map(Number).filter(mayBeTerminal)

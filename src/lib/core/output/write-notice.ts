@@ -2,7 +2,7 @@ import {formatTimeOfDay} from './human.ts'
 import {paragraph} from './paragraph.ts'
 import type {Notice} from './reporter.ts'
 import {styled} from './sanitize.ts'
-import {writeError} from './stdout.ts'
+import {writeStderr} from './stdout.ts'
 
 /** Prints a line with the time on stderr. A terminal wraps warnings. */
 export function writeNotice({text, isWarning}: Notice): void {
@@ -10,5 +10,5 @@ export function writeNotice({text, isWarning}: Notice): void {
   // Commands and flags on their own lines are not wrapped, so that they can be copied.
   const [prose = ''] = text.split('\n  ')
   const line = isWarning ? paragraph(start, prose, start.length) : start + prose
-  writeError(styled`${line}${text.slice(prose.length)}\n`)
+  writeStderr(styled`${line}${text.slice(prose.length)}\n`)
 }

@@ -20,7 +20,7 @@ export type ArchiveFault = AnswerFault & {
  * This is a model for `fitToModel`: each value is the default of its field, except that a list
  * shows the form of its entries, and is empty by default.
  */
-export const METADATA = {
+export const METADATA_MODEL = {
   capture_timestamp: '',
   connected_server_name: '',
   connected_server_version: '',
@@ -33,14 +33,14 @@ export const METADATA = {
   /** Data excluded by flags, by their names: `streams`. */
   left_out: [''],
 }
-export type Metadata = typeof METADATA
+export type Metadata = typeof METADATA_MODEL
 
 /** Reads the metadata. It is written last, so an archive without it is incomplete. */
 export function parseMetadata(text: string | undefined): Metadata {
-  if (text !== undefined) return fitToModel(parseJson(text), METADATA)
+  if (text !== undefined) return fitToModel(parseJson(text), METADATA_MODEL)
   return {
     // The default of every field.
-    ...fitToModel({}, METADATA),
+    ...fitToModel({}, METADATA_MODEL),
     complete: false,
     problems: [{problem: 'the collection was interrupted'}],
   }

@@ -64,9 +64,9 @@ type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 type Ask = (options: object) => Promise<ServerResponse | AnswerFault>
 
 /** Splits a question into an outline and requests for its details. */
-export class Details {
+export class DetailReader {
   /** The question without details. */
-  readonly outline: ServerQuestion
+  readonly outlineQuestion: ServerQuestion
   private readonly question: ServerQuestion
   private readonly detailedList: DetailedList
   private readonly maxPayload: number
@@ -78,16 +78,16 @@ export class Details {
    *   disconnect a leaf node. A command that asks repeatedly passes the same set each time.
    * @returns undefined if the question has no details, or is about one entry
    */
-  static of(
+  static createIfNeeded(
     nc: NatsConnection,
     question: ServerQuestion,
     lostEntries: Set<string>,
-  ): Details | undefined {
+  ): DetailReader | undefined {
     const detailedList = LISTS[question.kind]
     const options: Json = {...question.options}
     if (!detailedList?.detailOptions.some((name) => options[name])) return undefined
     if (options[detailedList.idOption]) return undefined
-    return new Details(question, detailedList, getServerInfo(nc).max_payload, lostEntries)
+    return new DetailReader(question, detailedList, getServerInfo(nc).max_payload, lostEntries)
   }
 
   private constructor(
@@ -98,7 +98,7 @@ export class Details {
   ) {
     const options: Json = {...question.options, ...detailedList.impliedOptions}
     for (const name of detailedList.detailOptions) delete options[name]
-    this.outline = {...question, options}
+    this.outlineQuestion = {...question, options}
     this.question = question
     this.detailedList = detailedList
     this.maxPayload = maxPayload
@@ -106,7 +106,7 @@ export class Details {
   }
 
   /** Turns a page of the outline into the response that the server would have sent at once. */
-  async add(
+  async fetchDetails(
     outline: ServerResponse,
     page: PageOptions,
     ask: Ask,

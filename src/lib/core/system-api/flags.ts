@@ -1,4 +1,4 @@
-import {parseDuration} from '#core/base/units.ts'
+import {parseMilliseconds} from '#core/base/units.ts'
 import {emptyMeansNotGiven, Flags, numberFlag, textFlag, textOrNoneFlag} from '#core/flags/flags.ts'
 import type {ServerSelection} from './servers.ts'
 
@@ -49,7 +49,7 @@ export const sourceFlags = {archive, monitor}
 
 /** Milliseconds of a duration from 0; a number without a unit is seconds, as in the Go client. */
 export function parseSeconds(text: string): number | undefined {
-  const milliseconds = parseDuration(/^[\d.]+$/.test(text) ? `${text}s` : text)
+  const milliseconds = parseMilliseconds(/^[\d.]+$/.test(text) ? `${text}s` : text)
   return milliseconds !== undefined && milliseconds >= 0 ? milliseconds : undefined
 }
 

@@ -25,10 +25,10 @@ import {
   type ServerResponse,
 } from './answer.ts'
 import {Census} from './census.ts'
-import {Details} from './details.ts'
+import {DetailReader} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
 import {isFirstPage, type PageOptions, planNextPage} from './paging.ts'
-import {askServer, requestById, requestByName} from './requests.ts'
+import {requestById, requestByName, requestPagesById} from './requests.ts'
 import {
   getRequestSubject,
   isSelected,
@@ -83,7 +83,7 @@ export class LiveServers implements Servers {
     const translated = {...withId, minWait: this.minWait}
     if (question.server) return this.askOne(question.server, translated, read)
 
-    const details = Details.of(this.nc, translated, this.lostEntries)
+    const details = DetailReader.createIfNeeded(this.nc, translated, this.lostEntries)
     if (details) return this.askWithDetails(details, read)
     return new Broadcast(this.nc, this.timeout, translated, (answer) => read(answer)).run()
   }
@@ -92,7 +92,7 @@ export class LiveServers implements Servers {
    * For a question whose responses could be too large: broadcasts it without the details, and then
    * fetches those for each page. Servers are read concurrently, and the pages of each in order.
    */
-  private async askWithDetails(details: Details, read: (answer: ServerResponse) => void) {
+  private async askWithDetails(details: DetailReader, read: (answer: ServerResponse) => void) {
     const limit = createLimiter(CONCURRENCY.servers)
     /** By server id: the work on its latest page, which results in its first fault, if any. */
     const workByServer = new Map<string, Promise<AnswerFault | undefined>>()
@@ -100,7 +100,7 @@ export class LiveServers implements Servers {
 
     // `broadcast` and `readPage` call each other, but only once the broadcast runs.
     const readPage = async (outline: ServerResponse, page: PageOptions) => {
-      const answer = await details.add(outline, page, (options) =>
+      const answer = await details.fetchDetails(outline, page, (options) =>
         broadcast.askAgain(outline.server, options),
       )
       if (isFault(answer)) return answer
@@ -111,7 +111,7 @@ export class LiveServers implements Servers {
     const broadcast: Broadcast = new Broadcast(
       this.nc,
       this.timeout,
-      details.outline,
+      details.outlineQuestion,
       (outline, page) => {
         const earlier = Promise.resolve(workByServer.get(outline.server.id))
         const work = earlier.then((fault) => fault ?? limit(() => readPage(outline, page)))
@@ -133,7 +133,7 @@ export class LiveServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const faults: AnswerFault[] = []
-    const answers = askServer(this.nc, server, question, this.timeout, this.lostEntries)
+    const answers = requestPagesById(this.nc, server, question, this.timeout, this.lostEntries)
     for await (const answer of answers) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)

@@ -1,6 +1,6 @@
 // A context NAME can have a partner NAME-sys with a login to the system account, and `server run`
 // has such a second login too. `connectSystem` chooses a connection for requests to all servers,
-// which can still be the user's own. `switchToSystemContext` always uses the second login.
+// which can still be the user's own. `connectWithSecondLogin` always uses the second login.
 
 import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
@@ -45,7 +45,7 @@ export class OwnFirstServers implements Servers {
       })
     } catch (error) {
       if (isAnswered || describeError(error).exitCode !== ExitCode.Auth) throw error
-      const system = await connections.switchToSystemContext()
+      const system = await connections.connectWithSecondLogin()
       // If the refused connection already had the second login, there is nothing else to try.
       if (system === (await connecting.catch(() => undefined))) throw error
       return this.serversFor(system).ask(question, read)

@@ -8,7 +8,7 @@ import {
   describeError,
   ExitCode,
   isUnanswered,
-  toPendingChange,
+  markAsPendingChange,
 } from '#core/base/errors.ts'
 import {isObject, type Json, parseJson, toJson} from '#core/base/json.ts'
 import type {Connection} from '#core/wire/connection.ts'
@@ -22,7 +22,7 @@ import {
   STOPPED,
 } from './answer.ts'
 import {fitToModel} from './conform.ts'
-import {Details} from './details.ts'
+import {DetailReader} from './details.ts'
 import {chooseHeaders, explainSilence, readResponse} from './large.ts'
 import {type PageOptions, planNextPage} from './paging.ts'
 import {getRequestSubject, type ServerQuestion, withSelection} from './servers.ts'
@@ -36,7 +36,7 @@ import {getRequestSubject, type ServerQuestion, withSelection} from './servers.t
  * @param lostEntries the details that were too large in earlier calls, and are not asked again
  * @returns the responses; no more follow after a fault
  */
-export async function* askServer(
+export async function* requestPagesById(
   nc: NatsConnection,
   server: ServerInfo,
   question: ServerQuestion,
@@ -44,8 +44,8 @@ export async function* askServer(
   lostEntries = new Set<string>(),
 ) {
   const ask = (options: object) => requestById(nc, server, {...question, options}, timeout)
-  const details = Details.of(nc, question, lostEntries)
-  const {options} = details?.outline ?? question
+  const details = DetailReader.createIfNeeded(nc, question, lostEntries)
+  const {options} = details?.outlineQuestion ?? question
 
   for (let page: PageOptions | undefined = {}; page; ) {
     const answer = await ask({...options, ...page})
@@ -60,7 +60,7 @@ export async function* askServer(
 
     const {isUsed, next, problem} = planNextPage(question, answer.data, page)
     if (isUsed) {
-      const whole = details ? await details.add(answer, page, ask) : answer
+      const whole = details ? await details.fetchDetails(answer, page, ask) : answer
       yield whole
       if (isFault(whole)) return
     }
@@ -76,7 +76,7 @@ export async function* askServer(
  *   too large for a leaf node connection
  * @throws as nats.js for any other request without a response
  */
-export async function sendRequest(
+export async function requestByIdOrThrow(
   nc: NatsConnection,
   server: ServerInfo,
   question: ServerQuestion,
@@ -96,14 +96,14 @@ export async function sendRequest(
   }
 }
 
-/** As `sendRequest`, but every failure is a fault. */
+/** As `requestByIdOrThrow`, but every failure is a fault. */
 export async function requestById(
   nc: NatsConnection,
   server: ServerInfo,
   question: ServerQuestion,
   timeout: number,
 ): Promise<ServerResponse | AnswerFault> {
-  const answer = await sendRequest(nc, server, question, timeout).catch((error: Error) => ({
+  const answer = await requestByIdOrThrow(nc, server, question, timeout).catch((error: Error) => ({
     problem: describeFailure(error),
   }))
   return isFault(answer) ? {...answer, server: server.name} : answer
@@ -169,7 +169,7 @@ export async function commandServer(
     .request(`$SYS.REQ.SERVER.${id}.${command}`, toJson(options), {timeout})
     .catch((error) => {
       // Without a response, the server may still carry out the command, and the error says so.
-      if (isUnanswered(error)) throw toPendingChange(error)
+      if (isUnanswered(error)) throw markAsPendingChange(error)
       if (error.cause?.name !== 'NoResponders') throw error
       throw new CliError(`server ${name} (${ver}) does not support ${command}`, {
         exitCode: ExitCode.NoResponders,

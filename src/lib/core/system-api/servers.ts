@@ -226,7 +226,7 @@ export function noSuchServer(select: ServerSelection, names: string[], silent = 
  *
  * @throws UsageError that lists the servers if there are several
  */
-export async function onlyServer(servers: Servers): Promise<string> {
+export async function findOnlyServerName(servers: Servers): Promise<string> {
   const {answers, active} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
   const [only] = names
@@ -250,10 +250,10 @@ export const byNameOrId = (word: string): ServerSelection =>
  * again.
  *
  * @param namedByUser the server that the user has named, if any
- * @throws as onlyServer
+ * @throws as findOnlyServerName
  */
 export async function nameAfterOutage(servers: Servers, name: string, namedByUser?: string) {
-  return namedByUser === undefined && isServerId(name) ? onlyServer(servers) : name
+  return namedByUser === undefined && isServerId(name) ? findOnlyServerName(servers) : name
 }
 
 /**
@@ -316,7 +316,7 @@ const ACCOUNTZ_MODEL = {system_account: '', accounts: ['']}
  *
  * @throws NotFoundError, or UsageError if several accounts have the name
  */
-export async function accountId(servers: Servers, name: string): Promise<string> {
+export async function resolveAccountId(servers: Servers, name: string): Promise<string> {
   if (ACCOUNT_KEY.test(name)) return name
 
   // An archive may have no accounts.
@@ -368,7 +368,7 @@ function noAnswersIfNotFound(error: unknown): {answers: ServerResponse[]} {
 }
 
 /**
- * Replaces the name of an account in the options of a question with its id: see `accountId`.
+ * Replaces the name of an account in the options of a question with its id: see `resolveAccountId`.
  *
  * @param idsByName a cache, to which this adds
  */
@@ -381,7 +381,7 @@ export async function withAccountId(
   const option = ACCOUNT_OPTIONS.find((name) => options[name])
   if (!option) return question
   const name = String(options[option])
-  const id = idsByName.get(name) ?? (await accountId(servers, name))
+  const id = idsByName.get(name) ?? (await resolveAccountId(servers, name))
   idsByName.set(name, id)
   return {...question, options: {...options, [option]: id}}
 }

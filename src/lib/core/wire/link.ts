@@ -223,7 +223,7 @@ export class Link {
    * Whether everything has arrived that the server had sent at `time`. If that is unknown, it
    * returns false and makes sure that a PING is on its way, so that a later call can tell.
    */
-  hasCaughtUp(time: number): boolean {
+  checkIfCaughtUp(time: number): boolean {
     if (this.caughtUpAt >= time) return true
     if ((this.unansweredPings.at(-1)?.sentAt ?? 0) < time) this.peer.ping()
     return false

@@ -110,7 +110,7 @@ export class ResponseWait {
 
     const isBusy = this.isReceiving || link.peer.isPaused()
     const needsPong = isBusy || ms < link.timeout
-    return !needsPong || link.hasCaughtUp(this.findEarliestEnd(ms))
+    return !needsPong || link.checkIfCaughtUp(this.findEarliestEnd(ms))
   }
 
   private findEarliestEnd(ms: number): number {
@@ -181,7 +181,11 @@ export function isOverdue(nc: NatsConnection, age: number, limit: number, waited
 
   const link = getLink(nc)
   const sentAt = performance.now() - age
-  if (link.hasCaughtUp(sentAt + limit) || link.checkIfSilent(sentAt) || !link.peer.isConnected()) {
+  if (
+    link.checkIfCaughtUp(sentAt + limit) ||
+    link.checkIfSilent(sentAt) ||
+    !link.peer.isConnected()
+  ) {
     return true
   }
 

@@ -18,7 +18,7 @@ import {
   followLink,
   LOST_AND_FOUND,
   makeFolder,
-  readNamedFile,
+  readNamedText,
   statIfExists,
 } from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
@@ -133,7 +133,7 @@ export function readDescription(folder: string): BackupDescription {
     throw new NotFoundError(`no backup in ${folder}`, hint)
   }
 
-  const description = parseJsonDocument(`${path} is damaged: it`, readNamedFile(path, {name: path}))
+  const description = parseJsonDocument(`${path} is damaged: it`, readNamedText(path, {name: path}))
   if (!isObject(description)) throw new CliError(`${path} is damaged: it is not a JSON object`)
   if (!isObject(description.config) || typeof description.config.name !== 'string') {
     throw new CliError(`${path} is damaged: it has no stream configuration`)

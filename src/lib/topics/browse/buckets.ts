@@ -19,7 +19,7 @@ import {age, bytes, dateTime, formatNumber, nanoDuration, serverClock} from '#co
 import {SILENT} from '#core/output/reporter.ts'
 import {join, type Text} from '#core/output/sanitize.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type Entry, frameEntry, valueSize} from '#topics/kv/entry.ts'
+import {type Entry, entryFromFrame, valueSize} from '#topics/kv/entry.ts'
 import {type HistoryRow, historyRow, renderHistory} from '#topics/kv/render.ts'
 import {readHistory, scanKeys} from '#topics/kv/scan.ts'
 import {readContents} from '#topics/object/contents.ts'
@@ -148,7 +148,7 @@ async function readKeys(bucket: Bucket, filter: string): Promise<Key[]> {
   const keys = new Map<string, Key>()
   const enough = new AbortController()
   const message: Receiver['message'] = (frame, delivered) => {
-    const {key, revision, created} = frameEntry(bucket, frame, delivered)!
+    const {key, revision, created} = entryFromFrame(bucket, frame, delivered)!
     if (keys.size < MAX_KEYS) keys.set(key, {key, revision, created, size: valueSize(frame)})
     else enough.abort()
   }

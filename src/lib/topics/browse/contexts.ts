@@ -1,4 +1,4 @@
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import {READ_ONLY} from '#core/connection/context-store/context.ts'
 import {listContexts} from '#core/connection/context-store/store.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
@@ -25,7 +25,7 @@ export function contextList(place: string, use: (name: string) => void): BrowseP
     name: ({name}) => name,
     read: async () =>
       listContexts().contexts.map(({name, context: {url, description, read_only}}) => {
-        return {name, servers: maskUrls(url), description, isReadOnly: read_only}
+        return {name, servers: maskServerUrls(url), description, isReadOnly: read_only}
       }),
     item: ({name, servers, description, isReadOnly}) => ({
       cells: [

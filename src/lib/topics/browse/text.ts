@@ -3,7 +3,7 @@ import {toJson, tryJson} from '#core/base/json.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {textWidth} from '#core/output/layout/width.ts'
 import {wrap} from '#core/output/layout/wrap.ts'
-import {pass, type Text} from '#core/output/sanitize.ts'
+import {renderText, type Text} from '#core/output/sanitize.ts'
 import {getScrollDistance, type KeyAction, type Size, type View} from './view.ts'
 
 /** A text of any length. */
@@ -35,7 +35,9 @@ export class TextView implements View {
   async load({width: columns}: Size): Promise<void> {
     const whole = await this.read()
     // The lines are drawn as text, so control characters are replaced later.
-    const text = [...pass(whole, {terminal: false, colors: false, columns})].join('').trimEnd()
+    const text = [...renderText(whole, {terminal: false, colors: false, columns})]
+      .join('')
+      .trimEnd()
     if (text !== this.text) this.width = 0
     this.text = text
   }

@@ -77,7 +77,7 @@ export function consumerFilter(
     ({push_bound, num_waiting = 0}) => push_bound === true || num_waiting > 0,
   )
   for (const [flag, field] of COUNTS) {
-    byState.someBelow(options[flag], (info) => info[field] ?? 0)
+    byState.addBelow(options[flag], (info) => info[field] ?? 0)
     if (options[flag] !== 0) continue
     reporter.warn(`--${flag} 0 is ignored; to filter by 0, use --expression 'state.${field} == 0'`)
   }
@@ -93,7 +93,7 @@ export function consumerFilter(
   const findsIdle = idle !== undefined && !options.invert
   byState.add(findsIdle, ({name}) => !isConsumerOfCopy(name))
   criteria.add(created, (info, age) => serverClock(info) - Date.parse(info.created) >= age)
-  criteria.atMost(options.replicas || undefined, countReplicas)
+  criteria.addAtMost(options.replicas || undefined, countReplicas)
   criteria.add(leader, ({cluster}) => cluster?.leader === leader)
   byState.add(options.pinned, ({priority_groups}) =>
     (priority_groups ?? []).some(({pinned_client_id}) => pinned_client_id),
@@ -110,8 +110,8 @@ export function consumerFilter(
 
   return (infos) => {
     const candidates = infos
-      .filter((info) => (isOnline(info) ? byState.hold(info) : byState.isEmpty))
-      .filter(criteria.hold)
+      .filter((info) => (isOnline(info) ? byState.matches(info) : byState.isEmpty))
+      .filter(criteria.matches)
     const selected = candidates.filter((info) => !(isOnline(info) && isIdleUnknown(info)))
     if (selected.length < candidates.length) {
       reporter.warn(
@@ -121,7 +121,7 @@ export function consumerFilter(
     // An expression with a misspelt field would just match nothing. So its fields are compared
     // with those of all consumers, which can warn or throw.
     for (const info of infos.filter(isOnline)) condition?.observer.observe(toScope(info))
-    condition?.confirm('consumer', selected.length > 0, reporter)
+    condition?.checkAgainstData('consumer', selected.length > 0, reporter)
     return selected
   }
 }

@@ -1,7 +1,7 @@
 import type {Integer} from '#core/base/integers.ts'
 import {isPush} from '#core/jetstream/api/consumers.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
+import {formatPeerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel} from '#core/jetstream/config/metadata.ts'
 import {consumerProblems} from '#core/jetstream/health/consumer.ts'
 import {duration, formatNumber, goDuration, serverClock} from '#core/output/human.ts'
@@ -53,7 +53,7 @@ export function renderConsumerReport(list: ConsumerRow[], options: ConsumerRepor
     ),
     'Ack Floor': stateColumn(({ack_floor}) => count(ack_floor?.stream_seq ?? 0)),
     'API Level': ({config}) => apiLevel(config),
-    Cluster: (info) => peerNames(info.cluster, serverClock(info)),
+    Cluster: (info) => formatPeerNames(info.cluster, serverClock(info)),
     ...(problems && problemColumn),
   }
 
@@ -86,7 +86,7 @@ export function renderConsumerCsv(list: ConsumerRow[]): string {
     isOnline(info) ? (info.num_pending ?? 0) : '',
     isOnline(info) ? (info.ack_floor?.stream_seq ?? 0) : '',
     apiLevel(info.config),
-    peerNames(info.cluster, serverClock(info)),
+    formatPeerNames(info.cluster, serverClock(info)),
     describeProblems({problems: info.problems ?? consumerProblems(info)}),
   ])
   return renderCsv(head.split(','), rows)

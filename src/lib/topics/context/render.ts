@@ -1,5 +1,5 @@
 import {maxOfList} from '#core/base/integers.ts'
-import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {MASK, maskServerUrls} from '#core/base/secrets.ts'
 import {type Context, contextKeys} from '#core/connection/context-store/context.ts'
 import {
   displayPath,
@@ -40,9 +40,9 @@ export function renderContext(
     ['Description', context.description],
     ['Minimal Requests', context.minimal_requests ? 'true' : ''],
     ['Read-only', context.read_only ? 'true' : ''],
-    ['Server URLs', maskUrls(context.url) || otherServers],
-    ['SOCKS5 Proxy', maskUrls(context.socks_proxy)],
-    ['HTTP Proxy', maskUrls(context.http_proxy)],
+    ['Server URLs', maskServerUrls(context.url) || otherServers],
+    ['SOCKS5 Proxy', maskServerUrls(context.socks_proxy)],
+    ['HTTP Proxy', maskServerUrls(context.http_proxy)],
     ['Username', context.user],
     ['Password', secret(context.password)],
     ['Token', secret(context.token)],
@@ -106,7 +106,7 @@ export function maskedContext(
 export function maskedValue(key: keyof Context, value: Context[keyof Context]) {
   if (typeof value !== 'string' || value === '') return value
   if (key === 'token' || key === 'password') return MASK
-  if (key === 'url' || key.endsWith('_proxy')) return maskUrls(value)
+  if (key === 'url' || key.endsWith('_proxy')) return maskServerUrls(value)
   if (key === 'nsc') return shownLocation(value)
   if (!isReferenceKey(key)) return value
   return checkReference(key, value).state === 'embedded'

@@ -39,7 +39,7 @@ class LetterScope extends MessageScope {
   }
 
   get encoding() {
-    const data = this.use()?.data
+    const data = this.useMessage()?.data
     if (!data) return undefined
     return chooseEncoding(data)
   }

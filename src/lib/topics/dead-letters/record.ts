@@ -1,4 +1,4 @@
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import {type MessageRecord, toRecord} from '#core/message/record.ts'
 import type {Letter} from './letters.ts'
 import {isStored, type LetterWithMessage} from './messages.ts'
@@ -22,7 +22,7 @@ export const toLetterSummary = ({letter, message, problem}: LetterWithMessage): 
   problem,
   subject: message?.message.subject,
   size: message?.message.data.length,
-  time: message && isoTime(Math.floor(message.time)),
+  time: message && formatIsoTime(Math.floor(message.time)),
 })
 
 /**

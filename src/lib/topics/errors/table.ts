@@ -2,7 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {textOrNoneFlag} from '#core/flags/flags.ts'
-import {readNamedFile} from '#core/os/files.ts'
+import {readNamedText} from '#core/os/files.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import codes from './codes.json'
 
@@ -41,7 +41,7 @@ export const errorsFlag = textOrNoneFlag(
  * @throws UsageError or CliError for an unusable file
  */
 export const readErrorCodes = (file?: string): ErrorCode[] =>
-  file === undefined ? codes : parseErrorCodes(quote(file), readNamedFile(file))
+  file === undefined ? codes : parseErrorCodes(quote(file), readNamedText(file))
 
 /**
  * Parses a table, and keeps unknown fields.

@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, tryJson} from '#core/base/json.ts'
-import {peerState} from '#core/jetstream/cluster/cluster-info.ts'
+import {describePeerState} from '#core/jetstream/cluster/cluster-info.ts'
 import {
   bytes,
   counted,
@@ -166,14 +166,17 @@ const elected = (what: string): Describe =>
     return {
       severity: offline ? 'warning' : 'info',
       more: `: ${leader}${offline && `, ${offline}`}`,
-      facts: {Leader: leader, Replicas: replicas.map(peerState)},
+      facts: {Leader: leader, Replicas: replicas.map(describePeerState)},
     }
   })
 
 const quorumLost = (what: string): Describe =>
   about('critical', `${what} Quorum Lost`, `${what} Lost Its Quorum`, (event) => {
     const offline = offlineIn(event)
-    return {more: offline && `: ${offline}`, facts: {Replicas: event.replicas.map(peerState)}}
+    return {
+      more: offline && `: ${offline}`,
+      facts: {Replicas: event.replicas.map(describePeerState)},
+    }
   })
 
 function errorIn(response: string) {

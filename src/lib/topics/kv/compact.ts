@@ -2,7 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {currentEnd} from '#core/jetstream/api/stream-state.ts'
-import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
+import {requestSubjectsIfSmall} from '#core/jetstream/api/subject-list.ts'
 import type {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, purgeSubjects, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
@@ -10,7 +10,7 @@ import {countSubjectsInHeaders} from '#core/jetstream/read/subjects.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {frameEntry} from './entry.ts'
+import {entryFromFrame} from './entry.ts'
 import {refuseMirror} from './write.ts'
 
 type CompactOptions = {
@@ -56,7 +56,7 @@ async function planPurges(bucket: Bucket, {age, reporter}: CompactOptions) {
   const purges: Purge[] = []
   const subjectsOfKeptMarkers = new Set<string>()
   const message: Receiver['message'] = (frame, delivered) => {
-    const entry = frameEntry(bucket, frame, delivered)
+    const entry = entryFromFrame(bucket, frame, delivered)
     if (!entry || entry.operation === 'PUT') return
     const {revision, created} = entry
     const keepsMarker = created >= cutoffTime
@@ -83,7 +83,7 @@ async function countPurgeable(
   if (purges.length === 0) return []
 
   const allKeys = bucket.subject('>')
-  const list = await requestSubjects(bucket.api, bucket.info ?? bucket.stream, allKeys)
+  const list = await requestSubjectsIfSmall(bucket.api, bucket.info ?? bucket.stream, allKeys)
   // If the list may be too large for a response, the headers of all messages are read instead. That
   // should be permitted, because the deleted keys were found in the same way.
   const subjects = list.subjects ?? (await countSubjectsInHeaders(bucket.api, list.info, allKeys))

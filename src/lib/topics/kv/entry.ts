@@ -5,7 +5,7 @@ import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {parseJson, parsePlainJson, toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import {type Bucket, type KeyOperation, readOperation} from '#core/jetstream/bucket/keys.ts'
 import {decodeHeaders, type HeaderList, omittedSize} from '#core/message/headers.ts'
 import {encodeHeaderMembers} from '#core/message/record.ts'
@@ -63,7 +63,7 @@ export type Entry = {
  * Reads an entry from a received message; undefined if its subject is not that of a key. The value
  * is only valid as long as the frame.
  */
-export function frameEntry(
+export function entryFromFrame(
   bucket: Bucket,
   frame: Frame,
   {sequence, time}: Delivered,
@@ -162,7 +162,7 @@ export function toRecord(entry: Entry): EntryRecord {
     revision,
     operation,
     marker,
-    created: isoTime(Math.floor(created)),
+    created: formatIsoTime(Math.floor(created)),
     value: value.toString(encoding),
     encoding,
     ...(decoded !== undefined && {decoded: parseJson(decoded)}),

@@ -9,7 +9,7 @@ import {chooseDraft, replaceWithDraft, watchReplacement} from '#core/os/output-f
 import {removeAbandoned} from '#core/os/partial-file.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {frameEntry, toJsonLine} from './entry.ts'
+import {entryFromFrame, toJsonLine} from './entry.ts'
 import {keyFilter} from './key-filter.ts'
 import {readRevisions, scanKeys} from './scan.ts'
 
@@ -43,7 +43,7 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
 
   // `wanted` is set if the server cannot select the keys. `readRevisions` then delivers all keys.
   const message: Receiver['message'] = (frame, delivered) => {
-    const entry = frameEntry(bucket, frame, delivered)
+    const entry = entryFromFrame(bucket, frame, delivered)
     if (!entry || wanted?.(entry.key) === false) return
     output.writeText(toJsonLine(entry))
     count++

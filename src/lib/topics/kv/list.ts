@@ -10,7 +10,7 @@ import {type Cell, renderTable} from '#core/output/layout/table.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {frameEntry, renderEntry, toJsonLine, toRecord, valueSize} from './entry.ts'
+import {entryFromFrame, renderEntry, toJsonLine, toRecord, valueSize} from './entry.ts'
 import {decodeEntry, formatEntry} from './print.ts'
 import {scanKeys} from './scan.ts'
 
@@ -29,7 +29,7 @@ export async function writeValues(
   const {form, format, decoder} = printing
   const output = new OutputStream()
   const message: Receiver['message'] = (frame, delivered) => {
-    const entry = decodeEntry(frameEntry(bucket, frame, delivered)!, decoder)
+    const entry = decodeEntry(entryFromFrame(bucket, frame, delivered)!, decoder)
     if (format) output.write(formatEntry(format, entry))
     else output.writeText(form === 'json' ? toJsonLine(entry) : `${renderEntry(entry)}\n`)
   }
@@ -56,7 +56,7 @@ export function writeKeys(
   const output = new OutputStream()
   const prefixLength = Buffer.byteLength(bucket.prefix)
   const writeRecord: Receiver['message'] = (frame, delivered) => {
-    const entry = frameEntry(bucket, frame, delivered)!
+    const entry = entryFromFrame(bucket, frame, delivered)!
     const {value, encoding, headers, hdrs, ...record} = toRecord(entry)
     const body = values ? {value, encoding, headers, hdrs} : {}
     // Without `values`, the server omits the body, so the size in `record` is 0.
@@ -79,7 +79,7 @@ export function writeKeys(
 export async function renderKeys(bucket: Bucket, {keys, values, reporter}: ListOptions) {
   const rows = new Map<string, Cell[]>()
   const message: Receiver['message'] = (frame, delivered) => {
-    const {key, revision, created, value} = frameEntry(bucket, frame, delivered)!
+    const {key, revision, created, value} = entryFromFrame(bucket, frame, delivered)!
     // Only newest values are listed, so the delta to the newest one is always 0.
     const row = [key, localSecond(created), 0, String(revision)]
     rows.set(key, values ? [...row, toTextOrBase64(value)] : row)

@@ -1,5 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
-import {nearestName} from '#core/base/flag-words.ts'
+import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
@@ -12,7 +12,7 @@ import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
 import {prepareGet} from '#core/jetstream/read/prepare-get.ts'
 import type {MessageQuery} from '#core/jetstream/read/stored-message.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {type Entry, frameEntry} from './entry.ts'
+import {type Entry, entryFromFrame} from './entry.ts'
 
 /** The newest entry of a key, perhaps a delete marker; undefined if it has none. */
 export const newestEntry = (bucket: Bucket, key: string) =>
@@ -109,7 +109,10 @@ async function suggestKey(bucket: Bucket, key: string): Promise<string | undefin
   if (!info) return undefined
   const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const subjects = await api.optional((api) => listFewSubjects(api, info, bucket.subject('>')))
-  const near = nearestName(key, subjects?.flatMap((subject) => bucket.keyOf(subject) ?? []) ?? [])
+  const near = findSimilarIgnoringCase(
+    key,
+    subjects?.flatMap((subject) => bucket.keyOf(subject) ?? []) ?? [],
+  )
   return near && near !== key ? `did you mean ${near}?` : undefined
 }
 
@@ -126,5 +129,5 @@ function getEntry(bucket: Bucket, query: MessageQuery): Promise<Entry | undefine
 
 async function awaitEntry(bucket: Bucket, getting: Promise<Fetched | undefined>) {
   const found = await withBucketNotFound(KV, bucket.name, getting)
-  return found && frameEntry(bucket, found.frame, found.delivered)
+  return found && entryFromFrame(bucket, found.frame, found.delivered)
 }

@@ -14,7 +14,7 @@ import {findTtl} from '#core/message/ttl.ts'
 import {nanoDuration, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type Entry, frameEntry, isValue} from './entry.ts'
+import {type Entry, entryFromFrame, isValue} from './entry.ts'
 import {readRevisions} from './scan.ts'
 import {createValue, putValue, type WriteOptions} from './write.ts'
 
@@ -135,7 +135,7 @@ async function inspectHistory(bucket: Bucket, key: string, lifetime: number, rep
   const entries: Entry[] = []
   let returning: Integer | undefined
   const message: Receiver['message'] = (frame, delivered) => {
-    const entry = frameEntry(bucket, frame, delivered)
+    const entry = entryFromFrame(bucket, frame, delivered)
     if (entry) entries.push(entry)
     // The last revision with a longer lifetime decides, whatever its age is.
     if (getLifetime(bucket, findTtl(frame.headers)) > lifetime) {

@@ -7,7 +7,7 @@ import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type Entry, frameEntry} from './entry.ts'
+import {type Entry, entryFromFrame} from './entry.ts'
 import {keyFilter} from './key-filter.ts'
 import {withBucketErrors} from './scan.ts'
 
@@ -40,7 +40,7 @@ export async function watchKeys(
 
   const {subjects, wanted} = keyFilter(bucket, keys)
   const message: Receiver['message'] = (frame, delivered) => {
-    const entry = frameEntry(bucket, frame, delivered)
+    const entry = entryFromFrame(bucket, frame, delivered)
     if (entry && wanted?.(entry.key) !== false) show(entry)
   }
 

@@ -3,7 +3,7 @@ import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
-import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
+import {requestSubjectsIfSmall} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import {chunkSubject, type ObjectMeta} from './meta.ts'
@@ -66,7 +66,7 @@ export async function checkChunks(
   chunks: number,
 ): Promise<void> {
   const found = await api.ifPermitted((api) =>
-    requestSubjects(api, toStreamName(OBJECT, bucket), subject),
+    requestSubjectsIfSmall(api, toStreamName(OBJECT, bucket), subject),
   )
   const stored = found?.subjects?.[0]?.messages ?? 0
   if (found && stored !== chunks) {

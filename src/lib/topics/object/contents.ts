@@ -3,7 +3,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
 import {Permissions} from '#core/jetstream/api/permissions.ts'
 import {currentEnd} from '#core/jetstream/api/stream-state.ts'
-import {requestSubjects, type SubjectList} from '#core/jetstream/api/subject-list.ts'
+import {requestSubjectsIfSmall, type SubjectList} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {readNewest} from '#core/jetstream/read/newest.ts'
 import {writeMessages} from '#core/jetstream/read/output.ts'
@@ -114,7 +114,7 @@ export type Orphan = {
  * An upload without new chunks for this time (ms) counts as abandoned. Slow pipes can cause long
  * pauses.
  */
-export const ABANDONED = 24 * 3_600_000
+export const ABANDONED_UPLOAD_MS = 24 * 3_600_000
 
 /**
  * Finds orphaned chunks, and returns them with the contents of the bucket and the server's time
@@ -127,7 +127,7 @@ export async function findOrphanedChunks(api: JetStreamApi, bucket: string, repo
   // Chunks are listed before the metadata. Otherwise, those of an upload that completes meanwhile
   // would seem to have no object.
   const filter = chunkSubject(bucket, '*')
-  const list = await withBucketNotFound(OBJECT, bucket, requestSubjects(api, stream, filter))
+  const list = await withBucketNotFound(OBJECT, bucket, requestSubjectsIfSmall(api, stream, filter))
   const now = serverClock(list.info)
 
   const contents = await readContents(api, bucket, reporter)

@@ -1,5 +1,5 @@
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
-import {nearestName} from '#core/base/flag-words.ts'
+import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {bucketInfo, OBJECT} from '#core/jetstream/bucket/kind.ts'
@@ -61,7 +61,7 @@ async function suggestObject(api: JetStreamApi, bucket: string, name: string) {
   const {listFewSubjects} = await import('#core/jetstream/hints/names.ts')
   const info = await bucketInfo(api, OBJECT, bucket)
   const subjects = await listFewSubjects(api, info, metaSubjects(bucket))
-  const near = nearestName(nameOfFile(name), subjects.map(decodeName))
+  const near = findSimilarIgnoringCase(nameOfFile(name), subjects.map(decodeName))
   return near && near !== name ? `did you mean ${quote(near)}?` : undefined
 }
 

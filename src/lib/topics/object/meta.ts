@@ -10,7 +10,7 @@ import {toObject} from '#core/base/objects.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {StreamSummary} from '#core/jetstream/api/stream-state.ts'
-import {requestSubjects} from '#core/jetstream/api/subject-list.ts'
+import {requestSubjectsIfSmall} from '#core/jetstream/api/subject-list.ts'
 import {OBJECT, toStreamName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
 import {isDeniedOrAbsent} from '#core/jetstream/read/get-source.ts'
 import {type Fetched, Getter} from '#core/jetstream/read/getter.ts'
@@ -169,7 +169,11 @@ async function findOnOtherSubjects(api: JetStreamApi, bucket: string, name: stri
   // A user may be permitted to get only some objects, so ask first whether the subject exists.
   const lookups = [...subjects].map(async (subject) => {
     try {
-      const {total} = await requestSubjects(api.asOptional, toStreamName(OBJECT, bucket), subject)
+      const {total} = await requestSubjectsIfSmall(
+        api.asOptional,
+        toStreamName(OBJECT, bucket),
+        subject,
+      )
       const stored = total > 0 ? await getMetaBySubject(api.asOptional, bucket, subject) : undefined
       // The subject can belong to another name: `a_b` instead of `a.b`.
       return stored?.meta?.name === name ? stored : undefined

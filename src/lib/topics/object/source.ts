@@ -2,7 +2,7 @@ import type {BigIntStats} from 'node:fs'
 import {type FileHandle, open} from 'node:fs/promises'
 import {addAbortSignal, type Readable} from 'node:stream'
 import {CliError, UsageError} from '#core/base/errors.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {formatNanoTime} from '#core/base/units.ts'
 import {isMissing} from '#core/os/files.ts'
 
 /** The content of a new object. */
@@ -162,7 +162,7 @@ function fileSource(what: string, file: FileHandle, opened: BigIntStats): Upload
   }
 
   const size = Number(opened.size)
-  const modified = nanoTime(opened.mtimeNs)
+  const modified = formatNanoTime(opened.mtimeNs)
   return {what, size, modified, isRepeatable: true, read, close: () => file.close()}
 }
 

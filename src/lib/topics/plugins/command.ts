@@ -1,6 +1,6 @@
 import {PassedOnExit, UsageError} from '#core/base/errors.ts'
 import {NatsCommand} from '#core/command.ts'
-import {withSecrets} from '#core/connection/login/embed.ts'
+import {withSecretsForProgram} from '#core/connection/login/embed.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
 import {connectionVariables} from '#core/connection/variables.ts'
 import {Args, mayBeEmpty} from '#core/flags/flags.ts'
@@ -20,7 +20,7 @@ export abstract class RunsPlugin extends NatsCommand {
       )
     }
 
-    const settings = await withSecrets(await this.settings())
+    const settings = await withSecretsForProgram(await this.settings())
     const context = this.globals.context ?? process.env.NATS_CONTEXT ?? settings.context
     const env = {...process.env, ...connectionVariables(settings), NATS_CONTEXT: context}
     throw new PassedOnExit(await runCommand(command, env, (pass) => this.interruption.passTo(pass)))

@@ -99,7 +99,7 @@ class AtomicBatch {
   /** Returns the last message. */
   private async sendAllButLast(): Promise<NumberedOutgoing> {
     const {max_payload: maxPayload} = getServerInfo(this.api.connection)
-    const input = this.options.composer.bodies(() => openStdin(this.ended), maxPayload)
+    const input = this.options.composer.readBodies(() => openStdin(this.ended), maxPayload)
     let last: NumberedOutgoing | undefined
     for await (const message of readAhead(input, this.options)) {
       if (last) await this.send(last)
@@ -153,13 +153,16 @@ class AtomicBatch {
  *
  * @param input lines or records, in groups that were read together
  */
-async function* readAhead(input: ReturnType<Composer['bodies']>, {composer, count}: BatchOptions) {
+async function* readAhead(
+  input: ReturnType<Composer['readBodies']>,
+  {composer, count}: BatchOptions,
+) {
   let kept: NumberedOutgoing[] = []
   let bytes = 0
   let isSending = false
 
   for await (const bodies of input) {
-    for (const message of composer.messages(bodies, count)) {
+    for (const message of composer.createMessages(bodies, count)) {
       kept.push(message)
       bytes += message.data.length
       isSending ||= kept.length > MAX_MESSAGES_AHEAD || bytes > MAX_BYTES_AHEAD

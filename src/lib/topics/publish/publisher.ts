@@ -62,7 +62,7 @@ export class Publisher {
     const {signal} = this.options
     const canFlood = isBulk && composer.isConstant && !sleep && !jitter
     try {
-      if (canFlood) await this.flood(composer.message(undefined, 1), options)
+      if (canFlood) await this.flood(composer.createMessage(undefined, 1), options)
       else await this.publishEach(composer, options)
     } catch (error) {
       // Earlier messages are counted if they arrive.
@@ -85,8 +85,8 @@ export class Publisher {
     const confirmsEach = hasPauses(options) || (!isBulk && !composer.fromStdin)
     const getDelay = createPacer(options)
 
-    for await (const bodies of composer.bodies(() => openStdin(signal), this.maxPayload)) {
-      for (const message of composer.messages(bodies, count)) {
+    for await (const bodies of composer.readBodies(() => openStdin(signal), this.maxPayload)) {
+      for (const message of composer.createMessages(bodies, count)) {
         signal.throwIfAborted()
         const wait = getDelay(message)
         if (wait > 0) await this.pause(wait)

@@ -186,9 +186,9 @@ class StoreRun {
     const refuseInvalidInput = (error: CliError, number: number) =>
       this.onRefused({number, subject: '', data: new Uint8Array()}, error)
 
-    for await (const bodies of composer.bodies(() => openStdin(ended), this.maxPayload)) {
+    for await (const bodies of composer.readBodies(() => openStdin(ended), this.maxPayload)) {
       await this.sendMessages(
-        composer.messages(bodies, flags.count, refuseInvalidInput),
+        composer.createMessages(bodies, flags.count, refuseInvalidInput),
         getDelay,
         ended,
       )

@@ -106,7 +106,7 @@ export type ExchangeOptions = RequestOptions & {
    * Returns an error if a reply is wrong. Its request then counts like an unanswered one. With this
    * function, --raw does not warn of service errors, because they are reported this way.
    */
-  fault?(reply: Message): IncompleteAnswer | undefined
+  findFault?(reply: Message): IncompleteAnswer | undefined
 }
 
 /** Base class of commands that send requests and print the replies. */
@@ -121,7 +121,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
    *
    * @throws UsageError
    */
-  protected async readRequests(
+  protected async prepareRequests(
     subject: string,
     body: string | undefined,
     flags: RequestFlags,
@@ -171,8 +171,8 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
     const outcome: Outcome = {sent: 0, untranslated: 0, incomplete: [], isStreamNoticeDue}
 
     if (composer.fromStdin) announceStdin(this.reporter, raw)
-    for await (const bodies of composer.bodies(openStdin, getServerInfo(nc).max_payload)) {
-      for (const composed of composer.messages(bodies, count)) {
+    for await (const bodies of composer.readBodies(openStdin, getServerInfo(nc).max_payload)) {
+      for (const composed of composer.createMessages(bodies, count)) {
         // Wait for a slow reader of the output.
         await outputBusy()
         const request = {...composed, subject: subject ?? composed.subject}
@@ -224,7 +224,7 @@ export abstract class RequestCommand extends NatsCommand<MessageRecord & {rtt: n
       }
       decoder?.apply(reply.message)
       this.show(reply, requests, printsExactBytes)
-      if (options.fault) firstFault ??= options.fault(reply.message)
+      if (options.findFault) firstFault ??= options.findFault(reply.message)
       else if (raw) this.warnOfServiceError(reply)
     }
     if (firstFault) throw firstFault
@@ -291,12 +291,12 @@ function describeAcknowledgement({data}: Message): string | undefined {
 function refuseIncomplete(
   incomplete: IncompleteAnswer[],
   sent: number,
-  {fault}: ExchangeOptions,
+  {findFault}: ExchangeOptions,
 ): void {
   const [first] = incomplete
   if (!first) return
 
-  const how = fault ? 'answered with an error' : 'answered incompletely'
+  const how = findFault ? 'answered with an error' : 'answered incompletely'
   const message = `${formatNumber(incomplete.length)} of ${counted(sent, 'request')} not answered, or ${how}`
   throw new CliError(message, {exitCode: ExitCode.Partial, hint: first.hint, kind: first.kind})
 }

@@ -3,7 +3,7 @@ import {mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import {EXEC_VARIABLE, type ExecSession} from '#core/connection/context-store/exec.ts'
-import {KEPT} from '#core/connection/context-store/store.ts'
+import {KEPT_CONTEXT_VARIABLE} from '#core/connection/context-store/store.ts'
 import {textSettings} from '#core/connection/settings/settings.ts'
 import {replaceFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
@@ -34,7 +34,7 @@ export function isolateEnvironment({url, isConfigured}: Started): NodeJS.Process
   const variables = [
     ...unused.map((name) => textSettings[name].env),
     'NATS_CONTEXT',
-    KEPT,
+    KEPT_CONTEXT_VARIABLE,
     'NATS_SYSTEM_URL',
   ]
 

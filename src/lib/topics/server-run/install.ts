@@ -1,7 +1,7 @@
 import {mkdir, mkdtemp, rm} from 'node:fs/promises'
 import {join} from 'node:path'
 import {CliError, ExitCode} from '#core/base/errors.ts'
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import {resolveSettings} from '#core/connection/settings/settings.ts'
 import {isUnknownAuthority} from '#core/connection/tls/invalid-certificate.ts'
 import {openTls} from '#core/connection/tls/tls.ts'
@@ -87,7 +87,7 @@ function sources(options: InstallOptions) {
 
   const release = {
     name: 'release' as const,
-    title: `the release from ${maskUrls(releasesUrl())}`,
+    title: `the release from ${maskServerUrls(releasesUrl())}`,
     fetch: (folder: string) =>
       fetchTrusting(folder, options.tlsca).catch((error) => {
         if (!fallbackTlsca || !isUnknownAuthority(error.cause ?? error)) throw error

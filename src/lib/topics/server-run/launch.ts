@@ -7,7 +7,7 @@ import {
   durationFlag,
   Flags,
   numberFlag,
-  port as portFlag,
+  tcpPortFlag as portFlag,
   repeatable,
   textFlag,
   withFacts,

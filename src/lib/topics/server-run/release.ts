@@ -6,7 +6,7 @@ import {text} from 'node:stream/consumers'
 import {pipeline} from 'node:stream/promises'
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {retry} from '#core/base/retry.ts'
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import {setDeadline} from '#core/base/timer.ts'
 import {followUrl, sendHttpRequest} from '#core/connection/download.ts'
 import {isUnknownAuthority} from '#core/connection/tls/invalid-certificate.ts'
@@ -172,14 +172,14 @@ function withRetries<T>(request: () => Promise<T>, {reporter}: Network): Promise
 function refused(url: string, {statusCode = 0, statusMessage = ''}: IncomingMessage): CliError {
   const Failure = statusCode >= 500 ? TemporaryFailure : CliError
   const status = `${statusCode} ${statusMessage}`.trim()
-  return new Failure(`${maskUrls(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
+  return new Failure(`${maskServerUrls(url)} answers ${status}`, {exitCode: ExitCode.Unreachable})
 }
 
 function unreachable(url: string, error: unknown, late: AbortSignal, timeout: number): CliError {
   if (error instanceof CliError) return error
   const {message, code} = error as NodeJS.ErrnoException
   const options = {exitCode: ExitCode.Unreachable, cause: error}
-  const shown = maskUrls(url)
+  const shown = maskServerUrls(url)
   if (late.aborted) return new CliError(`${shown}: no data for ${timeout / 1000} s`, options)
   if (code === 'ECONNRESET') {
     return new TemporaryFailure(`${shown}: the connection was lost`, options)

@@ -248,7 +248,7 @@ export function connectionReport(
     }
 
     const warnings: string[] = []
-    condition?.confirm(
+    condition?.checkAgainstData(
       'connection',
       totals.count > 0,
       forwardTo(({text}) => warnings.push(text)),

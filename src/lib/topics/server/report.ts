@@ -1,4 +1,4 @@
-import {type GoCompatibility, refuseNoConnections} from '#core/base/compat.ts'
+import {failEmptyReportLikeGoClient, type GoCompatibility} from '#core/base/compat.ts'
 import {ExitCode} from '#core/base/errors.ts'
 import {type Integer, isInteger, maxOfList, plus} from '#core/base/integers.ts'
 import {parseNanoseconds} from '#core/base/units.ts'
@@ -122,7 +122,7 @@ export abstract class ReportCommand extends NatsCommand {
     else this.log(text)
 
     warnings.forEach(this.reporter.report)
-    if (hasNoConnections) refuseNoConnections()
+    if (hasNoConnections) failEmptyReportLikeGoClient()
     return requireAllServers(result, faults)
   }
 }

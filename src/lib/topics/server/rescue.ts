@@ -1,7 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {poll} from '#core/base/retry.ts'
 import {serverHas, sortVersions} from '#core/base/server-versions.ts'
-import {requireVersion} from '#core/jetstream/api/requirements.ts'
+import {requireBehaviourOfVersion} from '#core/jetstream/api/requirements.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'
 import {withStatusLine} from '#core/output/status-line.ts'
@@ -42,7 +42,7 @@ async function readViews(servers: Servers, maxSilence?: number): Promise<MetaVie
   refuseSeveralDomains(enabled)
 
   const newest = sortVersions(enabled.map(({server}) => server.ver)).at(-1)
-  if (newest) requireVersion(newest, 'rescuing a cluster', 'moveControl')
+  if (newest) requireBehaviourOfVersion(newest, 'rescuing a cluster', 'moveControl')
 
   const views = enabled.filter(({data}) => data.meta_cluster).map(toView)
   if (views.length > 0) return views.sort((a, b) => a.server.localeCompare(b.server))

@@ -10,8 +10,8 @@ import {renderTable} from '#core/output/layout/table.ts'
 import {type Span, styled} from '#core/output/sanitize.ts'
 import {isFault, type ServerInfo, type ServerResponse} from '#core/system-api/answer.ts'
 import {fitToModel, integerFields, pickModelFields, textFields} from '#core/system-api/conform.ts'
-import {Details} from '#core/system-api/details.ts'
-import {sendRequest} from '#core/system-api/requests.ts'
+import {DetailReader} from '#core/system-api/details.ts'
+import {requestByIdOrThrow} from '#core/system-api/requests.ts'
 import {
   askOne,
   byNameOrId,
@@ -73,10 +73,11 @@ export function createSystemSource(
     find: (wanted) => findServer(servers, wanted),
     async ask(question, maxWait) {
       const send = (options?: object) =>
-        sendRequest(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
-      const details = Details.of(nc, question, lost)
-      const first = await send((details?.outline ?? question).options)
-      const answer = details && !isFault(first) ? await details.add(first, {}, send) : first
+        requestByIdOrThrow(nc, question.server, {...question, options}, Math.min(timeout, maxWait))
+      const details = DetailReader.createIfNeeded(nc, question, lost)
+      const first = await send((details?.outlineQuestion ?? question).options)
+      const answer =
+        details && !isFault(first) ? await details.fetchDetails(first, {}, send) : first
       if (isFault(answer)) throw noUsableAnswer([answer])
       return answer
     },

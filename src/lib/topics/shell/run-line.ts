@@ -1,5 +1,5 @@
 import {waitForKey} from '#core/output/live/live-screen.ts'
-import {writeError} from '#core/output/stdout.ts'
+import {writeStderr} from '#core/output/stdout.ts'
 import {createLineEditor, remember} from './history.ts'
 import type {Shell} from './shell.ts'
 
@@ -14,7 +14,7 @@ export async function runLine(shell: Shell, given: string): Promise<boolean> {
   const line = isComplete ? given : await readLine(shell, given)
   if (!line?.trim()) return true
 
-  if (isComplete) writeError(`$ ${['nats', ...shell.shownFlags(), line].join(' ')}\n`)
+  if (isComplete) writeStderr(`$ ${['nats', ...shell.shownFlags(), line].join(' ')}\n`)
   const code = await shell.run(line)
   if (shell.signal && shell.signal !== 'SIGINT') return false
 

@@ -1,5 +1,5 @@
 import {join} from 'node:path'
-import {readIfExists, writePrivateFile} from '#core/os/files.ts'
+import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import {dataHome} from '#core/os/platform.ts'
 import {mayHaveSecret} from './secret-lines.ts'
 
@@ -14,7 +14,7 @@ const getHistoryFile = (context = ''): string =>
  * removes.
  */
 export const readSavedLines = (context: string | undefined): string[] =>
-  (readIfExists(getHistoryFile(context)) ?? '')
+  (readTextIfExists(getHistoryFile(context)) ?? '')
     .split('\n')
     .filter((line) => line && !mayHaveSecret(line))
     .reverse()

@@ -1,14 +1,14 @@
 import {UsageError} from '#core/base/errors.ts'
 import {flagTable, shownFlag} from '#core/base/flag-words.ts'
-import {isSecretName, MASK, maskSecrets, maskUrls} from '#core/base/secrets.ts'
+import {isSecretName, MASK, maskSecrets, maskServerUrls} from '#core/base/secrets.ts'
 import {quoteForShell} from '#core/base/text.ts'
 import {type Context, emptyContext, READ_ONLY} from '#core/connection/context-store/context.ts'
 import {
   contextInUse,
   findContext,
-  keepContext,
   type SavedContext,
   selectedContext,
+  variablesToKeepContext,
 } from '#core/connection/context-store/store.ts'
 import {namesPipe} from '#core/connection/login/embed.ts'
 import {resolveSettings, type Settings, textSettings} from '#core/connection/settings/settings.ts'
@@ -21,7 +21,7 @@ import {
   readTokens,
   toTypedWords,
 } from '#core/flags/tokens.ts'
-import {readIfExists} from '#core/os/files.ts'
+import {readTextIfExists} from '#core/os/files.ts'
 
 const FLAGS = flagTable(globalFlags)
 
@@ -57,14 +57,16 @@ export class ShellSettings {
     this.flags = readFlags(words)
     const name = getContextName(this.flags)
     setVariables(
-      keepContext(contextInUse({context: name, 'no-context': this.flags.has('no-context')})),
+      variablesToKeepContext(
+        contextInUse({context: name, 'no-context': this.flags.has('no-context')}),
+      ),
     )
     this.seen = this.readState()
   }
 
   private readState() {
     const {path} = this.context ?? {}
-    return {selected: selectedContext(), text: path ? readIfExists(path) : undefined}
+    return {selected: selectedContext(), text: path ? readTextIfExists(path) : undefined}
   }
 
   /** Describes changes of contexts since the last call. They do not apply to this shell. */
@@ -115,7 +117,7 @@ export class ShellSettings {
   use(name: string): void {
     const saved = findContext(name)
     this.change(() => {
-      setVariables(keepContext(saved))
+      setVariables(variablesToKeepContext(saved))
       for (const flag of [...contextFlags, 'no-context']) {
         this.flags.delete(flag)
         delete process.env[findSettingNames(flag).env ?? '']
@@ -136,7 +138,7 @@ export class ShellSettings {
       const name = getContextName(added)
       if (name !== undefined) this.use(name)
       if (added.get('no-context')?.value) {
-        setVariables(keepContext(undefined))
+        setVariables(variablesToKeepContext(undefined))
         this.flags.delete('context')
       }
       for (const [flag, given] of added) this.flags.set(flag, given)
@@ -153,7 +155,7 @@ export class ShellSettings {
     if (flags.length === 0) throw new UsageError('unset needs the name of a flag', 'see: set')
     this.change(() => {
       for (const flag of flags) this.flags.delete(flag)
-      if (flags.includes('context')) setVariables(keepContext(undefined))
+      if (flags.includes('context')) setVariables(variablesToKeepContext(undefined))
     })
   }
 
@@ -207,7 +209,10 @@ export class ShellSettings {
     if (added.length === 0) return {words, env}
 
     const merged = {...emptyContext, ...context?.context, ...Object.fromEntries(added)} as Context
-    return {words, env: {...env, ...keepContext({name: '', path: '', ...context, context: merged})}}
+    return {
+      words,
+      env: {...env, ...variablesToKeepContext({name: '', path: '', ...context, context: merged})},
+    }
   }
 }
 
@@ -244,7 +249,7 @@ export function withoutSecrets(
 
 /** Addresses can have a login even without a scheme: `user:password@host`. */
 const maskValue = (flag: string, value: string): string =>
-  flag === 'server' || flag.endsWith('-proxy') ? maskUrls(value) : maskSecrets(value)
+  flag === 'server' || flag.endsWith('-proxy') ? maskServerUrls(value) : maskSecrets(value)
 
 const notGlobal = (action: string, written: string) =>
   new UsageError(`${action}: ${shownFlag(written)} is not a global flag`, 'see: help flags')

@@ -10,7 +10,7 @@ import {
   durationFlag,
   Flags,
   type FlagValues,
-  limit,
+  numberLimit,
   textFlag,
 } from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
@@ -42,7 +42,7 @@ export const findFlags = {
   empty: Flags.boolean({summary: 'Only streams without messages'}),
   idle: durationFlag({summary: 'Only streams without new messages for this long'}),
   created: durationFlag({summary: 'Only streams created at least this long ago'}),
-  consumers: limit(-1)({
+  consumers: numberLimit(-1)({
     helpValue: 'THRESHOLD',
     meaning: 'any number',
     summary: 'Only streams with at most this many consumers (inverted: at least)',
@@ -93,12 +93,12 @@ export async function findStreams(
   )
 
   const items = listing.items
-    .filter((info) => (isOnline(info) ? byState.hold(info) : byState.isEmpty))
-    .filter((info) => isWanted(info.config.name) && criteria.hold(info))
+    .filter((info) => (isOnline(info) ? byState.matches(info) : byState.isEmpty))
+    .filter((info) => isWanted(info.config.name) && criteria.matches(info))
   // An expression with a misspelt field would just match nothing. So its fields are compared with
   // those of all streams, which can warn or throw.
   for (const info of listing.items.filter(isOnline)) condition?.observer.observe(toScope(info))
-  condition?.confirm('stream', items.length > 0, reporter)
+  condition?.checkAgainstData('stream', items.length > 0, reporter)
   return {items, missing}
 }
 
@@ -140,12 +140,12 @@ function buildCriteria(options: FindStreamOptions) {
     (info, age) => isTime(info.created) && serverClock(info) - Date.parse(info.created) > age,
   )
   const consumers = Number(options.consumers ?? -1)
-  byState.atMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
+  byState.addAtMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
   // Keep this after all other tests in `byState`. Those find unused streams, but MQTT clients need
   // theirs even if they are empty.
   const findsUnused = !byState.isEmpty && !options.invert
   byState.add(findsUnused, ({config}) => !isMqttStream(config.name))
-  criteria.atMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
+  criteria.addAtMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)
   criteria.add(options.sourced, ({config}) => (config.sources?.length ?? 0) > 0)
   criteria.add(options.mirrored, ({config}) => Boolean(config.mirror))
   criteria.add(leader, (info) => info.cluster?.leader === leader)

@@ -8,10 +8,10 @@ import type {Contradictions} from '#core/flags/usage.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {
   currentEnd,
-  currentState,
   isAfterLast,
   retryInOutage,
   type StreamSummary,
+  waitForState,
 } from '#core/jetstream/api/stream-state.ts'
 import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {startOfLast} from '#core/jetstream/read/last.ts'
@@ -177,7 +177,7 @@ export async function resolveSlice(
     consumer === undefined ? range : await findUnfinished(api, stream, consumer, reporter)
   const slice = {stream, subjects}
   if (last !== undefined) {
-    const state = await currentState(api, stream)
+    const state = await waitForState(api, stream)
     // The search may create consumers, which needs the meta leader. After an outage, that leader
     // can be elected later than the leader of the stream, so the search is retried.
     const search = () => startOfLast(api, stream, subjects, last, state)

@@ -2,7 +2,7 @@ import {compareValues} from '#core/base/integers.ts'
 import {isOnline, showState} from '#core/jetstream/api/offline.ts'
 import type {ListedStream, SourceState, StreamInfo} from '#core/jetstream/api/streams.ts'
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
-import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
+import {formatPeerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {apiLevel, emptyColumns} from '#core/jetstream/config/metadata.ts'
 import {
   age,
@@ -50,7 +50,7 @@ export function renderReport(streams: ListedStream[], raw: boolean): Span {
     isOnline(info) ? count(info.state.lost?.msgs?.length ?? 0) : '',
     isOnline(info) ? count(info.state.num_deleted ?? 0) : '',
     apiLevel(info.config),
-    peerNames(info.cluster, serverClock(info)),
+    formatPeerNames(info.cluster, serverClock(info)),
   ])
 
   const head =
@@ -79,7 +79,7 @@ export function renderReportCsv(streams: ListedStream[]): string {
     isOnline(info) ? (info.state.lost?.msgs?.length ?? 0) : '',
     isOnline(info) ? (info.state.num_deleted ?? 0) : '',
     apiLevel(info.config),
-    peerNames(info.cluster, serverClock(info)),
+    formatPeerNames(info.cluster, serverClock(info)),
   ])
   return renderCsv(
     'stream,storage,placement,consumers,messages,bytes,lost,deleted,api_level,replicas'.split(','),

@@ -128,7 +128,7 @@ function waitForMessages(receiving: Promise<void>, parts: PipelineParts): Promis
   // A command that only prints ends as soon as the reader of stdout exits, even without another
   // message. Any other one notices this only when a write fails.
   const doesMoreThanPrint = result || savesMessages(flags) || flags.expect || limits.trigger
-  if (!acknowledger) return doesMoreThanPrint ? written : output.whileRead(written)
+  if (!acknowledger) return doesMoreThanPrint ? written : output.untilReaderExits(written)
 
   const timeout = () => (host.interrupt.aborted ? INTERRUPTED_MS : SETTLE_MS)
   return acknowledger.finish(written, {timeout, reporter: host.reporter})
@@ -178,14 +178,19 @@ async function openWorker(
 
 async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: SubscribeFlags) {
   const {Acknowledger} = await import('#core/jetstream/consume/acknowledger.ts')
-  const {createPolicyLookup} = await import('#core/jetstream/consume/look-up.ts')
+  const {createNoAckLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
   // Finds the consumers that need no acknowledgements, and so never confirm one.
-  const needsNone = createPolicyLookup(api)
+  const needsNone = createNoAckLookup(api)
   // A fixed number of messages is acknowledged once written, even if the reader of stdout exits.
   const isRequested = Boolean(flags.count ?? flags.expect)
   const isSaved = savesMessages(flags)
-  return new Acknowledger(api.connection, {kind: '+ACK', isRequested, isSaved, needsNone})
+  return new Acknowledger(api.connection, {
+    kind: '+ACK',
+    isRequested,
+    isSaved,
+    needsNoAck: needsNone,
+  })
 }
 
 const savesMessages = ({dump = '-', backup}: SubscribeFlags) => dump !== '-' || backup !== undefined

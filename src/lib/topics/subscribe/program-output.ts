@@ -2,7 +2,7 @@
 // (`| head -1`), they fail through no fault of their message. An exit code does not show this:
 // Python then exits with 120, and Node with 1. So the pipes themselves are checked. Some are
 // watched: the system reports when their reader exits. For the others, only a write shows it.
-import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
+import {PipeReaderWatcher} from '#core/output/pipe/pipe-reader.ts'
 import {OutputStream} from '#core/output/pipe/stream.ts'
 import type {ChildExit} from './child.ts'
 
@@ -13,8 +13,8 @@ const READER_MS = 20
 
 /** The output that the programs of a worker share. */
 export class ProgramOutput {
-  private readonly stdoutReader = new PipeReader(1)
-  private readonly stderrReader = new PipeReader(2)
+  private readonly stdoutReader = new PipeReaderWatcher(1)
+  private readonly stderrReader = new PipeReaderWatcher(2)
   private readonly readers = [this.stdoutReader, this.stderrReader]
   /** Set if stdout is a pipe that is not watched. We then write for the program, to see it fail. */
   readonly stdoutCopy = this.stdoutReader.needsProbe ? new OutputStream() : undefined

@@ -31,7 +31,7 @@ export const redundantFlags: RedundantFlags[] = [
     needs: {what: 'a report', anyOf: REPORTS},
     why: 'add --report-subjects or --report-subscriptions',
     // Scripts for the Go client may pass its default.
-    except: 10,
+    ignoredValue: 10,
   },
   {
     flags: ['terminate-at-end'],

@@ -1,6 +1,6 @@
 import {createUser} from '@nats-io/nkeys'
 import {describe, expect, test} from 'vitest'
-import {maskSecrets, maskUrls, mayBeSecret} from '#core/base/secrets.ts'
+import {maskSecrets, maskServerUrls, mayBeSecret} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 
 const seed = new TextDecoder().decode(createUser().getSeed())
@@ -31,7 +31,7 @@ test.each([
   ['ws://h:80/x?token=secret', 'ws://h:80/x?***'],
   ['[::1]:4222,::1', '[::1]:4222,::1'],
   ['', ''],
-])('the URL %s is shown as %s', (url, shown) => expect(maskUrls(url)).toBe(shown))
+])('the URL %s is shown as %s', (url, shown) => expect(maskServerUrls(url)).toBe(shown))
 
 describe('a value that should be a file name', () => {
   test.each([
@@ -64,7 +64,7 @@ test('long texts are masked in linear time', () => {
   for (const part of [...harmless, 'eyJ', 'S', '-----BEGIN', 'ws://h?']) {
     const text = part.repeat(200_000 / part.length)
     // A pattern that is quadratic takes minutes.
-    for (const mask of [maskSecrets, maskUrls]) {
+    for (const mask of [maskSecrets, maskServerUrls]) {
       const masked = mask(text)
       expect(mask(masked), part).toBe(masked)
     }

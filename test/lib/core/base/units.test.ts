@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest'
-import {parseBytes, parseCount, parseDecimal, parseDuration} from '#core/base/units.ts'
+import {parseBytes, parseCount, parseDecimal, parseMilliseconds} from '#core/base/units.ts'
 
 describe('parseDuration', () => {
   test.each([
@@ -14,11 +14,11 @@ describe('parseDuration', () => {
     ['100µs', 0.1],
     ['1ns', 1e-6],
     ['-1s', -1000],
-  ])('%s is %d ms', (text, expected) => expect(parseDuration(text)).toBeCloseTo(expected, 9))
+  ])('%s is %d ms', (text, expected) => expect(parseMilliseconds(text)).toBeCloseTo(expected, 9))
 
   test.each(['', '1', 's', '1 s', '1parsec', 'abc', '1s2', '1h-1m', '--1s'])(
     '%j is not a duration',
-    (text) => expect(parseDuration(text)).toBeUndefined(),
+    (text) => expect(parseMilliseconds(text)).toBeUndefined(),
   )
 })
 

@@ -18,7 +18,7 @@ function connectBoth(): Promise<number[]> {
   const connections = new Connections(flags, {
     version: '',
     events: {reporter: SILENT},
-    change: 'it writes',
+    changeDescription: 'it writes',
   })
   const attempts = [connections.connect(), connections.open(connections.loadSettings('other'))]
   return Promise.all(attempts.map((attempt) => attempt.catch(({exitCode}) => exitCode)))

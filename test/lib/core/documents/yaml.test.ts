@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest'
 import {LineCounter} from 'yaml'
 import {UsageError} from '#core/base/errors.ts'
-import {parseYaml, validFields, YamlDocument} from '#core/documents/yaml.ts'
+import {catchFieldErrors, parseYaml, YamlDocument} from '#core/documents/yaml.ts'
 
 function parse(text: string) {
   const lineCounter = new LineCounter()
@@ -82,8 +82,8 @@ test('finds the places of joined JSON objects', () => {
 
 test('an error about a field is not placed at another one that its name begins with', () => {
   const document = new YamlDocument('max-msgs: 1\nmax-msgs-per-subject: 2\n', 'f.yaml', '')
-  validFields(document, document.entries(document.root, 'the file'), 0, () => {
+  catchFieldErrors(document, document.entries(document.root, 'the file'), 0, () => {
     throw new UsageError('--max-msgs-per-subject is too high')
   })
-  expect(document.problems).toEqual(['f.yaml:2:23: max-msgs-per-subject is too high'])
+  expect(document.faults).toEqual(['f.yaml:2:23: max-msgs-per-subject is too high'])
 })

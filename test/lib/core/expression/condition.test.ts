@@ -72,7 +72,7 @@ function findError(source: string): string {
     const condition = new Condition(source, names)
     const isMatch = condition.holds(scope)
     condition.observer.observe(scope)
-    condition.confirm('stream', isMatch, SILENT)
+    condition.checkAgainstData('stream', isMatch, SILENT)
     return 'none'
   } catch (error) {
     const {message, hint = ''} = error as Error & {hint?: string}

@@ -70,7 +70,7 @@ test.each<[search: string, tags: unknown, isMatch: boolean, warning?: string]>([
 
   const warnings: string[] = []
   condition.observer.observe(scope)
-  condition.confirm('stream', isMatch, recordIn(warnings))
+  condition.checkAgainstData('stream', isMatch, recordIn(warnings))
   expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : [])
 })
 
@@ -86,7 +86,7 @@ test.each([
   const warnings: string[] = []
   const scope: object = {config, state: {last_ts: '0001-01-01T00:00:00Z'}}
   condition.observer.observe(scope)
-  condition.confirm('stream', true, recordIn(warnings))
+  condition.checkAgainstData('stream', true, recordIn(warnings))
   expect(warnings).toEqual(text ? [expect.stringContaining(text)] : [])
 })
 

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
 import type {ServerQuestion, Servers} from '#core/system-api/servers.ts'
-import {accountId} from '#core/system-api/servers.ts'
+import {resolveAccountId} from '#core/system-api/servers.ts'
 
 const key = (letter: string) => `A${letter.repeat(55)}`
 const SERVER = {
@@ -35,8 +35,8 @@ const serversWith = (system_account: string, accounts: {[id: string]: string}): 
 
 test('resolves the names of accounts in operator mode to public keys', async () => {
   const configured = serversWith('SYS', {SYS: 'SYS', APP: 'APP'})
-  expect(await accountId(configured, 'APP')).toBe('APP')
-  expect(await accountId(configured, 'GONE')).toBe('GONE')
+  expect(await resolveAccountId(configured, 'APP')).toBe('APP')
+  expect(await resolveAccountId(configured, 'GONE')).toBe('GONE')
   const system = key('S')
   const app = key('B')
   const twin = key('C')
@@ -48,14 +48,14 @@ test('resolves the names of accounts in operator mode to public keys', async () 
     [twin]: 'TWIN',
     [key('D')]: 'TWIN',
   })
-  expect(await accountId(operated, 'APP')).toBe(app)
-  expect(await accountId(operated, app)).toBe(app)
-  expect(await accountId(operated, '$G')).toBe('$G')
-  await expect(accountId(operated, 'GONE')).rejects.toMatchObject({
+  expect(await resolveAccountId(operated, 'APP')).toBe(app)
+  expect(await resolveAccountId(operated, app)).toBe(app)
+  expect(await resolveAccountId(operated, '$G')).toBe('$G')
+  await expect(resolveAccountId(operated, 'GONE')).rejects.toMatchObject({
     exitCode: 3,
     message: 'account GONE does not exist',
   })
-  await expect(accountId(operated, 'TWIN')).rejects.toMatchObject({
+  await expect(resolveAccountId(operated, 'TWIN')).rejects.toMatchObject({
     exitCode: 2,
     hint: expect.stringContaining(twin),
   })

@@ -2,14 +2,14 @@ import {describe, expect, test} from 'vitest'
 import {refuseContradictions} from '#core/flags/usage.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import {SILENT} from '#core/output/reporter.ts'
-import {buildConsumer, newConsumer} from '#topics/consumer/config/build.ts'
+import {buildConsumer, defaultConsumerConfig} from '#topics/consumer/config/build.ts'
 import {type ConsumerOptions, contradictions} from '#topics/consumer/config/flags.ts'
 
 const NOW = new Date('2026-11-21T21:18:45.500Z')
 const SECOND = 1e9
 const add = (options: ConsumerOptions) => {
   refuseContradictions(options, contradictions)
-  return buildConsumer(SILENT, newConsumer(options), options, NOW)
+  return buildConsumer(SILENT, defaultConsumerConfig(options), options, NOW)
 }
 
 /** Returns the fields of `config` that differ from `base`. Removed fields are undefined. */
@@ -208,7 +208,7 @@ describe('a change of a consumer', () => {
   })
 
   test('can turn a pull consumer into a push consumer, and back', () => {
-    const pull = {...newConsumer({}), max_waiting: 512}
+    const pull = {...defaultConsumerConfig({}), max_waiting: 512}
     const options = {
       target: 't',
       'deliver-group': 'g',

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest'
-import {sameConnection} from '#core/connection/same-connection.ts'
+import {selectConnectionFlags} from '#core/connection/same-connection.ts'
 import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {pickModelFields} from '#core/system-api/conform.ts'
 import {leadsWithDeletion} from '#support/program/advice.ts'
@@ -751,7 +751,7 @@ test('suggested commands have the connection flags without secrets', () => {
     json: true,
     stream: 'ORDERS',
   }
-  expect(sameConnection(given).join(' ')).toBe(
+  expect(selectConnectionFlags(given).join(' ')).toBe(
     '--context prod --server nats://app:***@n1:4222,nats://n2 --password *** --token *** --creds /home/me/app.creds --nkey *** --tlsfirst --js-domain hub',
   )
 })

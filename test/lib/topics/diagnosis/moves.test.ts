@@ -2,7 +2,7 @@ import {expect, test} from 'vitest'
 import type {ClusterInfo, PeerInfo} from '#core/jetstream/api/cluster.ts'
 import {
   clusterRows,
-  peerNames,
+  formatPeerNames,
   replicaWarnings,
   stuckMoveWarning,
 } from '#core/jetstream/cluster/cluster-info.ts'
@@ -53,7 +53,7 @@ test.each([
   [moving(UNSEEN), 'n2, catching up', 'n1*, n2+ (moving)'],
 ])('%j is shown as %s, without a warning', (cluster, state, names) => {
   expect(clusterRows(cluster, 'Group', NOW).at(-1)).toEqual(['Replica', state])
-  expect(peerNames(cluster, NOW)).toBe(names)
+  expect(formatPeerNames(cluster, NOW)).toBe(names)
   expect(replicaWarnings(cluster)).toEqual([])
 })
 

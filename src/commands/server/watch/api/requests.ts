@@ -12,7 +12,7 @@ import {
 import {dateTime, formatNumber, goDuration} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
-import {accountId} from '#core/system-api/servers.ts'
+import {resolveAccountId} from '#core/system-api/servers.ts'
 import {interval, nameApiRequest, RequestCounts, WatchCommand} from '#topics/server/watch.ts'
 
 /** In the system account, JetStream receives the requests of all accounts on these subjects. */
@@ -57,7 +57,7 @@ export default class ServerWatchApiRequests extends WatchCommand<Round> {
     // Fails outside the system account.
     const servers = await this.servers()
     await servers.ask({kind: 'STATSZ', expect: 1}, () => {})
-    const wanted = account && (await accountId(servers, account))
+    const wanted = account && (await resolveAccountId(servers, account))
 
     const counts = new RequestCounts(rate)
     const naming = {consumers: flags['record-consumer'], compact: flags.compact}

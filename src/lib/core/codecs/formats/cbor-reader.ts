@@ -1,5 +1,5 @@
 import type {Integer} from '#core/base/integers.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {formatNanoTime} from '#core/base/units.ts'
 import {
   canFormatTime,
   type PlainObject,
@@ -220,5 +220,5 @@ function formatSeconds(seconds: unknown): string | undefined {
 
   const nanoseconds = Decimal.from(seconds)?.toUnscaled(9, TIME_DIGITS)
   if (nanoseconds === undefined || !canFormatTime(nanoseconds)) return undefined
-  return nanoTime(nanoseconds).replace(/(000){1,2}Z$/, 'Z')
+  return formatNanoTime(nanoseconds).replace(/(000){1,2}Z$/, 'Z')
 }

@@ -2,7 +2,7 @@
 // the user has selected is for other servers, so it is hidden from the commands inside. A context
 // that one of these commands selects does apply.
 import {parsePlainJson} from '#core/base/json.ts'
-import {readIfExists, replaceFile} from '#core/os/files.ts'
+import {readTextIfExists, replaceFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
 
 /** The variable in which `server exec` describes its servers to the commands that run inside it. */
@@ -36,7 +36,7 @@ export function readExecSession(): ExecSession | undefined {
 export function isSelectedOutside(name: string): boolean {
   const session = readExecSession()
   if (!process.env.NATS_URL || session?.configFolder !== configFolder()) return false
-  return readIfExists(session.selectionFile) !== name
+  return readTextIfExists(session.selectionFile) !== name
 }
 
 /** Makes a context that is selected inside of `server exec` apply there. */
@@ -47,6 +47,6 @@ export function recordSelection(name: string): void {
     replaceFile(session.selectionFile, name)
   } catch (error) {
     // A background process can outlive `server exec` and its files.
-    if (readIfExists(session.selectionFile) !== undefined) throw error
+    if (readTextIfExists(session.selectionFile) !== undefined) throw error
   }
 }

@@ -10,7 +10,7 @@ import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {parsePlainJson} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
-import {isMissing, readIfExists} from '#core/os/files.ts'
+import {isMissing, readTextIfExists} from '#core/os/files.ts'
 import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
 import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
 import {isSelectedOutside} from './exec.ts'
@@ -70,7 +70,7 @@ export function readContext(name: string): Context {
 
 export function readIfSaved(name: string): Context | undefined {
   const path = contextPath(name)
-  const text = readOrExplain(`context "${name}"`, () => readIfExists(path))
+  const text = readOrExplain(`context "${name}"`, () => readTextIfExists(path))
   return text === undefined ? undefined : contextFromText(text, name, path)
 }
 
@@ -80,7 +80,7 @@ export function readIfSaved(name: string): Context | undefined {
  */
 export function findContext(nameOrPath: string): SavedContext {
   const text = /\.json$/i.test(nameOrPath)
-    ? readOrExplain(`the context ${quote(nameOrPath)}`, () => readIfExists(nameOrPath))
+    ? readOrExplain(`the context ${quote(nameOrPath)}`, () => readTextIfExists(nameOrPath))
     : undefined
 
   if (text === undefined) {
@@ -105,7 +105,7 @@ export function contextInUse(flags: {
 }): SavedContext | undefined {
   if (flags['no-context']) return undefined
   if (flags.context) return findContext(flags.context)
-  const {NATS_CONTEXT: named = '', [KEPT]: keptJson} = process.env
+  const {NATS_CONTEXT: named = '', [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
   const kept = keptJson ? (parsePlainJson(keptJson) as KeptContext) : undefined
   if (kept?.named === named) return kept.saved
   return named ? findContext(named) : readSelectedContext()
@@ -116,12 +116,12 @@ export function contextInUse(flags: {
  * is kept, because it is then also set for the selected one.
  */
 export function isContextNamed(flags: {context?: string}): boolean {
-  const {NATS_CONTEXT: named, [KEPT]: keptJson} = process.env
+  const {NATS_CONTEXT: named, [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
   return Boolean(flags.context || (named && !keptJson))
 }
 
 /** The variable with the kept context: a `KeptContext` as JSON. */
-export const KEPT = 'NATS_SHELL_CONTEXT'
+export const KEPT_CONTEXT_VARIABLE = 'NATS_SHELL_CONTEXT'
 /**
  * `named` is the value that NATS_CONTEXT was given: a name, a path, or ''. The kept context applies
  * only while that is unchanged, so that a program can still choose another one. Without `saved`,
@@ -132,12 +132,14 @@ type KeptContext = {named: string; saved?: SavedContext}
 /**
  * The environment variables that make commands use this context, or none, also in other processes.
  */
-export function keepContext(saved: SavedContext | undefined): {[name: string]: string | undefined} {
+export function variablesToKeepContext(saved: SavedContext | undefined): {
+  [name: string]: string | undefined
+} {
   const isInContextFolder = saved && dirname(saved.path) === contextFolder()
   const nameOrPath = isInContextFolder ? saved.name : saved?.path && resolve(saved.path)
   return {
     NATS_CONTEXT: nameOrPath,
-    [KEPT]: JSON.stringify({named: nameOrPath ?? '', saved} satisfies KeptContext),
+    [KEPT_CONTEXT_VARIABLE]: JSON.stringify({named: nameOrPath ?? '', saved} satisfies KeptContext),
   }
 }
 

@@ -3,7 +3,7 @@
 import {rmSync} from 'node:fs'
 import {join} from 'node:path'
 import {CliError, describeError} from '#core/base/errors.ts'
-import {makeFolder, readIfExists, replaceFile} from '#core/os/files.ts'
+import {makeFolder, readTextIfExists, replaceFile} from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
 import {configFolder} from '#core/os/platform.ts'
 import {type Context, contextToText} from './context.ts'
@@ -34,7 +34,7 @@ export async function updateContext(name: string, change: (saved: Context | unde
     const saved = readIfSaved(name)
     const context = change(saved)
     const text = contextToText(context)
-    if (saved && text === readIfExists(path)) return {context, changed: false}
+    if (saved && text === readTextIfExists(path)) return {context, changed: false}
     makeFolder(contextFolder(), 0o700)
     replaceFile(path, text)
     return {context, changed: true}

@@ -2,7 +2,7 @@ import {existsSync} from 'node:fs'
 import {join, resolve} from 'node:path'
 import {isObject} from '#core/base/json.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
-import {readIfExists} from '#core/os/files.ts'
+import {readTextIfExists} from '#core/os/files.ts'
 import {configFolder, dataHome, homeFolder} from '#core/os/platform.ts'
 
 // Where the store is. Files are searched in all of these folders; new ones go to the first.
@@ -14,7 +14,7 @@ function findStoreRoot(): string | undefined {
   const {NSC_HOME} = process.env
   const homes = NSC_HOME ? [NSC_HOME] : [join(configFolder(), 'nsc'), join(homeFolder(), '.nsc')]
   const file = homes.map((home) => join(home, 'nsc.json')).find(existsSync)
-  const settings = file && parseJsonDocument(file, readIfExists(file) ?? '{}')
+  const settings = file && parseJsonDocument(file, readTextIfExists(file) ?? '{}')
   const root = isObject(settings) ? settings.store_root : undefined
   return typeof root === 'string' && root !== '' ? resolve(root) : undefined
 }

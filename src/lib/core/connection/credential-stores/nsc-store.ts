@@ -2,7 +2,7 @@ import {existsSync, realpathSync} from 'node:fs'
 import {join} from 'node:path'
 import {UsageError} from '#core/base/errors.ts'
 import {isObject, parseJson} from '#core/base/json.ts'
-import {readIfExists} from '#core/os/files.ts'
+import {readTextIfExists} from '#core/os/files.ts'
 import {listKeyFolders, listStoreFolders, locate, locateSeed} from './nsc-folders.ts'
 
 /** Other forms, such as those with a query, need the program nsc. */
@@ -48,17 +48,17 @@ export function findStoredUser(where: string, url: string): StoredUser {
   }
 
   const readCredentials = () => {
-    const jwt = readIfExists(join(store, path)) ?? ''
+    const jwt = readTextIfExists(join(store, path)) ?? ''
     const key = String(readClaims(jwt).sub)
-    const seed = USER_KEY.test(key) ? readIfExists(locateSeed(key)) : undefined
+    const seed = USER_KEY.test(key) ? readTextIfExists(locateSeed(key)) : undefined
     const text = seed
       ? `${jwt}\n${seed}`
-      : readIfExists(locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`))
+      : readTextIfExists(locate(listKeyFolders(), 'creds', operator, account, `${user}.creds`))
     if (text !== undefined) return text
     throw new UsageError(`${where}: the store has no seed for ${url}`, 'give a credentials file')
   }
 
-  const {nats} = readClaims(readIfExists(join(store, operator, `${operator}.jwt`)) ?? '')
+  const {nats} = readClaims(readTextIfExists(join(store, operator, `${operator}.jwt`)) ?? '')
   return {readCredentials, servers: isObject(nats) ? nats.operator_service_urls : undefined}
 }
 

@@ -18,7 +18,7 @@ import {
  * The settings for another program. Pipes are embedded. User, password and token become the secrets
  * of the last login, because other programs do not understand references.
  */
-export async function withSecrets(settings: Settings): Promise<Settings> {
+export async function withSecretsForProgram(settings: Settings): Promise<Settings> {
   const readSettings = await openTextSecrets(await embedPipes(settings), {prefersLastLogin: true})
   return readSettings()
 }
@@ -27,7 +27,7 @@ export async function withSecrets(settings: Settings): Promise<Settings> {
  * The settings for another thread. Pipes are embedded, because they cannot be read again, and so is
  * what 1Password has returned already, so that the user is not asked again.
  */
-export async function withSharedSecrets(settings: Settings): Promise<Settings> {
+export async function withSecretsForThread(settings: Settings): Promise<Settings> {
   const alreadyRead = listPasswordManagerSettings(settings).filter((name) =>
     hasAskedPasswordManager(settings[name]!),
   )

@@ -6,7 +6,7 @@ import {parsePlainJson} from '#core/base/json.ts'
 import {isAlive} from '#core/os/partial-file.ts'
 import {ownCache} from '#core/os/platform.ts'
 import type {Server} from '#core/wire/server.ts'
-import {findSystemContext, LOGINS} from '../settings/partner.ts'
+import {findSystemContext, LOGIN_SETTINGS} from '../settings/partner.ts'
 import type {Settings} from '../settings/settings.ts'
 import {findExecLogin, LOOPBACK} from './exec-login.ts'
 
@@ -24,7 +24,7 @@ export const runLoginFile = (port: number): string => join(ownCache('run'), `${p
  * Changes the login to that of the system account. Returns undefined unless all servers are of
  * `server exec`, or of one `server run`.
  */
-export function withSystemLogin(settings: Settings): Settings | undefined {
+export function withLocalSystemLogin(settings: Settings): Settings | undefined {
   const {value: servers, source} = settings.server
   if (!servers.every(findExecLogin)) return withRunLogin(settings)
   // Other credentials may stay, because `chooseLogin` ignores them for a server of `server exec`.
@@ -56,7 +56,7 @@ export function withRunLogin(settings: Settings): Settings | undefined {
 
 // `nsc` is not in the list, because it has no flag or variable.
 const hasLogin = (settings: Settings): boolean =>
-  LOGINS.some((name) => settings[name]) ||
+  LOGIN_SETTINGS.some((name) => settings[name]) ||
   settings.nsc !== undefined ||
   settings.server.value.some(({user}) => user !== undefined)
 

@@ -6,7 +6,7 @@ import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'
 import {truncate} from '#core/base/text.ts'
-import {identifyStream, readWhole} from '#core/os/files.ts'
+import {identifyReadOnceFile, readWhole} from '#core/os/files.ts'
 import {
   describeSource,
   type Setting,
@@ -135,7 +135,7 @@ export const hasAskedPasswordManager = (setting: Setting): boolean =>
 /** Whether a location can be read only once, like a pipe or /dev/stdin. */
 export function isPipe(location?: string): boolean {
   try {
-    return location !== undefined && identifyStream(filePath(location)) !== undefined
+    return location !== undefined && identifyReadOnceFile(filePath(location)) !== undefined
   } catch {
     // It is reported when the secret is needed.
     return false
@@ -175,7 +175,7 @@ export function readLocation(location: string, where: string, acceptsSecret = fa
 const pipeContents = new Map<string, string>()
 
 function readFileOrPipe(path: string, shown: string): string {
-  const pipeId = identifyStream(path)
+  const pipeId = identifyReadOnceFile(path)
   const known = pipeId && pipeContents.get(pipeId)
   if (known !== undefined) return known
 

@@ -79,7 +79,7 @@ export function withLoginOf(name: string, own: Settings): Settings {
   }
 }
 
-export const LOGINS = [
+export const LOGIN_SETTINGS = [
   'user',
   'password',
   'token',
@@ -92,4 +92,4 @@ export const LOGINS = [
 
 /** Whether a flag or variable replaces the login of the context. */
 export const hasOwnLogin = (settings: Settings): boolean =>
-  LOGINS.some((name) => ['flag', 'environment'].includes(settings[name]?.source.from ?? ''))
+  LOGIN_SETTINGS.some((name) => ['flag', 'environment'].includes(settings[name]?.source.from ?? ''))

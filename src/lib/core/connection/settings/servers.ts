@@ -1,6 +1,6 @@
 import type {NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {UsageError} from '#core/base/errors.ts'
-import {MASK, maskUrls} from '#core/base/secrets.ts'
+import {MASK, maskServerUrls} from '#core/base/secrets.ts'
 import {quote} from '#core/base/text.ts'
 import {formatUrl, isWebSocket, type Server} from '#core/wire/server.ts'
 
@@ -29,7 +29,7 @@ export function parseServers(text: string, where: string): Server[] {
 
 function parseServer(text: string, where: string): Server {
   const fail = (problem: string, hint: string) => {
-    throw new UsageError(`${where}: ${quote(maskUrls(text))} ${problem}`, hint)
+    throw new UsageError(`${where}: ${quote(maskServerUrls(text))} ${problem}`, hint)
   }
 
   const [, given = 'nats', rest = ''] = text.match(/^(?:([a-z][a-z0-9+.-]*):\/\/)?(.*)$/is) ?? []

@@ -1,7 +1,7 @@
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {MAX_TIMER_MS} from '#core/base/timer.ts'
-import {parseDuration} from '#core/base/units.ts'
+import {parseMilliseconds} from '#core/base/units.ts'
 import type {Server} from '#core/wire/server.ts'
 import {parseServers} from './servers.ts'
 
@@ -139,7 +139,7 @@ export function resolveSettings(
     ...unsetWeakerProxy(texts['socks-proxy'], texts['http-proxy']),
     context: context?.name,
     readOnly: findReadOnly(env, context),
-    server: servers(texts.server),
+    server: resolveServers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
     tlsname: findChecked('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
@@ -198,7 +198,7 @@ export async function withServersOfNsc(settings: Settings): Promise<Settings> {
 }
 
 /** Parses the setting `server`. If it has no URL, the result is the default server. */
-export function servers(text: Setting | undefined): Setting<Server[]> {
+export function resolveServers(text: Setting | undefined): Setting<Server[]> {
   const value = text && parseServers(text.value, describeSource(text, 'server'))
   if (text && value?.length) return {value, source: text.source}
   return {value: parseServers(DEFAULT_SERVER, 'default'), source: byDefault}
@@ -225,7 +225,7 @@ export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setti
       source: byDefault,
     }
 
-  const value = parseDuration(text)
+  const value = parseMilliseconds(text)
   if (value !== undefined && value > 0) {
     return {value: Math.min(Math.ceil(value), MAX_TIMER_MS), source}
   }

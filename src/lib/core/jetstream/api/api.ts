@@ -9,8 +9,8 @@ import {
   ExitCode,
   isDenied,
   isUnanswered,
+  markAsPendingChange,
   toCliError,
-  toPendingChange,
   UsageError,
 } from '#core/base/errors.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
@@ -236,7 +236,7 @@ export class JetStreamApi {
     let lastTemporaryError: ApiError | undefined
     for (let timeLeft = timeout; ; timeLeft = deadline - performance.now()) {
       try {
-        const reply = await this.ask(subject, payload, timeLeft, canRepeat)
+        const reply = await this.requestRaw(subject, payload, timeLeft, canRepeat)
         return parseResponse(reply, `${this.prefix}.${subject}`) as T
       } catch (error) {
         if (!(error instanceof ApiError)) throw this.toFailure(subject, error, lastTemporaryError)
@@ -269,7 +269,7 @@ export class JetStreamApi {
     const isChange = !READ_ONLY.test(subject) && !this.options.hasOnlyInternalChanges
     // A server that is cut off reports 10008, but the request can still reach the leader.
     const isOutcomeUnknown = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
-    return isChange && isOutcomeUnknown ? toPendingChange(shown) : shown
+    return isChange && isOutcomeUnknown ? markAsPendingChange(shown) : shown
   }
 
   /**
@@ -277,7 +277,7 @@ export class JetStreamApi {
    *
    * @throws as `request` if there is no response
    */
-  async ask(
+  async requestRaw(
     subject: string,
     payload?: object,
     timeout = this.timeout,

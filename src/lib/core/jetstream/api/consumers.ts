@@ -14,7 +14,7 @@ import {findConsumer, type PickOptions, pickConsumer, pickStream} from './pick.t
 import {checkExists, type StreamInfo} from './streams.ts'
 
 /** Returns the given stream and consumer, or those selected from lists. */
-export async function pickBoth(
+export async function pickStreamAndConsumer(
   api: JetStreamApi,
   args: {stream?: string; consumer?: string},
   options: PickOptions,
@@ -24,7 +24,7 @@ export async function pickBoth(
 }
 
 /**
- * Like `pickBoth`, with information about the consumer.
+ * Like `pickStreamAndConsumer`, with information about the consumer.
  *
  * @param requestInfo is called unless the check of the name has already returned the information
  */

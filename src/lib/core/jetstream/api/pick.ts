@@ -173,7 +173,7 @@ export class Criteria<T> {
   }
 
   /** Adds a filter for at most `limit`. Inverted, it is for at least `limit`. */
-  atMost(limit: number | undefined, count: (item: T) => number): void {
+  addAtMost(limit: number | undefined, count: (item: T) => number): void {
     this.add(
       limit,
       (item, limit) => count(item) <= limit,
@@ -182,7 +182,7 @@ export class Criteria<T> {
   }
 
   /** Adds a filter for a count between 0 and `limit`, exclusive. Inverted, it is above `limit`. */
-  someBelow(limit: number | undefined, count: (item: T) => Integer): void {
+  addBelow(limit: number | undefined, count: (item: T) => Integer): void {
     // A limit of 0 adds no filter.
     this.add(
       limit || undefined,
@@ -196,5 +196,5 @@ export class Criteria<T> {
   }
 
   /** Whether an item matches all filters. */
-  readonly hold = (item: T): boolean => this.tests.every((test) => test(item))
+  readonly matches = (item: T): boolean => this.tests.every((test) => test(item))
 }

@@ -73,7 +73,7 @@ export async function jetstreamHas(
  * @throws CliError naming each feature and the version it needs; as jetstreamVersion
  */
 export async function checkFeatures(api: JetStreamApi, requirements: Requirement[]): Promise<void> {
-  if (requirements.length > 0) checkVersion(await jetstreamVersion(api), requirements)
+  if (requirements.length > 0) checkFeaturesOfVersion(await jetstreamVersion(api), requirements)
 }
 
 /**
@@ -82,16 +82,20 @@ export async function checkFeatures(api: JetStreamApi, requirements: Requirement
  * @param action `evacuating a stream`
  * @throws CliError; as jetstreamVersion
  */
-export async function requireServer(
+export async function requireBehaviour(
   api: JetStreamApi,
   action: string,
   behaviour: Behaviour,
 ): Promise<void> {
-  requireVersion(await jetstreamVersion(api), action, behaviour)
+  requireBehaviourOfVersion(await jetstreamVersion(api), action, behaviour)
 }
 
-/** As requireServer, for a known version. */
-export function requireVersion(server: string, action: string, behaviour: Behaviour): void {
+/** As requireBehaviour, for a known version. */
+export function requireBehaviourOfVersion(
+  server: string,
+  action: string,
+  behaviour: Behaviour,
+): void {
   if (serverHas(server, behaviour)) return
   throw new CliError(
     `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${server.replace(/\.0$/, '')}`,
@@ -102,8 +106,8 @@ export function requireVersion(server: string, action: string, behaviour: Behavi
 }
 
 /** As checkFeatures, for a known version. */
-export function checkVersion(server: string, requirements: Requirement[]): void {
-  const tooNew = newerThan(server, requirements)
+export function checkFeaturesOfVersion(server: string, requirements: Requirement[]): void {
+  const tooNew = listMissingFeatures(server, requirements)
   if (tooNew.length === 0) return
 
   // `2.10.0` can stand for any version of that series.
@@ -118,7 +122,7 @@ export function checkVersion(server: string, requirements: Requirement[]): void 
 /**
  * The features that a server version lacks, with the version they need: `--compression (2.10.0)`.
  */
-export const newerThan = (server: string, requirements: Requirement[]): string[] =>
+export const listMissingFeatures = (server: string, requirements: Requirement[]): string[] =>
   requirements
     .filter((requirement) => !meetsRequirement(server, requirement))
     .map(({what, version}) => `${what} (${version})`)
@@ -129,7 +133,7 @@ export const newerThan = (server: string, requirements: Requirement[]): string[]
  * @param requested what the configuration that was sent needs
  * @param returned what the configuration that the server returned needs
  */
-export const ignored = (requested: Requirement[], returned: Requirement[]): string[] =>
+export const listDroppedFeatures = (requested: Requirement[], returned: Requirement[]): string[] =>
   requested.map(({what}) => what).filter((what) => !returned.some((other) => other.what === what))
 
 /** Limits of an account or tier. -1 is no limit, and so is 0, except for memory and storage. */

@@ -3,11 +3,16 @@
 // size of a stream only once, whatever its replicas are.
 
 import {serverHas} from '#core/base/server-versions.ts'
-import {findStorageKind, findStorageLimit, findTier, type Placed} from './account-limits.ts'
+import {
+  type ConfigForLimits,
+  findStorageKind,
+  findStorageLimit,
+  findTierOrAccount,
+} from './account-limits.ts'
 import type {AccountInfo} from './requirements.ts'
 
-const readSize = (config?: Placed): number => Math.max(0, Number(config?.max_bytes ?? 0))
-const readReplicas = (config?: Placed): number => config?.num_replicas || 1
+const readSize = (config?: ConfigForLimits): number => Math.max(0, Number(config?.max_bytes ?? 0))
+const readReplicas = (config?: ConfigForLimits): number => config?.num_replicas || 1
 
 /**
  * The largest `max_bytes` that the storage limit of the account leaves for a stream
@@ -22,22 +27,24 @@ const readReplicas = (config?: Placed): number => config?.num_replicas || 1
 export function findReservable(
   account: AccountInfo,
   version: string,
-  config: Placed,
-  streams: Placed[],
+  config: ConfigForLimits,
+  streams: ConfigForLimits[],
   rule: 'mild' | 'accepted' | 'strict' = 'mild',
 ): number {
-  const tier = findTier(account, config)
+  const tier = findTierOrAccount(account, config)
   const kind = findStorageKind(config)
   const limit = findStorageLimit(account, config)
 
   // Since 2.10, the limit of a tier is for one replica.
   const countsReplicas = tier === account || !serverHas(version, 'limitsPerReplica')
-  const countCopies = (one?: Placed) => (countsReplicas ? readReplicas(one) : 1)
+  const countCopies = (one?: ConfigForLimits) => (countsReplicas ? readReplicas(one) : 1)
   const others = streams.filter(
     (one) =>
-      one.name !== config.name && findTier(account, one) === tier && findStorageKind(one) === kind,
+      one.name !== config.name &&
+      findTierOrAccount(account, one) === tier &&
+      findStorageKind(one) === kind,
   )
-  const findLeftByOthers = (copiesOf: (one: Placed) => number) =>
+  const findLeftByOthers = (copiesOf: (one: ConfigForLimits) => number) =>
     limit - others.reduce((sum, one) => sum + readSize(one) * copiesOf(one), 0)
 
   // The size with which all copies fit.

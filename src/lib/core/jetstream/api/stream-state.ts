@@ -1,6 +1,6 @@
 // The state of a stream for readers, as a `StreamSummary`. A replica without a leader answers
 // STREAM.INFO too, with a state that may be old, and `streamInfo` returns any answer. So take the
-// end of a stream only from here: `stateFromLeader` fails for such an answer, and `currentState`
+// end of a stream only from here: `stateFromLeader` fails for such an answer, and `waitForState`
 // and `waitForLeader` wait for a leader for up to a minute.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
@@ -130,11 +130,13 @@ export const stateFromLeader = async (api: JetStreamApi, stream: string): Promis
   toStreamSummary(requireLeader(await streamInfo(api, stream)))
 
 /** Like `stateFromLeader`, but also accepts the state of a replica without a leader. */
-export const availableState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
-  toStreamSummary(await streamInfo(api, stream))
+export const stateFromAnyReplica = async (
+  api: JetStreamApi,
+  stream: string,
+): Promise<StreamSummary> => toStreamSummary(await streamInfo(api, stream))
 
 /** Like `stateFromLeader`, but waits for a leader for up to a minute. */
-export const currentState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
+export const waitForState = async (api: JetStreamApi, stream: string): Promise<StreamSummary> =>
   toStreamSummary(await waitForLeader(api, await streamInfo(api, stream)))
 
 export function toStreamSummary({config, state, cluster, created, ts}: Json): StreamSummary {
@@ -174,7 +176,7 @@ export function toStreamSummary({config, state, cluster, created, ts}: Json): St
  */
 export async function currentEnd(api: JetStreamApi, stream: string, reporter: Reporter) {
   try {
-    const state = await currentState(api, stream)
+    const state = await waitForState(api, stream)
     return {state, end: state.lastSequence}
   } catch (error) {
     if (!api.isDeniedOrNotImported(error)) throw error

@@ -48,7 +48,7 @@ export const sumMessages = (subjects: Subject[]): Integer =>
  * Lists the subjects of a stream, unless the response may be above `max_payload`. `subjects.ts` has
  * other ways for that case.
  */
-export async function requestSubjects(
+export async function requestSubjectsIfSmall(
   api: JetStreamApi,
   stream: StreamNameOrInfo,
   filter = '>',

@@ -2,7 +2,7 @@
 // invalid answer must be replaced. An answer with an objection is kept if the user repeats it, and
 // that objection is not shown again. An objection is held back while its option is still unasked.
 import {CliError} from '#core/base/errors.ts'
-import {writeError} from '#core/output/stdout.ts'
+import {writeStderr} from '#core/output/stdout.ts'
 import {sameValue} from '../config/fields.ts'
 
 /** Something that the server will probably refuse, or that can hardly be meant. */
@@ -85,7 +85,7 @@ export async function askQuestions<Options extends object, Question extends {opt
   }
 }
 
-const show = (text: string) => writeError(`> ${text}\n`)
+const show = (text: string) => writeStderr(`> ${text}\n`)
 
 function showInvalidAnswer(error: unknown): undefined {
   if (!(error instanceof CliError)) throw error

@@ -5,7 +5,7 @@ import type {Json} from '#core/base/json.ts'
 import {shellLine} from '#core/base/text.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
 import {describeSetting, type Replacement} from '#core/output/layout/replaced.ts'
-import {findTier} from '../api/account-limits.ts'
+import {findTierOrAccount} from '../api/account-limits.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ifOnline} from '../api/api-error.ts'
 import type {ConsumerConfig, ConsumerInfo} from '../api/consumers.ts'
@@ -168,7 +168,8 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
   if (ofStream) return ofStream
 
   const account = await api.optional(accountInfo)
-  const ofAccount = (account && findTier(account, stream ?? {}).limits?.max_ack_pending) ?? 0
+  const ofAccount =
+    (account && findTierOrAccount(account, stream ?? {}).limits?.max_ack_pending) ?? 0
   return ofAccount > 0 ? minInteger(ofAccount, DEFAULT_MAX_PENDING) : DEFAULT_MAX_PENDING
 }
 

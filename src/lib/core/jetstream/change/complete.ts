@@ -6,12 +6,12 @@ import {maxInteger, maxOfList, minInteger, minOfList} from '#core/base/integers.
 import {bytes, counted} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {
+  type ConfigForLimits,
   DEFAULT_MAX_BYTES,
   findStorageKind,
   findStorageLimit,
-  findTier,
+  findTierOrAccount,
   lacksTier,
-  type Placed,
 } from '../api/account-limits.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type AccountInfo, accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
@@ -30,12 +30,12 @@ export class AccountDefaults {
   private readonly api: JetStreamApi
   private accountRequest: Promise<AccountInfo | undefined> | undefined
   /** The streams that `choose` has handled, with their chosen values. */
-  private readonly planned: Placed[] = []
+  private readonly planned: ConfigForLimits[] = []
   /**
    * The caller adds the streams that it will pass to `choose` later, by name, so that room is left
    * for them. One without a size limit needs room for `stored` bytes.
    */
-  readonly upcoming = new Map<string, {config: Placed; stored?: number}>()
+  readonly upcoming = new Map<string, {config: ConfigForLimits; stored?: number}>()
 
   constructor(api: JetStreamApi) {
     this.api = api
@@ -85,8 +85,8 @@ export class AccountDefaults {
    * The proposed or default size, but at most half of the free storage. Upcoming streams get equal
    * shares. Undefined if the stream needs no size limit.
    */
-  private async chooseSize(account: AccountInfo, config: Placed, stored: number) {
-    const {limits} = findTier(account, config)
+  private async chooseSize(account: AccountInfo, config: ConfigForLimits, stored: number) {
+    const {limits} = findTierOrAccount(account, config)
     const proposedSize = config.max_bytes ?? 0
     if (proposedSize <= 0 && !limits?.max_bytes_required) return undefined
 
@@ -94,9 +94,9 @@ export class AccountDefaults {
     const limitPerStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
     const allowedSize = limitPerStream > 0 ? minInteger(fullSize, limitPerStream) : fullSize
     // `readFree` already subtracts the upcoming streams that have a size limit.
-    const needsShare = ({config: other}: {config: Placed}) =>
+    const needsShare = ({config: other}: {config: ConfigForLimits}) =>
       !(Number(other.max_bytes) > 0) &&
-      findTier(account, other) === findTier(account, config) &&
+      findTierOrAccount(account, other) === findTierOrAccount(account, config) &&
       findStorageKind(other) === findStorageKind(config)
     // One more share is for this stream, and one stays free.
     const shareCount = [...this.upcoming.values()].filter(needsShare).length + 2
@@ -113,7 +113,11 @@ export class AccountDefaults {
    * @param enough the caller needs no more bytes than this. If they are certainly free, the streams
    *   are not listed, and the result is only a lower bound.
    */
-  private async readFree(account: AccountInfo, config: Placed, enough: number): Promise<number> {
+  private async readFree(
+    account: AccountInfo,
+    config: ConfigForLimits,
+    enough: number,
+  ): Promise<number> {
     const {api, planned} = this
     if (lacksTier(account, config) || findStorageLimit(account, config) === Infinity) {
       return Infinity
@@ -125,13 +129,13 @@ export class AccountDefaults {
       ...config,
       max_bytes: maxInteger(config.max_bytes ?? 0, stored),
     }))
-    const findFreeBeside = (streams: Placed[]) =>
+    const findFreeBeside = (streams: ConfigForLimits[]) =>
       findReservable(account, version, config, [...streams, ...planned, ...upcoming], 'strict')
 
     // The account reports the sum of all size limits, but not how many replicas each of them has.
     // So one imaginary stream `*` stands for all existing ones. In a tier, it has the replicas of
     // that tier. Without tiers, the most and the fewest replicas give two bounds.
-    const reserved = findTier(account, config)[`reserved_${findStorageKind(config)}`]
+    const reserved = findTierOrAccount(account, config)[`reserved_${findStorageKind(config)}`]
     const estimateFree = (replicas?: number) =>
       findFreeBeside([
         {

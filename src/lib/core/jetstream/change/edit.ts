@@ -7,7 +7,7 @@ import {isNewerThanKnown, NEWEST_SERIES} from '#core/base/server-versions.ts'
 import {shellLine} from '#core/base/text.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {dryRunFlag, Flags, force, globalFlags, textFlag} from '#core/flags/flags.ts'
-import {readNamedFile} from '#core/os/files.ts'
+import {readNamedText} from '#core/os/files.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
@@ -20,17 +20,17 @@ import {
   toLossRecord,
 } from '../api/destructive/announcement.ts'
 import {ErrorCode} from '../api/error-codes.ts'
-import {jetstreamVersion, newerThan} from '../api/requirements.ts'
+import {jetstreamVersion, listMissingFeatures} from '../api/requirements.ts'
 import type {StreamConfig} from '../api/streams.ts'
 import {CONSUMER_FIELDS, withoutPastPause} from '../config/consumer-fields.ts'
 import {
   checkConfig,
-  configNeeds,
   type Difference,
   type Fields,
   isZero,
-  normalise,
+  listRequiredFeatures,
   sameValue,
+  toApiValues,
   unknownFields,
   unsetValue,
 } from '../config/fields.ts'
@@ -184,8 +184,11 @@ async function editInEditor<T extends Json, Info>(
  */
 type Identity = {nameFields: string[]; completeFields: string[]}
 
-export const STREAM: Identity = {nameFields: ['name'], completeFields: ['retention', 'storage']}
-export const CONSUMER: Identity = {
+export const STREAM_IDENTITY: Identity = {
+  nameFields: ['name'],
+  completeFields: ['retention', 'storage'],
+}
+export const CONSUMER_IDENTITY: Identity = {
   nameFields: ['name', 'durable_name'],
   completeFields: ['deliver_policy', 'ack_policy'],
 }
@@ -263,7 +266,7 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   const hint = /\.ya?ml$/i.test(path)
     ? `for a YAML manifest, preview the changes with \`${shellLine`nats diff -f ${path}`}\` and apply them with \`${shellLine`nats apply -f ${path}`}\``
     : undefined
-  const document = parseJsonDocument(name, readNamedFile(path, {name}), hint, ExitCode.Usage)
+  const document = parseJsonDocument(name, readNamedText(path, {name}), hint, ExitCode.Usage)
   if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
 
   // The document is the configuration itself, or has it in `config`, as that of `info --json` does.
@@ -282,7 +285,7 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   const hasName = nested && typeof document.name === 'string'
   return {
     path,
-    config: withoutPastPause(withoutServerMetadata(normalise(config, fields))),
+    config: withoutPastPause(withoutServerMetadata(toApiValues(config, fields))),
     name: hasName ? (document.name as string) : undefined,
     // The output of `consumer info --json` can be used for any stream.
     stream: hasStream && !nested && !followsGoClient() ? stream : undefined,
@@ -331,7 +334,7 @@ export async function withConfigFileChecks<T>(
     checkKnownFields(file, fields)
   }
 
-  const tooNew = newerThan(version, configNeeds(file.config, fields))
+  const tooNew = listMissingFeatures(version, listRequiredFeatures(file.config, fields))
   if (tooNew.length > 0) {
     throw new UsageError(
       `--config: ${file.path}: server version ${version} does not support ${tooNew.join(', ')}`,

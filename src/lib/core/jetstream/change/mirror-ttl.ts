@@ -14,7 +14,7 @@ import {toOriginApi} from '../loss/origins.ts'
  * @param options.before the mirror before an edit, which gets a warning only if its TTL changes
  * @param options.planned the origin, if the same command creates or changes it
  */
-export async function checkMirrorTtl(
+export async function findMirrorTtlWarnings(
   api: JetStreamApi,
   title: string,
   {name, mirror, mirror_direct: isDirect, max_age: ttl}: StreamConfig,

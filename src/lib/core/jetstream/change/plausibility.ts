@@ -1,6 +1,6 @@
 // Settings that servers accept, but that can hardly be meant. `add`, `edit`, `copy`, `apply` and `lint`
 // warn about them.
-import {nearestName} from '#core/base/flag-words.ts'
+import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {formatNanoseconds, NS_PER_MS, NS_PER_SECOND} from '#core/base/units.ts'
@@ -73,7 +73,7 @@ export function findUnlikelyFilters(
   const describe = (filter: string) => {
     // The stream has the same spelling, so the filter does match.
     if (listStoredSubjects(stream).includes(filter)) return undefined
-    if (!isOutside(filter, stream)) return describeUnlikelySubject(filter)
+    if (!matchesNoStoredSubject(filter, stream)) return describeUnlikelySubject(filter)
 
     const stored = shortList(listStoredSubjects(stream), MAX_SHOWN_SUBJECTS).join(', ')
     const meant = guessFilters(filter, stream).join(',')
@@ -86,7 +86,7 @@ export function findUnlikelyFilters(
 }
 
 /** Whether a filter matches none of the subjects that a stream stores; false if that is unknown. */
-export function isOutside(filter: string, stream: StreamConfig | undefined): boolean {
+export function matchesNoStoredSubject(filter: string, stream: StreamConfig | undefined): boolean {
   // These store other subjects than those of their configuration.
   if (!stream || stream.mirror?.name || stream.sources?.length || stream.subject_transform?.dest) {
     return false
@@ -107,10 +107,10 @@ export function correctFilters(
 
 function guessFilters(filter: string, stream: StreamConfig | undefined): string[] {
   const guesses = guessSubjects(filter)
-  if (!guesses.some((guess) => isOutside(guess, stream))) return guesses
+  if (!guesses.some((guess) => matchesNoStoredSubject(guess, stream))) return guesses
 
   const candidates = listStoredSubjects(stream).map((subject) => fillWildcards(subject, filter))
-  const similar = nearestName(filter, candidates)
+  const similar = findSimilarIgnoringCase(filter, candidates)
   return similar ? [similar] : []
 }
 

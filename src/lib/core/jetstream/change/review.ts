@@ -5,7 +5,7 @@
 import type {Replacement} from '#core/output/layout/replaced.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {styled, type Text} from '#core/output/sanitize.ts'
-import {writeError} from '#core/output/stdout.ts'
+import {writeStderr} from '#core/output/stdout.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import type {Announcement, Forecast, LossFlags, LossPlan} from '../api/destructive/announcement.ts'
 import type {ConsumerOperation, StreamOperation} from '../api/destructive/operation.ts'
@@ -94,7 +94,7 @@ export async function reviewEdit(
   const {differences, fields, forecast, isBucket} = plan
   const text = await renderDifferences(differences, fields)
   if (!isBucket) dialog.show(text, flags)
-  else if (!flags['dry-run']) writeError(styled`${text}\n`)
+  else if (!flags['dry-run']) writeStderr(styled`${text}\n`)
   await warnAndCheckDryRun(api, plan, flags)
   if (flags['dry-run']) return undefined
 

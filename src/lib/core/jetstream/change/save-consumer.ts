@@ -203,7 +203,7 @@ export async function editConsumer(
     differences,
     warnings: findConsumerWarnings(title, after, before, streamConfig),
     forecast,
-    isOutdated: flags.interactive,
+    needsRecheck: flags.interactive,
   }
   const announcement = await reviewEdit(dialog, api, plan, flags)
   const info =

@@ -23,14 +23,14 @@ import type {Announcement, LossFlags} from '../api/destructive/announcement.ts'
 import {isAnsweredByConnected} from '../api/requirements.ts'
 import {type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {isZero, listDifferences, sameValue} from '../config/fields.ts'
-import {defaultDuplicateWindow, deriveStream, getsFirstWindow} from '../config/stream-fields.ts'
+import {defaultDuplicateWindow, deriveStream, needsDefaultWindow} from '../config/stream-fields.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {forecastLoss, forecastNewStream} from '../loss/forecast.ts'
 import {checkInterestMove} from '../loss/interest-move.ts'
 import {listOrigins} from '../loss/origins.ts'
 import {checkSameStream} from './compare.ts'
 import {AccountDefaults, keepSizeAndReplicas} from './complete.ts'
-import {checkMirrorTtl} from './mirror-ttl.ts'
+import {findMirrorTtlWarnings} from './mirror-ttl.ts'
 import {tryDryRunRequest} from './refusals/dry-run.ts'
 import {
   type Added,
@@ -41,7 +41,7 @@ import {
   reviewEdit,
 } from './review.ts'
 import {createOverwrittenError, createStream, updateStream, updateSubjects} from './send.ts'
-import {checkAddedSources} from './skipped-sources.ts'
+import {findSkippedSources} from './skipped-sources.ts'
 import {readSaved, warnOfIgnoredValues} from './verify.ts'
 import {chooseDuplicateWindow, formatTitle, getFields, type WantedStream} from './wanted.ts'
 import {findHarmedConsumers, findMissingOrigins, findStreamWarnings} from './warnings.ts'
@@ -76,7 +76,9 @@ export async function addStream(
   const config = needsAccount ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
-  const warningFinders = existing ? [] : [findMissingOrigins, checkAddedSources, checkMirrorTtl]
+  const warningFinders = existing
+    ? []
+    : [findMissingOrigins, findSkippedSources, findMirrorTtlWarnings]
   const [forecast, ...warnings] = await Promise.all([
     forecastNewStream(api, title, config, existing !== undefined),
     ...warningFinders.map((find) => find(api, title, config)),
@@ -187,8 +189,8 @@ export async function editStream(
     ),
     findHarmedConsumers(api, title, existing, after),
     findMissingOrigins(api, title, after, before),
-    checkAddedSources(api, title, after, existing),
-    checkMirrorTtl(api, title, after, {before}),
+    findSkippedSources(api, title, after, existing),
+    findMirrorTtlWarnings(api, title, after, {before}),
   ])
   const plan = {
     operation,
@@ -197,7 +199,7 @@ export async function editStream(
     warnings: [...findStreamWarnings(title, after, before), ...warnings.flat(), ...moveWarnings],
     forecast,
     isBucket: wanted.bucket !== undefined,
-    isOutdated: flags.interactive,
+    needsRecheck: flags.interactive,
   }
   const announcement = await reviewEdit(dialog, api, plan, flags)
   if (!announcement) return {info: existing, differences, forecast}
@@ -214,7 +216,7 @@ export async function editStream(
  */
 function addDefaultWindow(wanted: WantedStream, before: StreamConfig): WantedStream {
   const {config, open = []} = wanted
-  if (config.duplicate_window !== undefined || !getsFirstWindow(config, before)) return wanted
+  if (config.duplicate_window !== undefined || !needsDefaultWindow(config, before)) return wanted
   return {
     ...wanted,
     config: {...config, duplicate_window: defaultDuplicateWindow(config)},

@@ -20,7 +20,7 @@ import {checkName} from '../api/name.ts'
 import {checkFeatures} from '../api/requirements.ts'
 import {readStreamInfo, type StreamConfig, type StreamInfo, streamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS, deriveConsumer} from '../config/consumer-fields.ts'
-import {configNeeds, isZero, sameValue} from '../config/fields.ts'
+import {isZero, listRequiredFeatures, sameValue} from '../config/fields.ts'
 import {toUpdatedConfig} from '../config/metadata.ts'
 import {ifSuccessful} from '../hints/failure.ts'
 import {checkSameStream} from './compare.ts'
@@ -51,7 +51,7 @@ export async function createStream(
   const {config} = wanted
   const fields = getFields(wanted)
   checkName('stream', config.name)
-  const needs = configNeeds(config, fields)
+  const needs = listRequiredFeatures(config, fields)
   await checkFeatures(api, needs)
 
   const {info, sent, isExisting} = await createWithCorrections(
@@ -214,7 +214,7 @@ export async function updateStream(
   const {config} = wanted
   const fields = getFields(wanted)
   checkFirstSequence(before, config)
-  const needs = configNeeds(config, fields, before)
+  const needs = listRequiredFeatures(config, fields, before)
   await checkFeatures(api, needs)
   const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
   // The check needs the announcement because it may probe the server with an unchanged update.
@@ -298,7 +298,7 @@ export async function putConsumer(
 ): Promise<ConsumerInfo> {
   const name = config.name || config.durable_name || randomName()
   checkName('consumer', name)
-  const needs = configNeeds(config, CONSUMER_FIELDS)
+  const needs = listRequiredFeatures(config, CONSUMER_FIELDS)
   await checkFeatures(api, needs)
 
   const response = await sendConsumer(api, stream, {...config, name}, announcement, action)

@@ -20,7 +20,7 @@ const toSourceKey = (source: StreamSource) =>
  *
  * @param existing undefined for a stream that is created
  */
-export async function checkAddedSources(
+export async function findSkippedSources(
   api: JetStreamApi,
   title: string,
   config: StreamConfig,

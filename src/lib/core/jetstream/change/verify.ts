@@ -9,8 +9,13 @@ import {poll} from '#core/base/retry.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {seemsSingle} from '../api/clustered.ts'
-import {ignored, type Requirement} from '../api/requirements.ts'
-import {configNeeds, type Difference, type Fields, listDifferences} from '../config/fields.ts'
+import {listDroppedFeatures, type Requirement} from '../api/requirements.ts'
+import {
+  type Difference,
+  type Fields,
+  listDifferences,
+  listRequiredFeatures,
+} from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
 import {toReplacedSetting} from '../config/replaced.ts'
 
@@ -90,7 +95,7 @@ export function findDroppedFeaturesError(
   exitCode: number = ExitCode.Partial,
 ): CliError | undefined {
   // The features that the request used, and that the saved configuration does not use.
-  const dropped = ignored(requiredFeatures, configNeeds(saved, fields))
+  const dropped = listDroppedFeatures(requiredFeatures, listRequiredFeatures(saved, fields))
   if (dropped.length === 0) return undefined
   return new CliError(`${result} the server ignored ${dropped.join(', ')}`, {
     exitCode,

@@ -7,7 +7,7 @@ import {BUCKET_FIELDS} from '../bucket/fields.ts'
 import type {BucketOptions} from '../bucket/flags.ts'
 import {type BucketKind, toBucketName} from '../bucket/kind.ts'
 import type {Fields} from '../config/fields.ts'
-import {defaultDuplicateWindow, getsFirstWindow, STREAM_FIELDS} from '../config/stream-fields.ts'
+import {defaultDuplicateWindow, needsDefaultWindow, STREAM_FIELDS} from '../config/stream-fields.ts'
 
 export type OpenField = 'max_bytes' | 'num_replicas' | 'duplicate_window'
 
@@ -53,7 +53,7 @@ export function chooseDuplicateWindow({
   config,
   open,
 }: WantedStream): Pick<StreamConfig, 'duplicate_window'> {
-  const needsWindow = open?.includes('duplicate_window') && getsFirstWindow(config)
+  const needsWindow = open?.includes('duplicate_window') && needsDefaultWindow(config)
   return needsWindow ? {duplicate_window: defaultDuplicateWindow(config)} : {}
 }
 

@@ -129,10 +129,12 @@ export function clusterRows(
   ]
 }
 
-/** Like `peerState`, but says if a move makes the peer join, catch up or leave. */
+/** Like `describePeerState`, but says if a move makes the peer join, catch up or leave. */
 function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
   const leaves = isLeaving(peer, cluster)
-  if (!isInTransition(peer, cluster)) return `${peerState(peer)}${leaves ? ', leaving' : ''}`
+  if (!isInTransition(peer, cluster)) {
+    return `${describePeerState(peer)}${leaves ? ', leaving' : ''}`
+  }
 
   const {name, pending, offline, lag = 0} = peer
   const transition = leaves ? 'leaving' : 'joining'
@@ -147,7 +149,7 @@ function describeReplica(peer: PeerInfo, cluster: ClusterInfo): string {
 }
 
 /** `N2, outdated, OFFLINE, seen 5.00s ago` */
-export function peerState(peer: PeerInfo): string {
+export function describePeerState(peer: PeerInfo): string {
   const {name, current, offline, lag = 0} = peer
   const words = [
     name,
@@ -169,7 +171,7 @@ const describeLag = (lag: Integer) => `${counted(lag, 'operation')} behind`
  *
  * @param now the time of the server, in milliseconds
  */
-export function peerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
+export function formatPeerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
   const peers = listFollowers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)

@@ -2,7 +2,7 @@ import type {DeclaredFlags} from '#core/flags/facts.ts'
 import type {Fields} from './fields.ts'
 
 /** Lists the flag aliases for the path of a field: `ack-wait` and `ack_wait`. */
-export const nameField = (path: string): string[] => [path.replaceAll(/[._]/g, '-'), path]
+export const listFieldAliases = (path: string): string[] => [path.replaceAll(/[._]/g, '-'), path]
 
 /**
  * Gives each flag the name of the field that it sets as a hidden alias. Also passes `--flag=false`
@@ -20,7 +20,7 @@ export function withFieldNames<F extends DeclaredFlags>(fields: Fields, flags: F
       const declared = flags[flagName]
       // A boolean field is no alias of a flag with a value, such as allow_msg_ttl of --marker-ttl.
       if (!declared || (kind === 'flag' && declared.type === 'option')) continue
-      aliased[flagName] = {...declared, hiddenAliases: nameField(path), canBeOff: true}
+      aliased[flagName] = {...declared, hiddenAliases: listFieldAliases(path), canBeOff: true}
     }
   }
   addAliases(fields)

@@ -144,7 +144,7 @@ function fromFlag(value: unknown, kind: FieldKind, config: Json): unknown {
 }
 
 /** Lists the invalid fields of a configuration: `/max_age: must be …`. Null counts as absent. */
-export function configFaults(config: Json, fields: Fields, path = ''): string[] {
+export function listInvalidFields(config: Json, fields: Fields, path = ''): string[] {
   return Object.entries(fields).flatMap(([name, {kind, required}]) => {
     const value = config[name]
     if (value === undefined || value === null || value === '') {
@@ -159,8 +159,8 @@ export function configFaults(config: Json, fields: Fields, path = ''): string[] 
  * @throws UsageError that lists all invalid fields
  */
 export function checkConfig(config: Json, fields: Fields, before?: Json): void {
-  const faultsBefore = before ? configFaults(before, fields) : []
-  const faults = configFaults(config, fields).filter((fault) => !faultsBefore.includes(fault))
+  const faultsBefore = before ? listInvalidFields(before, fields) : []
+  const faults = listInvalidFields(config, fields).filter((fault) => !faultsBefore.includes(fault))
   if (faults.length > 0) {
     throw new UsageError(`the configuration is not valid: ${faults.join('; ')}`)
   }
@@ -200,7 +200,7 @@ export function valueFaults(value: unknown, kind: FieldKind, path: string): stri
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
   if (typeof kind === 'string') return CHECKS[kind][0](value) ? [] : expected(CHECKS[kind][1])
   if ('fields' in kind) {
-    return isObject(value) ? configFaults(value, kind.fields, path) : expected('an object')
+    return isObject(value) ? listInvalidFields(value, kind.fields, path) : expected('an object')
   }
   if ('oneOf' in kind) {
     return kind.oneOf.includes(value as string) ? [] : expected(`one of ${kind.oneOf.join(', ')}`)
@@ -238,7 +238,7 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
  *
  * @throws as expandDomain
  */
-export function normalise(config: Json, fields: Fields): Json {
+export function toApiValues(config: Json, fields: Fields): Json {
   const read = (value: unknown, parse: (text: string) => unknown) =>
     (typeof value === 'string' ? parse(value.trim()) : undefined) ?? value
   // People write -1 for "no limit", but for a duration the API needs 0.
@@ -364,7 +364,7 @@ const toComparableTime = (time: unknown) =>
     : time
 
 /** The settings that need a server newer than 2.9, except those that `before` has already. */
-export function configNeeds(
+export function listRequiredFeatures(
   config: Json,
   fields: Fields,
   before: Json = {},
@@ -390,6 +390,6 @@ function valueNeeds(value: unknown, {kind, since, flag}: Field, path: string): R
     typeof kind === 'object' && 'oneOf' in kind ? kind.since?.[String(value)] : undefined
   if (version) return [{what: `${what} ${value}`, version}]
   return nestedObjects(value, kind).flatMap(({fields, object}) =>
-    configNeeds(object, fields, {}, `${path}.`),
+    listRequiredFeatures(object, fields, {}, `${path}.`),
   )
 }

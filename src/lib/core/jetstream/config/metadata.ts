@@ -8,19 +8,19 @@ import type {StreamConfig} from '../api/streams.ts'
  * The metadata key that `kv edit --no-mirror` sets until it has renamed the entries of the bucket.
  * Its value is their old subject prefix, which is that of the bucket that was mirrored.
  */
-export const OLD_PREFIX = 'nats-cli-old-prefix'
+export const OLD_PREFIX_KEY = 'nats-cli-old-prefix'
 
 /**
  * Metadata keys that are state, not settings: edits keep them, and files and copies omit them. The
  * server writes those with `_nats.` (ADR-44). The last one is ours, but is treated like them.
  */
-const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX]
+const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX_KEY]
 
 /**
  * The metadata key in which `apply --set NAME` stores NAME on the streams and consumers that it
  * creates. `apply --prune` deletes the members of that set that are no longer in its files.
  */
-export const SET = 'nats-cli-set'
+export const APPLY_SET_KEY = 'nats-cli-set'
 
 type Metadata = {[key: string]: string}
 type WithMetadata = {metadata?: unknown}
@@ -43,16 +43,16 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
   return (Object.keys(own).length > 0 ? {...rest, metadata: own} : rest) as T
 }
 
-/** The configuration to send in an update. The server adds its keys again, but not OLD_PREFIX. */
+/** The configuration to send in an update. The server adds its keys again, but not OLD_PREFIX_KEY. */
 export function toUpdatedConfig<T extends Json>(config: T): T {
-  const {[OLD_PREFIX]: prefix} = serverMetadata(config)
+  const {[OLD_PREFIX_KEY]: prefix} = serverMetadata(config)
   if (prefix === undefined) return withoutServerMetadata(config)
-  return {...config, metadata: {...ownMetadata(config), [OLD_PREFIX]: prefix}}
+  return {...config, metadata: {...ownMetadata(config), [OLD_PREFIX_KEY]: prefix}}
 }
 
 /** A copy is not in the files of its original, so `apply --prune` would delete it from the set. */
 export function toCopiedConfig<T extends Json>(config: T): T {
-  const {[SET]: set, ...metadata} = ownMetadata(config)
+  const {[APPLY_SET_KEY]: set, ...metadata} = ownMetadata(config)
   return withoutServerMetadata(set === undefined ? config : {...config, metadata})
 }
 

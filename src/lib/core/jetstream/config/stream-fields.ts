@@ -36,7 +36,7 @@ export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
  * Whether this program should give a stream the default duplicate window. An existing stream with
  * several sources gets none: it would begin to drop messages if two sources use the same IDs.
  */
-export const getsFirstWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
+export const needsDefaultWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
   getsFirstSubjects(config, before) && (!before || config.sources?.length === 1)
 
 /**

@@ -11,7 +11,7 @@ import {
   type FieldKind,
   type Fields,
   isZero,
-  normalise,
+  toApiValues,
   unsetValue,
 } from './fields.ts'
 
@@ -112,6 +112,6 @@ export function configFromYaml(text: string, fields: Fields): Json {
 
   const reviver = (_: unknown, value: unknown) =>
     typeof value === 'bigint' ? toInteger(value) : value
-  const config = normalise((document.toJS({reviver}) ?? {}) as Json, fields)
+  const config = toApiValues((document.toJS({reviver}) ?? {}) as Json, fields)
   return Object.fromEntries(Object.entries(config).filter(([, value]) => !isZero(value)))
 }

@@ -7,7 +7,7 @@ import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {watchConnection} from '#core/connection/watch.ts'
 import {counted} from '#core/output/human.ts'
-import {PipeReader} from '#core/output/pipe/pipe-reader.ts'
+import {PipeReaderWatcher} from '#core/output/pipe/pipe-reader.ts'
 import {EXIT_MS} from '#core/output/pipe/reader-probe.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -60,7 +60,7 @@ export type AcknowledgerOptions = {
    * For messages of unknown consumers: whether the consumer of a reply subject never confirms an
    * acknowledgement, because it needs none.
    */
-  needsNone?(reply: string): Promise<boolean>
+  needsNoAck?(reply: string): Promise<boolean>
 }
 
 type FinishOptions = {
@@ -83,9 +83,9 @@ export class Acknowledger {
   private readonly subscription: Subscription
   private readonly retryTimer: NodeJS.Timeout
   private unconfirmed: Batch[] = []
-  private readonly reader: PipeReader | undefined
+  private readonly reader: PipeReaderWatcher | undefined
   private readonly isRequested: boolean
-  private readonly needsNone: AcknowledgerOptions['needsNone']
+  private readonly needsNone: AcknowledgerOptions['needsNoAck']
   /**
    * Blocks that may still be in the pipe: the output position of their ends, and what to call when
    * they are read.
@@ -103,8 +103,8 @@ export class Acknowledger {
     this.connection = connection
     this.kind = options.kind
     this.isRequested = options.isRequested
-    this.needsNone = options.needsNone
-    this.reader = options.isSaved ? undefined : new PipeReader()
+    this.needsNone = options.needsNoAck
+    this.reader = options.isSaved ? undefined : new PipeReaderWatcher()
     this.inbox = createInbox(inboxPrefix(connection))
 
     this.subscription = connection.subscribe(`${this.inbox}.*`, {

@@ -78,7 +78,7 @@ export function createConsumerLookup(
  * Returns a function that finds out whether the consumer of a reply subject (ADR-15) needs no
  * acknowledgements. It asks once for each consumer, and returns false if that fails.
  */
-export function createPolicyLookup(api: JetStreamApi): (reply: string) => Promise<boolean> {
+export function createNoAckLookup(api: JetStreamApi): (reply: string) => Promise<boolean> {
   const answers = new Map<string, Promise<boolean>>()
   return (reply) => {
     const tokens = reply.split('.')

@@ -220,7 +220,7 @@ export class Pull implements Listener {
       allowsByteLimit(info.config) && serverHas(version, 'redeliversWithByteLimit')
     // A request must suit the speed of the link: by its bytes, or else by its number of messages.
     const window = limitsBytes ? this.requests!.window : undefined
-    const fitting = limitsBytes ? Infinity : this.requests!.fitting
+    const fitting = limitsBytes ? Infinity : this.requests!.maxBatchForLink
     const {body, times, maxSilence} = planRequest(info.config, {
       wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
       timeLeft: Math.min(
@@ -262,7 +262,7 @@ export class Pull implements Listener {
     if (this.delivery.read(frame)) {
       this.chunkContent = 'message'
       this.received++
-      requests.took(frame)
+      requests.noteMessage(frame)
       if (this.info.config.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
       const wantsToStop = this.receiver.message(frame, this.delivery)
       if (wantsToStop) this.isFinished = true
@@ -276,7 +276,7 @@ export class Pull implements Listener {
     if (status?.meaning !== 'retry') this.outage.end()
     if (!status || status.meaning === 'alive') return
 
-    requests.ended(status)
+    requests.noteEnd(status)
     if (requests.expected === 0) this.endRequest(status)
   }
 

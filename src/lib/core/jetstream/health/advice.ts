@@ -42,7 +42,7 @@ type ConsumerState = Deliveries & Pick<ConsumerInfo, 'name' | 'num_waiting' | 't
 /** The default ack wait of the server, in milliseconds. */
 const DEFAULT_ACK_WAIT_MS = 30_000
 
-export const LIMIT_BUFFERS: Advice = {
+export const LIMIT_BUFFERS_ADVICE: Advice = {
   text: 'if clients buffer more than they finish within the ack wait, a lower --max-pending helps, but limits the throughput; `nats consumer watch` measures the value',
 }
 
@@ -62,7 +62,7 @@ function toWaitFlags({backoff}: ConsumerConfig, milliseconds: number): string[] 
 
 /** For redeliveries that may be timeouts, if nothing was measured. */
 export function adviseOnTimeouts(stream: string, info: ConsumerState): Advice {
-  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
+  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS_ADVICE
   // A guess: four times the present ack wait, and at least the default.
   const wait = Math.max(DEFAULT_ACK_WAIT_MS, Math.ceil((4 * Number(info.config.ack_wait)) / 1e6))
   return advise(
@@ -77,7 +77,7 @@ export function adviseOnTimeouts(stream: string, info: ConsumerState): Advice {
  * @param allowed the highest limit that its stream allows
  */
 export function adviseOnLimit(stream: string, info: ConsumerState, allowed: number): Advice {
-  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS
+  if (mayBufferTooMuch(info)) return LIMIT_BUFFERS_ADVICE
   if (!isAcknowledging(info) || countRedeliveries(info) > 0) {
     return {text: 'fix or restart its clients: they get the messages again after the ack wait'}
   }

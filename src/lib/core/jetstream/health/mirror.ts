@@ -33,7 +33,7 @@ export function mirrorProblems(
     return [critical('origin', isOriginNewer ? `${positions}; ${creationText}` : positions)]
   }
 
-  if (hasEarlierMessages(mirror, origin)) {
+  if (hasMessagesOfFormerOrigin(mirror, origin)) {
     const evidence = `has messages of a deleted stream ${name}, and lacks the new ones with the same sequences; ${creationText}`
     return [critical('origin', evidence)]
   }
@@ -60,7 +60,7 @@ type SavedStream = Pick<StreamInfo, 'state' | 'created'>
  * lower sequence never has a later time. So if the origin begins at the same or a lower sequence,
  * an older first message of the mirror cannot be a copy from it.
  */
-export const hasEarlierMessages = ({state}: SavedStream, origin: SavedStream): boolean =>
+export const hasMessagesOfFormerOrigin = ({state}: SavedStream, origin: SavedStream): boolean =>
   state.messages > 0 &&
   origin.state.messages > 0 &&
   origin.state.first_seq <= state.first_seq &&

@@ -15,7 +15,7 @@ export type LimitedConsumer = {
   exhausted: number
 }
 
-export const listLimited = (
+export const listLimitedConsumers = (
   stream: string,
   consumers: (Deliveries & {name: string})[],
 ): LimitedConsumer[] =>
@@ -28,7 +28,7 @@ export const listLimited = (
     }))
 
 /** Describes consumers that give up on messages although no stream stores their reports. */
-export function unrecorded(
+export function describeUnrecorded(
   consumers: LimitedConsumer[],
   streams: Pick<StreamConfig, 'subjects' | 'retention'>[],
 ): string | undefined {

@@ -139,7 +139,7 @@ export async function explainApiError(
 }
 
 /** Replaces the hint of an error with one for `apply`, which has no flags for settings. */
-export async function findApplyHint(error: unknown): Promise<string | undefined> {
+export async function replaceHintForApply(error: unknown): Promise<string | undefined> {
   if (!(error instanceof ApiError)) return undefined
   error.hint = undefined
   await explainApiError(error, {id: 'apply'})

@@ -1,7 +1,7 @@
 import {allInOrder} from '#core/base/concurrent.ts'
 import {shellLine} from '#core/base/text.ts'
 import {bytes, counted} from '#core/output/human.ts'
-import {findTier, SEE_LIMITS} from '../api/account-limits.ts'
+import {findTierOrAccount, SEE_LIMITS} from '../api/account-limits.ts'
 import {accountInfo, jetstreamVersion, listTiers} from '../api/requirements.ts'
 import {type StreamConfig, streamInfo} from '../api/streams.ts'
 import {findBucketKind} from '../bucket/kind.ts'
@@ -64,7 +64,7 @@ export async function explainConsumerLimit(failure: RequestFailure): Promise<str
   if (!config) return (await ifSuccessful(findConsumerLimit(failure))) ?? ANY_CONSUMER_LIMIT
 
   const account = await ifSuccessful(accountInfo(failure.api))
-  const limit = Number((account && findTier(account, config).limits?.max_consumers) ?? 0)
+  const limit = Number((account && findTierOrAccount(account, config).limits?.max_consumers) ?? 0)
   if (limit <= 0) return SEE_LIMITS
 
   const lower =
@@ -79,7 +79,7 @@ async function findConsumerLimit({api, stream}: RequestFailure): Promise<string>
     accountInfo(api),
     jetstreamVersion(api),
   ])
-  const accountLimit = Number(findTier(account, config).limits?.max_consumers ?? 0)
+  const accountLimit = Number(findTierOrAccount(account, config).limits?.max_consumers ?? 0)
   const streamLimit = Number(config.max_consumers ?? 0)
   const remove = `delete one that \`${shellLine`nats consumer ls ${stream}`}\` shows`
 

@@ -3,7 +3,7 @@ import {shellLine} from '#core/base/text.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {getOwnDomain} from '../api/domains.ts'
 import {type StreamInfo, streamNames} from '../api/streams.ts'
-import {requestSubjects} from '../api/subject-list.ts'
+import {requestSubjectsIfSmall} from '../api/subject-list.ts'
 import {describeOtherKind, findBucketKind} from '../bucket/kind.ts'
 import {inTime, type RequestFailure} from './failure.ts'
 import {findFlag, suggestValue} from './settings.ts'
@@ -46,7 +46,7 @@ export async function listFewSubjects(
 ): Promise<string[]> {
   const count = info.state.num_subjects
   if (!count || count > MAX_SUBJECTS) return []
-  const {subjects = []} = await requestSubjects(api, info, filter)
+  const {subjects = []} = await requestSubjectsIfSmall(api, info, filter)
   return subjects.map(({name}) => name)
 }
 

@@ -7,8 +7,8 @@ import {
   DEFAULT_MAX_BYTES,
   findStorageKind,
   findStorageLimit,
-  findTier,
-  findUnused,
+  findTierOrAccount,
+  findUnusedBytes,
   lacksTier,
   SEE_LIMITS,
 } from '../api/account-limits.ts'
@@ -61,7 +61,7 @@ async function findBudget(
   const account = await ifSuccessful(accountInfo(api))
   if (!account || lacksTier(account, config)) return undefined
 
-  const {limits} = findTier(account, config)
+  const {limits} = findTierOrAccount(account, config)
   const kind = findStorageKind(config)
   const isLimited = findStorageLimit(account, config) < Infinity
   const needsStreams = isLimited || isUpdate(failure)
@@ -130,7 +130,7 @@ export async function explainSize(failure: RequestFailure): Promise<string | und
 
   const {account, reservable, stored} = budget
   const storage = config.storage ?? 'file'
-  if (findTier(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
+  if (findTierOrAccount(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
     const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
     return `the account allows no ${storage} storage: ${either(other, 'raise its limit')}; ${SEE_LIMITS}`
   }
@@ -215,7 +215,7 @@ function explainUsage(
   {account, stored}: StorageBudget,
 ): string {
   const storage = config.storage ?? 'file'
-  const unused = findUnused(account, config) / (config.num_replicas || 1)
+  const unused = findUnusedBytes(account, config) / (config.num_replicas || 1)
   if (isRestore(failure) && stored > unused) {
     return `the backup has ${bytes(stored)}, and the account has ${bytes(Math.max(0, unused))} of ${storage} storage left: remove messages, or raise its limit; ${SEE_LIMITS}`
   }

@@ -16,9 +16,9 @@ import {
   type Loss,
   lossOfAtMost,
   lossOfExactly,
+  lossOfInactiveConsumers,
   mergeLosses,
   NO_LOSS,
-  whenInactive,
 } from '../api/destructive/loss.ts'
 import type {ConsumerOperation, ConsumerReset} from '../api/destructive/operation.ts'
 import type {StreamInfo} from '../api/streams.ts'
@@ -117,7 +117,7 @@ async function estimateUpdate(
   // These two can be the same messages, so they are merged. The consumer itself is a further loss.
   return addLosses([
     mergeLosses(losses, stream.state.messages),
-    whenInactive(isDeletedSooner ? 1 : 0, stream),
+    lossOfInactiveConsumers(isDeletedSooner ? 1 : 0, stream),
   ])
 }
 

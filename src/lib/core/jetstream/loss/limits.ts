@@ -5,8 +5,8 @@ import {
   type Loss,
   lossOfAtMost,
   lossOfExactly,
+  lossOfInactiveConsumers,
   mergeLosses,
-  whenInactive,
 } from '../api/destructive/loss.ts'
 import {jetstreamHas} from '../api/requirements.ts'
 import type {StreamConfig, StreamInfo} from '../api/streams.ts'
@@ -35,7 +35,7 @@ export async function estimateNewLimits(
     config.consumer_limits?.inactive_threshold,
   )
   const found: Loss[] = [
-    whenInactive(isLimited ? state.consumer_count : 0, {...info, config: after}),
+    lossOfInactiveConsumers(isLimited ? state.consumer_count : 0, {...info, config: after}),
   ]
   if (messages === 0) return mergeLosses(found, messages)
 

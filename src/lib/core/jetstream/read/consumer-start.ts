@@ -3,7 +3,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {type ConsumerInfo, listFilters} from '../api/consumers.ts'
 import {jetstreamHas} from '../api/requirements.ts'
-import {currentState} from '../api/stream-state.ts'
+import {waitForState} from '../api/stream-state.ts'
 import {findSequence} from './find-sequence.ts'
 import {startOfLast} from './last.ts'
 import {parseMicroseconds} from './position.ts'
@@ -47,7 +47,7 @@ async function findLastBefore(
   {stream_name: stream, config}: ConsumerInfo,
   next: Integer,
 ): Promise<Integer> {
-  const state = await currentState(api, stream)
+  const state = await waitForState(api, stream)
   if (next <= state.firstSequence) return next
 
   const subjects = listFilters(config).filter((filter) => filter !== '>')

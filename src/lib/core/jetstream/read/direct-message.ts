@@ -87,8 +87,8 @@ function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, canRe
   const subject = `DIRECT.GET.${stream}`
   // Permissions for keys and objects expect their subject in that of the request.
   return 'last_by_subj' in query && BUCKET_SUBJECT.test(query.last_by_subj)
-    ? api.ask(`${subject}.${query.last_by_subj}`, undefined, api.timeout, canRepeat)
-    : api.ask(subject, query, api.timeout, canRepeat)
+    ? api.requestRaw(`${subject}.${query.last_by_subj}`, undefined, api.timeout, canRepeat)
+    : api.requestRaw(subject, query, api.timeout, canRepeat)
 }
 
 /** Creates a frame, as if a subscription had received the message. `start` is that of the body. */

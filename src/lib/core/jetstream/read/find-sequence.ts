@@ -3,7 +3,7 @@ import {serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {currentState, isAfterLast} from '../api/stream-state.ts'
+import {isAfterLast, waitForState} from '../api/stream-state.ts'
 import {checkPosition} from './check-sequence.ts'
 import {stateIfPermitted} from './method.ts'
 import type {Position} from './position.ts'
@@ -27,7 +27,7 @@ export async function findSequence(
     return start.sequence
   }
 
-  const state = await currentState(api, stream)
+  const state = await waitForState(api, stream)
   const time = start.age === undefined ? start.time : serverClock(state) - start.age
   let found = plus(state.lastSequence, 1)
   if (state.messages === 0 || isAfterLast(time, state)) return found

@@ -8,7 +8,7 @@ import {getSeries, serverHas} from '#core/base/server-versions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {jetstreamVersion} from '../api/requirements.ts'
-import {currentState, isBucket, type StreamSummary, streamServerHas} from '../api/stream-state.ts'
+import {isBucket, type StreamSummary, streamServerHas, waitForState} from '../api/stream-state.ts'
 import type {GetTarget} from './get-source.ts'
 import {type Getter, openGetter} from './getter.ts'
 import type {Slice} from './slice.ts'
@@ -18,7 +18,7 @@ import {allowsNoConsumer} from './temporary.ts'
 export const stateIfPermitted = (
   api: JetStreamApi,
   stream: string,
-): Promise<StreamSummary | undefined> => api.ifPermitted((api) => currentState(api, stream))
+): Promise<StreamSummary | undefined> => api.ifPermitted((api) => waitForState(api, stream))
 
 type Method = {
   /** Undefined if a consumer is used. */

@@ -273,7 +273,7 @@ export class OrderedConsumer {
     this.deliveredCount++
     this.stalledBeats = 0
     this.remaining = this.delivery.pending
-    this.requests?.took(frame)
+    this.requests?.noteMessage(frame)
     this.reader.message(frame, this.delivery)
   }
 
@@ -306,7 +306,7 @@ export class OrderedConsumer {
 
   private requestAgainSoon(status: PullStatus): void {
     this.silentBeats = 0
-    this.requests?.ended(status)
+    this.requests?.noteEnd(status)
     const requestAgain = () => {
       if (!this.api.connection.isClosed()) this.refill()
     }
@@ -323,7 +323,7 @@ export class OrderedConsumer {
     } else if (answerTo) {
       this.flowControl.noteQuestion(answerTo, frame.reply !== '')
     } else if (meaning === 'expired' || meaning === 'complete') {
-      this.requests?.ended(status)
+      this.requests?.noteEnd(status)
     } else if (meaning === 'refused') {
       this.reader.onError(
         new CliError(`stream ${this.options.stream} cannot be read: ${description} (${code})`),
@@ -371,7 +371,7 @@ export class OrderedConsumer {
     if (!requests) return
 
     // Without a limit in bytes, the number of messages has to suit the link.
-    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, requests.fitting)
+    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, requests.maxBatchForLink)
     if (this.mode === 'single') {
       // There is one open request for each remaining message, and at least one.
       const wanted = Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.remaining))

@@ -31,7 +31,7 @@ export async function writeMessages<T>(
   }
 
   const work = Promise.race([read(receiver), output.failed])
-  const result = await (follow ? output.whileRead(work) : work).catch(async (error) => {
+  const result = await (follow ? output.untilReaderExits(work) : work).catch(async (error) => {
     // The error says how far reading got, so these messages must not stay in the buffer.
     await output.end().catch(() => {})
     throw error

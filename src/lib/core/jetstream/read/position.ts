@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_UINT64, parseInteger} from '#core/base/integers.ts'
-import {nanoTime, parseDuration, parseNanoTime, toRfc3339} from '#core/base/units.ts'
+import {formatNanoTime, parseMilliseconds, parseNanoTime, toRfc3339} from '#core/base/units.ts'
 import {Flags} from '#core/flags/flags.ts'
 
 /**
@@ -25,7 +25,7 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
   const sequence = parseInteger(text)
   if (sequence !== undefined && sequence >= 0 && sequence <= MAX_UINT64) return {sequence, flag}
 
-  const ago = parseDuration(text)
+  const ago = parseMilliseconds(text)
   if (ago !== undefined && ago >= 0) return {time: now - ago, age: ago}
 
   const time = parseMicroseconds(text)
@@ -48,7 +48,7 @@ const MAX_TIME = Date.UTC(2262, 0)
 /** The time of a position, for a request. */
 export function formatStartTime(time: number): string {
   const microseconds = Math.round(Math.min(Math.max(0, time), MAX_TIME) * 1000)
-  return nanoTime(BigInt(microseconds) * 1000n)
+  return formatNanoTime(BigInt(microseconds) * 1000n)
 }
 
 export const positionFlag = Flags.custom<Position>({

@@ -1,5 +1,5 @@
 // Lists the subjects of a stream, also if the list is too large for a response. There are three
-// ways: the server's list if it is known to fit (`requestSubjects`), reading the headers of all
+// ways: the server's list if it is known to fit (`requestSubjectsIfSmall`), reading the headers of all
 // messages, and the server's list whatever its size (`requestAllSubjects`). The last one is safe
 // only if no leaf node is in between. The `listSubjects…` functions differ in when they give up.
 
@@ -12,7 +12,7 @@ import {toStreamSummary, waitForLeader} from '../api/stream-state.ts'
 import {type StreamInfo, streamInfo} from '../api/streams.ts'
 import {
   requestAllSubjects,
-  requestSubjects,
+  requestSubjectsIfSmall,
   type StreamNameOrInfo,
   type Subject,
   sumMessages,
@@ -41,7 +41,7 @@ export async function listSubjectsIfCheap(
 ): Promise<Subject[] | undefined> {
   if (filter === '>' && Number(stream.state.num_subjects) > MAX_SUBJECTS) return undefined
 
-  const {info, total, subjects} = await requestSubjects(api, stream, filter)
+  const {info, total, subjects} = await requestSubjectsIfSmall(api, stream, filter)
   if (subjects) return subjects
   if (total > MAX_SUBJECTS) return undefined
   if (isCheapToRead(info)) return countSubjectsInHeaders(api, info, filter)
@@ -56,7 +56,7 @@ export async function listSubjectsIfSafe(
 ): Promise<Subject[] | undefined> {
   const info = await toInfo(api, stream)
   if (crossesNoLeaf(api, info)) return requestAllSubjects(api, info, filter)
-  return (await requestSubjects(api, info, filter)).subjects
+  return (await requestSubjectsIfSmall(api, info, filter)).subjects
 }
 
 /**
@@ -90,7 +90,11 @@ export async function countMessages(
   filter: string,
   reporter: Reporter,
 ): Promise<Integer> {
-  const {info, total: matchingSubjects, subjects} = await requestSubjects(api, stream, filter)
+  const {
+    info,
+    total: matchingSubjects,
+    subjects,
+  } = await requestSubjectsIfSmall(api, stream, filter)
   const {config, state} = info
   if (subjects) return sumMessages(subjects)
   // If all subjects match, so do all messages.

@@ -4,8 +4,8 @@ import {toJson} from '#core/base/json.ts'
 import {after} from '#core/base/timer.ts'
 import {outputBusy} from '#core/os/pipe-queue.ts'
 import {isWindows} from '#core/os/platform.ts'
-import {pass, Span, styled, type Text} from '../sanitize.ts'
-import {flush, setBeforeStderrHook, write, writeError} from '../stdout.ts'
+import {renderText, Span, styled, type Text} from '../sanitize.ts'
+import {flush, setBeforeStderrHook, write, writeStderr} from '../stdout.ts'
 import {isErrorTerminal, isInputTerminal, isOutputTerminal, rows} from '../terminal.ts'
 import {TerminalInput} from './terminal-input.ts'
 
@@ -34,7 +34,7 @@ const LEAVE_SCREEN = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
  */
 const picture = (text: Text, footer: string): Span =>
   new Span(function* (screen) {
-    const lines = [...pass(text, screen)].join('').trimEnd().split('\n')
+    const lines = [...renderText(text, screen)].join('').trimEnd().split('\n')
     const height = footer ? rows() - 1 : rows()
     const shown = lines.length > height ? [...lines.slice(0, height - 1), '…'] : lines
 
@@ -288,10 +288,10 @@ export class LiveView<T extends object> {
 /** Waits for a key, so that the user can read what was printed. */
 export async function waitForKey(text: string): Promise<void> {
   const input = new TerminalInput().setRawMode(true)
-  writeError(text)
+  writeStderr(text)
   await once(input, 'data')
   input.setRawMode(false).destroy()
-  writeError('\n')
+  writeStderr('\n')
 }
 
 /** @throws as LiveView.run */

@@ -1,6 +1,6 @@
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {pad, textWidth} from '../layout/width.ts'
-import {perScreen, type Span} from '../sanitize.ts'
+import {createSpan, type Span} from '../sanitize.ts'
 
 type PlotSize = {
   /** Including labels. */
@@ -90,7 +90,7 @@ export type Bar = {name: string; value: number; text: string}
  * @param format formats the marks
  */
 export const renderLogBars = (bars: Bar[], format: (value: number) => string): Span =>
-  perScreen(({columns}) => {
+  createSpan(({columns}) => {
     const values = bars.map(({value}) => value).filter((value) => value > 0)
     // The scale runs between two powers of ten. The tiny subtraction matters for an exact power: as
     // the smallest value it still gets a bar, and as the largest it adds no further power.

@@ -125,7 +125,7 @@ export class RateBar {
    * Loads the colours, and returns a function that then creates bars without waiting. Undefined if
    * stderr is not a terminal.
    */
-  static async forTerminal(): Promise<((options: RateBarOptions) => RateBar) | undefined> {
+  static async loadFactory(): Promise<((options: RateBarOptions) => RateBar) | undefined> {
     if (!isErrorTerminal()) return undefined
     const paint = await styles()
     return (options) => new RateBar(options, paint)

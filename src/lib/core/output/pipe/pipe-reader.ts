@@ -10,7 +10,7 @@ import {isTerminal} from '../terminal.ts'
  * Watches the process that reads our stdout or stderr through a pipe. It notices immediately when
  * that exits, not only with the next write. This works only for pipes on Linux.
  */
-export class PipeReader {
+export class PipeReaderWatcher {
   /** Rejects with OutputClosed when the reader exits. It stays pending unless `isWatched`. */
   readonly gone: Promise<never>
   /** Whether the output is a pipe or a socket, whose reader can exit. */

@@ -7,7 +7,7 @@ import {writeToDescriptor} from '#core/os/write.ts'
 import {sanitize} from '../sanitize.ts'
 import {OutputClosed, writeUnbuffered} from '../stdout.ts'
 import {isOutputTerminal} from '../terminal.ts'
-import {PipeReader} from './pipe-reader.ts'
+import {PipeReaderWatcher} from './pipe-reader.ts'
 import {ReaderProbe} from './reader-probe.ts'
 
 const BLOCK_BYTES = 256 * 1024
@@ -117,8 +117,8 @@ export class OutputStream {
   }
 
   /** Waits for `work`, but rejects like `failed`, also if the reader exits between writes. */
-  whileRead<T>(work: Promise<T>): Promise<T> {
-    const reader = new PipeReader()
+  untilReaderExits<T>(work: Promise<T>): Promise<T> {
+    const reader = new PipeReaderWatcher()
     return Promise.race([work, this.failed, reader.gone]).finally(() => reader.close())
   }
 

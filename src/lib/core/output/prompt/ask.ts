@@ -1,7 +1,7 @@
 import {UsageError} from '#core/base/errors.ts'
 import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
-import {writeError} from '../stdout.ts'
+import {writeStderr} from '../stdout.ts'
 import type {PromptOutput} from './prompt-output.ts'
 import {describeSkipping, shouldAsk} from './questions.ts'
 
@@ -43,7 +43,7 @@ function refuseWithoutTerminal(question: string, flag: string): void {
  *
  * @param ErrorClass MissingArgument adds the usage line to the error
  */
-export function needAnswers(missing: string[], ErrorClass = UsageError): void {
+export function refuseMissingWithoutTerminal(missing: string[], ErrorClass = UsageError): void {
   if (missing.length === 0 || shouldAsk('required')) return
   throw new ErrorClass(
     `not a terminal: cannot prompt for ${missing.join(', ')}`,
@@ -107,7 +107,7 @@ export async function askText(
     const settings = {message: sanitize(question), default: initial || undefined, validate}
     const answer = await prompt((context) => input(settings, context))
     if (!isHelp(answer)) return answer.trim()
-    writeError(`${help}\n`)
+    writeStderr(`${help}\n`)
   }
 }
 

@@ -30,7 +30,7 @@ export class LineEditor {
   private readonly input = new TerminalInput()
   private readonly readline: Interface
   private readonly prompt: string
-  /** The commands of `keep`, the newest first. */
+  /** The commands of `addToHistory`, the newest first. */
   private readonly history: string[]
   /** readline's own array, which is changed in place because it cannot be set. */
   private readlineHistory: string[] = []
@@ -108,7 +108,7 @@ export class LineEditor {
   }
 
   /** Adds a command to the history. */
-  keep(command: string): void {
+  addToHistory(command: string): void {
     const earlier = this.history.filter((line) => line !== command)
     this.history.splice(0, Infinity, command, ...earlier)
     this.overwriteReadlineHistory()

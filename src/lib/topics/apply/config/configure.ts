@@ -6,13 +6,13 @@ import {checkBucket, KV} from '#core/jetstream/bucket/kind.ts'
 import {changeConsumer} from '#core/jetstream/config/consumer-fields.ts'
 import {changeFields} from '#core/jetstream/config/exclusions.ts'
 import {type Fields, isZero, listDifferences} from '#core/jetstream/config/fields.ts'
-import {ownMetadata, SET, serverMetadata} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY, ownMetadata, serverMetadata} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownFields} from '#core/jetstream/config/newer.ts'
 import {
   changeStream,
   defaultDuplicateWindow,
   deriveStream,
-  getsFirstWindow,
+  needsDefaultWindow,
 } from '#core/jetstream/config/stream-fields.ts'
 import {MAX_HISTORY} from '#topics/kv/config.ts'
 import {type Asset, getAssetFields, newConfig} from './defaults.ts'
@@ -45,10 +45,10 @@ export function configure(
   }
 
   if (metadata !== undefined) {
-    const {[SET]: owner} = ownMetadata(before ?? {})
+    const {[APPLY_SET_KEY]: owner} = ownMetadata(before ?? {})
     config.metadata = {
       ...serverMetadata(before ?? {}),
-      ...(owner !== undefined && {[SET]: owner}),
+      ...(owner !== undefined && {[APPLY_SET_KEY]: owner}),
       ...(metadata as object),
     }
   }
@@ -67,7 +67,7 @@ function changedStream(
 
   // The default of the server is to detect no duplicates.
   const isOpen = changes.duplicate_window === undefined && !isZero(config.sources)
-  if (isOpen && ('duplicate_window' in changes || getsFirstWindow(config, before))) {
+  if (isOpen && ('duplicate_window' in changes || needsDefaultWindow(config, before))) {
     config.duplicate_window = defaultDuplicateWindow(config)
   }
 

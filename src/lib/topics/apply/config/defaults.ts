@@ -3,7 +3,7 @@ import {KV, OBJECT, toBucketName} from '#core/jetstream/bucket/kind.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import type {Fields} from '#core/jetstream/config/fields.ts'
 import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
-import {newConsumer} from '#topics/consumer/config/build.ts'
+import {defaultConsumerConfig} from '#topics/consumer/config/build.ts'
 import {newKvConfig} from '#topics/kv/config.ts'
 import {newObjectConfig} from '#topics/object/config.ts'
 
@@ -25,7 +25,10 @@ export function newConfig(
   {mirror, deliver_subject: target}: Json,
 ): Json {
   if (consumer !== undefined) {
-    return {...newConsumer({target: target as string | undefined}), durable_name: consumer}
+    return {
+      ...defaultConsumerConfig({target: target as string | undefined}),
+      durable_name: consumer,
+    }
   }
 
   const bucket = toBucketName(KV, stream)

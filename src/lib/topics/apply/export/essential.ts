@@ -2,7 +2,7 @@ import {isObject, type Json} from '#core/base/json.ts'
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
 import {withoutPastPause} from '#core/jetstream/config/consumer-fields.ts'
 import {isZero, listDifferences, sameValue, unsetValue} from '#core/jetstream/config/fields.ts'
-import {ownMetadata, SET} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY, ownMetadata} from '#core/jetstream/config/metadata.ts'
 import {withoutUnknownSettings} from '#core/jetstream/config/newer.ts'
 import {emptyValue} from '#core/jetstream/config/yaml.ts'
 import {configure} from '../config/configure.ts'
@@ -26,7 +26,7 @@ type Options = {
 export function essential(asset: Asset, config: Json, options: Options = {}): Json {
   const {stream, implied = {}, fresh = newConfig(asset, config)} = options
   const fields = getAssetFields(asset)
-  const {[SET]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
+  const {[APPLY_SET_KEY]: _, [PREVENT_DELETE]: __, ...metadata} = ownMetadata(config)
 
   const whole: Json = {...withoutPastPause(config), metadata}
   const defaults: Json = {...fresh, ...implied}

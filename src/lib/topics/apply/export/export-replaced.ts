@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import type {Json} from '#core/base/json.ts'
 import {joinWithAnd} from '#core/base/text.ts'
-import {findPipeOrDevice, readNamedFile} from '#core/os/files.ts'
+import {findPipeOrDevice, readNamedText} from '#core/os/files.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {type Asset, formatAssetTitle} from '../config/defaults.ts'
 import {isMarked} from '../plan/protection.ts'
@@ -18,7 +18,7 @@ export type FindProtection = (asset: Asset, config: Json) => Protection
 /** Reads those of the paths that are files, and not empty. */
 export function readReplaced(paths: string[]): ReplacedFile[] {
   return paths.flatMap((path) => {
-    const text = existsSync(path) && findPipeOrDevice(path) === undefined ? readNamedFile(path) : ''
+    const text = existsSync(path) && findPipeOrDevice(path) === undefined ? readNamedText(path) : ''
     if (text.trim() === '') return []
     return [{path, text, ...readFile(text, path, {env: process.env, reporter: SILENT})}]
   })

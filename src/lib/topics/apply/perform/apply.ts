@@ -3,7 +3,7 @@ import {joinWithAnd} from '#core/base/text.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import type {Announcement} from '#core/jetstream/api/destructive/announcement.ts'
-import {findApplyHint} from '#core/jetstream/hints/explain.ts'
+import {replaceHintForApply} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {type Change, type ConsumerChange, isScaled, isStreamChange} from '../plan/change.ts'
 import {fitsReplicas} from './needs.ts'
@@ -135,7 +135,7 @@ async function attempt(
       change,
       status: 'failed',
       error: describeError(error).message,
-      hint: await findApplyHint(error),
+      hint: await replaceHintForApply(error),
       isTemporary: isTemporary(error),
       isPostponed: canBePostponed(error),
       deleted,

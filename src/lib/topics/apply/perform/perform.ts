@@ -14,7 +14,7 @@ import {createStream, putConsumer, updateStream} from '#core/jetstream/change/se
 import {readSaved} from '#core/jetstream/change/verify.ts'
 import type {OpenField} from '#core/jetstream/change/wanted.ts'
 import {sameValue} from '#core/jetstream/config/fields.ts'
-import {defaultDuplicateWindow, getsFirstWindow} from '#core/jetstream/config/stream-fields.ts'
+import {defaultDuplicateWindow, needsDefaultWindow} from '#core/jetstream/config/stream-fields.ts'
 import {checkUnchanged, conflict} from '#core/jetstream/loss/check.ts'
 import {createValue, putValue} from '#topics/kv/write.ts'
 import {getAssetFields} from '../config/defaults.ts'
@@ -169,7 +169,7 @@ async function saveValue(api: JetStreamApi, {stream, key, value}: KeyChange): Pr
 
 /** The plan has the usual duplicate window, which a server may not allow. */
 function listOpenFields(config: StreamConfig, before?: StreamConfig): OpenField[] {
-  const isChosen = !before || getsFirstWindow(config, before)
+  const isChosen = !before || needsDefaultWindow(config, before)
   return isChosen && config.duplicate_window === defaultDuplicateWindow(config)
     ? ['duplicate_window']
     : []

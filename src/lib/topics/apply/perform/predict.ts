@@ -2,7 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ApiError} from '#core/jetstream/api/api-error.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
-import {findApplyHint} from '#core/jetstream/hints/explain.ts'
+import {replaceHintForApply} from '#core/jetstream/hints/explain.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import type {Change, ConsumerChange, StreamChange} from '../plan/change.ts'
 import {canBePostponed, type Ordered, tryInOrder} from './order.ts'
@@ -32,7 +32,7 @@ export async function predictProblems(
       if (!(error instanceof CliError) || api.connection.isClosed()) throw error
       change.problem =
         error instanceof ApiError ? `${error.description} (${error.errCode})` : error.message
-      change.hint = await findApplyHint(error)
+      change.hint = await replaceHintForApply(error)
       return canBePostponed(error) ? 'postponed' : 'finished'
     }
   }
@@ -45,23 +45,25 @@ async function checkChange(dryRun: DryRun, change: Change): Promise<void> {
 }
 
 async function checkStream(dryRun: DryRun, change: StreamChange): Promise<void> {
-  if (change.action === 'update') return dryRun.updateStream(change.before, change.after)
+  if (change.action === 'update') return dryRun.simulateUpdateStream(change.before, change.after)
   if (change.action === 'recreate') {
     const temporary = toRehearsed(change.before, change.after)
-    await dryRun.createStream(temporary)
-    dryRun.deleteStream(temporary.name)
+    await dryRun.simulateCreateStream(temporary)
+    dryRun.simulateDeleteStream(temporary.name)
   }
 
-  dryRun.deleteStream(change.stream)
-  if (change.action !== 'delete') await dryRun.createStream({...change.after, sealed: false})
+  dryRun.simulateDeleteStream(change.stream)
+  if (change.action !== 'delete') {
+    await dryRun.simulateCreateStream({...change.after, sealed: false})
+  }
 }
 
 async function checkConsumer(dryRun: DryRun, change: ConsumerChange): Promise<void> {
   const {stream, consumer} = change
   if (change.action === 'delete' || change.action === 'recreate') {
-    await dryRun.deleteConsumer(stream, consumer)
+    await dryRun.simulateDeleteConsumer(stream, consumer)
   }
   if (change.action !== 'delete') {
-    await dryRun.saveConsumer(stream, {...change.after, name: consumer})
+    await dryRun.simulateSaveConsumer(stream, {...change.after, name: consumer})
   }
 }

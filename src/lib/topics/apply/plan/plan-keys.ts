@@ -8,7 +8,7 @@ import {encodeHeaders} from '#core/message/headers.ts'
 import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {frameEntry} from '#topics/kv/entry.ts'
+import {entryFromFrame} from '#topics/kv/entry.ts'
 import {scanKeys} from '#topics/kv/scan.ts'
 import {revisionHeader} from '#topics/kv/write.ts'
 import type {Keys} from '../read/keys.ts'
@@ -96,7 +96,7 @@ async function planBucketKeys(
 async function compareKeys(bucket: Bucket, keys: Keys, reporter: Reporter) {
   const found = new Map<string, Integer | 'same'>()
   const message: Receiver['message'] = (frame, delivered) => {
-    const {key, revision, value} = frameEntry(bucket, frame, delivered)!
+    const {key, revision, value} = entryFromFrame(bucket, frame, delivered)!
     const data = keys.get(key)
     if (data) found.set(key, value.equals(data) ? 'same' : revision)
   }

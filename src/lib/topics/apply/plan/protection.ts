@@ -3,7 +3,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {isLoss} from '#core/jetstream/api/destructive/loss.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
-import {SET} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
 import type {Wanted} from '../read/read.ts'
 import type {Protection} from '../read/values.ts'
 import type {Change, ConsumerChange, StreamChange} from './change.ts'
@@ -29,7 +29,7 @@ export function withMarks(
   set: string | undefined,
   own: Protection,
 ): Json {
-  const owner = before ? getMetadata(before)[SET] : set
+  const owner = before ? getMetadata(before)[APPLY_SET_KEY] : set
   if (owner === undefined) return after
 
   const isKept = before && (own.preventUpdate || own.preventDelete === undefined)
@@ -39,7 +39,7 @@ export function withMarks(
     ...after,
     metadata: {
       ...metadata,
-      [SET]: owner,
+      [APPLY_SET_KEY]: owner,
       ...(isProtected && {[PREVENT_DELETE]: 'true'}),
     },
   }

@@ -13,7 +13,7 @@ import type {ConsumerOperation, StreamOperation} from '#core/jetstream/api/destr
 import {isOnline} from '#core/jetstream/api/offline.ts'
 import {listUnreachable} from '#core/jetstream/api/pages.ts'
 import {listReachableStreams, type StreamInfo} from '#core/jetstream/api/streams.ts'
-import {SET} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
 import {estimateLoss} from '#core/jetstream/loss/estimate.ts'
 import {formatAssetTitle} from '../config/defaults.ts'
 import {isTemporaryStream} from '../config/temporary.ts'
@@ -36,7 +36,8 @@ export async function findObsolete(
   set: string,
   changes: Change[],
 ): Promise<Change[]> {
-  const isOwn = (config: Json) => isObject(config.metadata) && config.metadata[SET] === set
+  const isOwn = (config: Json) =>
+    isObject(config.metadata) && config.metadata[APPLY_SET_KEY] === set
   const all = await listReachableStreams(api)
   checkReached(listUnreachable(all), 'streams')
   const streams = all.items.filter(isOnline).filter(({config}) => !isTemporaryStream(config))

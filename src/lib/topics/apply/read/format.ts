@@ -91,7 +91,7 @@ function checkTopLevel(
     own.size > 0 &&
     ![...own.keys()].some((key) => streamKeys.includes(key) || findSimilarWord(key, known))
   ) {
-    document.fault(
+    document.addFault(
       root.at,
       `this file seems to be for another program, because it has none of ${joinWithAnd(sections)}; leave it out`,
     )
@@ -100,7 +100,7 @@ function checkTopLevel(
 
   for (const [key, {keyAt}] of own) {
     if (!streamKeys.includes(key)) continue
-    document.fault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
+    document.addFault(keyAt, `${key} belongs to a stream: indent it below "- name"`)
     own.delete(key)
   }
 
@@ -111,9 +111,9 @@ function checkTopLevel(
 function readItems({document}: FileReading, list: YamlEntry): YamlValue[] {
   if (document.isNull(list)) return []
   const example = `begin each item of ${list.key} with "- name: NAME"`
-  if (!document.isList(list)) document.fault(list.at, example)
+  if (!document.isList(list)) document.addFault(list.at, example)
   const items = document.isList(list) ? document.items(list, list.key) : []
-  for (const item of items) if (!document.isMapping(item)) document.fault(item.at, example)
+  for (const item of items) if (!document.isMapping(item)) document.addFault(item.at, example)
   return items.filter((item) => document.isMapping(item))
 }
 
@@ -128,7 +128,7 @@ function checkContext(source: FileReading, entry: YamlEntry | undefined): void {
       ? 'no context selects the server'
       : `${quote(source.context)} is in use`
   const fix = `pass --context ${quoteForShell(wanted || 'NAME')}, without --server or NATS_URL`
-  source.document.fault(
+  source.document.addFault(
     entry.at,
     `this file is for the context ${quote(wanted)}, but ${used}; ${fix}`,
   )
@@ -157,7 +157,7 @@ function readConsumerFile(
 ): Resolved[] {
   const stream = entries.get('stream_name')
   if (stream) return [readConsumer(source, root, source.document.text(stream, 'stream_name') ?? '')]
-  source.document.fault(
+  source.document.addFault(
     root.at,
     'the name of the stream is missing; add it to this consumer as stream_name',
   )
@@ -191,7 +191,7 @@ function readStream(
   // An invalid name was reported already.
   if (entries.has('name') && read.name === undefined) return []
   const stream = `${prefix}${read.name ?? ''}`
-  const fault = (problem: string) => document.fault(item.at, problem)
+  const fault = (problem: string) => document.addFault(item.at, problem)
   const config = prefix ? bucketFields(stream, read, fault) : read
   const keys = others.includes('keys') ? entries.get('keys') : undefined
 

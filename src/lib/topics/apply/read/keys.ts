@@ -49,7 +49,7 @@ function isValidKey({document}: KeySource, {key, keyAt}: YamlEntry): boolean {
     return true
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    document.fault(keyAt, `${error.detail}; ${error.hint}`)
+    document.addFault(keyAt, `${error.detail}; ${error.hint}`)
     return false
   }
 }
@@ -60,7 +60,7 @@ function readValue(source: KeySource, entry: YamlEntry): Buffer | undefined {
   const name = `keys.${entry.key}`
 
   const fault = (problem: string) => {
-    document.fault(at, `${name}: ${problem}`)
+    document.addFault(at, `${name}: ${problem}`)
     return undefined
   }
 

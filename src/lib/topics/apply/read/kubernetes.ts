@@ -72,7 +72,7 @@ export function readResource(
 
   const spec = entries.get('spec')
   if (!spec) {
-    document.fault(entries.get('kind')!.at, `${resource.what} needs a spec`)
+    document.addFault(entries.get('kind')!.at, `${resource.what} needs a spec`)
     return []
   }
 
@@ -117,7 +117,7 @@ function readSpec(
   const found = {config, at: spec.at, target, ...readProtection(source, entries, PROTECTION)}
   if (!isConsumer) {
     const stream = `${prefix}${config.name ?? ''}`
-    const fault = (problem: string) => document.fault(spec.at, problem)
+    const fault = (problem: string) => document.addFault(spec.at, problem)
     return {
       ...found,
       stream,

@@ -217,7 +217,7 @@ export function readFile(
     const found = document.roots.flatMap((root) => readRoot(source, root))
     return {
       found: found.map((one) => ({...one, place: document.place(one.at)})),
-      problems: document.problems,
+      problems: document.faults,
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {maskUrls} from '#core/base/secrets.ts'
+import {maskServerUrls} from '#core/base/secrets.ts'
 import type {YamlEntry} from '#core/documents/yaml.ts'
 import {type FileSource, readTextValue} from './values.ts'
 
@@ -104,5 +104,5 @@ function collectPlaces(
 
 const formatPlaces = (places: Map<string, string>) =>
   [...places]
-    .map(([name, place]) => `${name ? maskUrls(name) : 'the default one'} (${place})`)
+    .map(([name, place]) => `${name ? maskServerUrls(name) : 'the default one'} (${place})`)
     .join(', ')

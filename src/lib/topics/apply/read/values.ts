@@ -103,7 +103,7 @@ export function readConfigFields(
     if (name === undefined) continue
 
     if (!inner && name in config) {
-      document.fault(entry.keyAt, `${entry.key} is already set in ${what} under another name`)
+      document.addFault(entry.keyAt, `${entry.key} is already set in ${what} under another name`)
     }
 
     const field = fields[name]!
@@ -153,7 +153,7 @@ function refuseBlank(source: FileSource, entry: YamlEntry): boolean {
     : readTextValue(source, entry, key)?.trim() === ''
 
   if (isBlank) {
-    document.fault(
+    document.addFault(
       at,
       `${key} is empty; remove the line to keep the value, or write null for the default`,
     )
@@ -197,21 +197,21 @@ function checkWritten({document, reporter}: FileSource, entry: YamlEntry, subjec
   try {
     checkSubject(subject, `${key}:`, {wildcards: true})
     if (subject.includes('{{')) {
-      document.fault(at, `${key}: ${quote(subject)} is a template, not a subject`)
+      document.addFault(at, `${key}: ${quote(subject)} is a template, not a subject`)
     }
 
     if (!subject.includes(',') || document.isJson) return
     if (document.isList(entry)) {
       reporter.notice(`${key}: ${quote(subject)} is one subject with a comma`)
     } else {
-      document.fault(
+      document.addFault(
         at,
         `${key}: ${quote(subject)} has a comma; write several subjects as a list in ${key}s`,
       )
     }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    document.fault(at, error.detail)
+    document.addFault(at, error.detail)
   }
 }
 
@@ -251,7 +251,7 @@ function readList(
 
   return document.items(value, name).map((one) => {
     const read = document.isNull(one) ? null : readScalar(source, one, item, name)
-    if (read === null || read === '') document.fault(one.at, `${name} has an empty item`)
+    if (read === null || read === '') document.addFault(one.at, `${name} has an empty item`)
     return read
   })
 }
@@ -266,7 +266,7 @@ function readObject(source: FileSource, value: YamlValue, fields: Fields, name: 
     : readMapping(source, value, fields, name)
   if (!fields.name?.required || read.name) return read
 
-  document.fault(value.at, `${name}: the name is missing`)
+  document.addFault(value.at, `${name}: the name is missing`)
   return {...read, name: ''}
 }
 
@@ -281,7 +281,7 @@ function readSource(source: FileSource, value: YamlValue, fields: Fields, name: 
     return expandDomain({...read, domain: readScalar(source, entry, 'text', 'domain')})
   } catch (error) {
     if (!(error instanceof UsageError)) throw error
-    document.fault(entry.at, error.detail)
+    document.addFault(entry.at, error.detail)
     return read
   }
 }
@@ -311,7 +311,7 @@ function convertChecked(
   }
 
   if (!problem) return checked(source, value, convert(text, kind) ?? text, kind, name)
-  source.document.fault(value.at, `${name}: ${problem}`)
+  source.document.addFault(value.at, `${name}: ${problem}`)
   return undefined
 }
 
@@ -323,7 +323,7 @@ function checked(
   name: string,
 ): unknown {
   const faults = valueFaults(read, kind, name)
-  for (const fault of faults) document.fault(at, fault)
+  for (const fault of faults) document.addFault(at, fault)
   return faults.length === 0 ? read : undefined
 }
 
@@ -405,7 +405,7 @@ export function readTextValue(
 
     const inserted = env[variable] || fallback
     if (inserted === undefined) {
-      document.fault(
+      document.addFault(
         value.at,
         `${name}: the variable ${variable} is not set; to give it a default, write \${${variable}:-DEFAULT}`,
       )

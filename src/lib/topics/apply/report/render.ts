@@ -10,7 +10,7 @@ import {
   listDifferences,
   unsetValue,
 } from '#core/jetstream/config/fields.ts'
-import {SET} from '#core/jetstream/config/metadata.ts'
+import {APPLY_SET_KEY} from '#core/jetstream/config/metadata.ts'
 import {counted} from '#core/output/human.ts'
 import {paragraph} from '#core/output/paragraph.ts'
 import {join, type Span, styles, type Text} from '#core/output/sanitize.ts'
@@ -49,7 +49,10 @@ const SIGNS = {create: '+', update: '~', recreate: '!', delete: '-'} as const
 const MAX_VALUE = 60
 
 /** Renders a line for each change, and the number of changes. */
-export async function renderPlan(changes: Change[], {addFlags}: Connections): Promise<Span> {
+export async function renderPlan(
+  changes: Change[],
+  {addConnectionFlags}: Connections,
+): Promise<Span> {
   const {red, green, cyan} = await styles()
   const paint: {[action in ChangeAction]: (text: Text) => Text} = {
     create: green,
@@ -59,7 +62,7 @@ export async function renderPlan(changes: Change[], {addFlags}: Connections): Pr
   }
 
   const lines = changes.map((change) => {
-    const details = renderDetails(change, (remarks) => addFlags(remarks, 4))
+    const details = renderDetails(change, (remarks) => addConnectionFlags(remarks, 4))
     return paragraph(paint[change.action](renderHeading(change)), details, 4)
   })
   return join([...lines, paragraph('', summarizeChanges(changes))], '\n')
@@ -138,7 +141,7 @@ const listSettings = (change: ConfigChange): string[] =>
 function renderSettings(change: ConfigChange): string[] {
   const after: Json = change.after ?? {}
   // A mirror has no subjects.
-  const hidden = ['name', `metadata.${SET}`, ...(after.mirror ? ['subjects'] : [])]
+  const hidden = ['name', `metadata.${APPLY_SET_KEY}`, ...(after.mirror ? ['subjects'] : [])]
   return listDifferences(newConfig(change, after), after, getAssetFields(change))
     .filter(({field}) => !hidden.includes(field))
     .map(

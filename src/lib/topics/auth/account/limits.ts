@@ -6,9 +6,9 @@ import {
   durationFlag,
   Flags,
   type FlagValues,
-  limit,
   mayBeEmpty,
   numberFlag,
+  numberLimit,
   sizeLimit,
   textFlag,
 } from '#core/flags/flags.ts'
@@ -17,7 +17,7 @@ import type {Row, Section} from '#core/output/layout/record.ts'
 import {tagFlag, withTags} from '../flags.ts'
 import type {AccountClaims, AccountLimits, Claims, JetStreamLimits} from '../jwt/claims.ts'
 
-const count = limit(-1)
+const count = numberLimit(-1)
 const size = sizeLimit(-1)
 
 /** The field that each JetStream flag sets. */

@@ -40,11 +40,11 @@ export async function parseMappings(text: string, file: string): Promise<Mapping
       })
 
       if (subject === undefined && !fields.has('subject')) {
-        document.fault(item.at, 'a target needs a subject')
+        document.addFault(item.at, 'a target needs a subject')
       }
 
       if (weight !== undefined && !isWeight(weight)) {
-        document.fault(fields.get('weight')!.at, 'a weight must be a number from 1 to 100')
+        document.addFault(fields.get('weight')!.at, 'a weight must be a number from 1 to 100')
       }
 
       return {

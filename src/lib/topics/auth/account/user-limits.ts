@@ -6,7 +6,7 @@ import {
   durationNsFlag,
   Flags,
   type FlagValues,
-  limit,
+  numberLimit,
   repeatable,
   sizeLimit,
   textOrNoneFlag,
@@ -64,9 +64,9 @@ export const NO_PERMISSIONS: Permissions = {pub: {}, sub: {}, resp: undefined}
 
 export const userFlags = {
   ...permissionFlags,
-  subscriptions: limit(-1)({summary: 'Maximum subscriptions of each connection'}),
+  subscriptions: numberLimit(-1)({summary: 'Maximum subscriptions of each connection'}),
   payload: sizeLimit(-1)({summary: 'Maximum message size'}),
-  data: limit(-1)({summary: 'Maximum total bytes sent by the user (ignored by servers)'}),
+  data: numberLimit(-1)({summary: 'Maximum total bytes sent by the user (ignored by servers)'}),
   bearer: Flags.boolean({
     allowNo: true,
     summary: 'Create a bearer user, who authenticates with only the JWT',

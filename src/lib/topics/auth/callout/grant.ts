@@ -2,7 +2,7 @@ import {CliError} from '#core/base/errors.ts'
 import {isObject, parseJsonWith} from '#core/base/json.ts'
 import {MASK} from '#core/base/secrets.ts'
 import {quote, truncate} from '#core/base/text.ts'
-import {parseDuration, parseTime} from '#core/base/units.ts'
+import {parseMilliseconds, parseTime} from '#core/base/units.ts'
 import {OUTPUT_LEFT_OPEN, runProgram} from '#core/message/program.ts'
 import {goDuration} from '#core/output/human.ts'
 import {applyPermissionFlags} from '../account/user-limits.ts'
@@ -96,7 +96,7 @@ function readText(value: unknown, field: string): string | undefined {
 
 function readExpiry(text: string | undefined): number | undefined {
   if (text === undefined) return undefined
-  const duration = parseDuration(text)
+  const duration = parseMilliseconds(text)
   const time = duration === undefined ? parseTime(text)?.getTime() : Date.now() + duration
   if (time !== undefined && time > Date.now()) return Math.ceil(time / 1000)
   throw invalid('expiry must be a duration, such as "1h", or a time in the future')

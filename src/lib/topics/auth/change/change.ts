@@ -6,7 +6,7 @@ import {copyDeeply} from '#core/base/objects.ts'
 import {quote} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
 import {nscFolder} from '#core/connection/credential-stores/nsc-folders.ts'
-import {readIfExists, writePrivateFile} from '#core/os/files.ts'
+import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import {withLock} from '#core/os/lock.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
@@ -57,7 +57,7 @@ export async function changing<T>(operator: string, work: () => T): Promise<T> {
 }
 
 export function refuseTaken(file: string, type: Type, name: string): void {
-  if (readIfExists(file) === undefined) return
+  if (readTextIfExists(file) === undefined) return
   throw new CliError(`${type} ${quote(name)} already exists`, {
     exitCode: ExitCode.Conflict,
     hint: 'choose another name',

@@ -3,7 +3,7 @@ import type {KeyPair} from '@nats-io/nkeys'
 import {CliError} from '#core/base/errors.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {checkName} from '#core/connection/context-store/context.ts'
-import {readIfExists, writePrivateFile} from '#core/os/files.ts'
+import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {compareAccess} from '../access/compare.ts'
 import {announceEdit} from '../access/effect.ts'
@@ -112,7 +112,7 @@ export async function changeUser(
     )
 
     const creds = credsFile(account.operator.name, account.name, user.name)
-    const key = readIfExists(creds) === undefined ? undefined : findKey(changed.claims.sub)
+    const key = readTextIfExists(creds) === undefined ? undefined : findKey(changed.claims.sub)
     if (key) writePrivateFile(creds, credentials(changed.jwt, key))
 
     const after = {...changed, account}

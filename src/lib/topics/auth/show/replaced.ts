@@ -1,6 +1,6 @@
 import {resolve} from 'node:path'
 import {quote, shellLine} from '#core/base/text.ts'
-import {findPipeOrDevice, readIfExists} from '#core/os/files.ts'
+import {findPipeOrDevice, readTextIfExists} from '#core/os/files.ts'
 import type {ReplacedSetting, Replacement} from '#core/output/layout/replaced.ts'
 import type {Claims} from '../jwt/claims.ts'
 import {readJwt} from '../jwt/jwt.ts'
@@ -10,7 +10,7 @@ import {shownTime} from './render.ts'
 /** The user in a file, if it has a readable one. Pipes and devices are not read. */
 export function findUserInFile(file: string): Claims | undefined {
   try {
-    const text = findPipeOrDevice(file) === undefined ? readIfExists(file) : undefined
+    const text = findPipeOrDevice(file) === undefined ? readTextIfExists(file) : undefined
     return text === undefined ? undefined : readJwt<object>(text, file, 'user').claims
   } catch {
     return undefined

@@ -1,7 +1,7 @@
 import {createHash} from 'node:crypto'
 import {join} from 'node:path'
 import {nscFolder} from '#core/connection/credential-stores/nsc-folders.ts'
-import {readIfExists, writePrivateFile} from '#core/os/files.ts'
+import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import type {Account} from './store.ts'
 
 /*
@@ -18,7 +18,7 @@ const hash = (jwt: string) => createHash('sha256').update(jwt).digest('hex')
 
 /** Empty if something else wrote this version, such as nsc or git. */
 function readLineage(account: Account): string[] {
-  const versions = readIfExists(lineageFile(account))?.split('\n') ?? []
+  const versions = readTextIfExists(lineageFile(account))?.split('\n') ?? []
   return versions.at(-1) === hash(account.jwt) ? versions : []
 }
 

@@ -4,7 +4,7 @@ import {didYouMean} from '#core/base/flag-words.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
 import {quote, shellLine} from '#core/base/text.ts'
 import {Args, textFlag} from '#core/flags/flags.ts'
-import {readIfExists, writePrivateFile} from '#core/os/files.ts'
+import {readTextIfExists, writePrivateFile} from '#core/os/files.ts'
 import {configFolder} from '#core/os/platform.ts'
 import {pickName} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
@@ -38,7 +38,7 @@ const configFile = () => join(configFolder(), 'cli', 'config.json')
 
 function readConfig(): {select_operator?: unknown} {
   try {
-    const config = parseJson(readIfExists(configFile()) ?? '{}')
+    const config = parseJson(readTextIfExists(configFile()) ?? '{}')
     return isObject(config) ? config : {}
   } catch {
     return {}

@@ -10,7 +10,7 @@ import {
   locate,
   locateSeed,
 } from '#core/connection/credential-stores/nsc-folders.ts'
-import {isMissing, readIfExists, replaceFile, writePrivateFile} from '#core/os/files.ts'
+import {isMissing, readTextIfExists, replaceFile, writePrivateFile} from '#core/os/files.ts'
 import type {
   AccountClaims,
   Claims,
@@ -89,7 +89,7 @@ export function readUser(account: Account, name: string): User | undefined {
 }
 
 function readEntity<C>(name: string, file: string, type: Type): Entity<C> | undefined {
-  const text = readIfExists(file)
+  const text = readTextIfExists(file)
   return text === undefined ? undefined : {name, file, ...readJwt<C>(text, file, type)}
 }
 
@@ -127,7 +127,7 @@ export const hasKey = (publicKey: string): boolean => existsSync(keyFile(publicK
 /** Returns a key with its seed, or undefined if the seed is not stored. */
 export function findKey(publicKey: string): KeyPair | undefined {
   const file = keyFile(publicKey)
-  const text = readIfExists(file)
+  const text = readTextIfExists(file)
   if (text === undefined) return undefined
   const key = extractKey(text, file)
   if (key.getPublicKey() !== publicKey) throw new CliError(`${file} contains a different key`)

@@ -1,5 +1,5 @@
 import {type Integer, plus} from '#core/base/integers.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {formatNanoTime} from '#core/base/units.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import {type ArchivedMessage, toExact} from './format.ts'
 
@@ -38,9 +38,9 @@ export class MessageTotals {
       messages,
       bytes,
       first_seq: first?.sequence ?? emptyStart,
-      first_ts: first ? nanoTime(first.time) : NO_TIME,
+      first_ts: first ? formatNanoTime(first.time) : NO_TIME,
       last_seq: end,
-      last_ts: last ? nanoTime(last.time) : NO_TIME,
+      last_ts: last ? formatNanoTime(last.time) : NO_TIME,
       consumer_count: consumers,
     }
   }

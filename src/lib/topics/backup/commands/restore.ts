@@ -3,7 +3,7 @@
 // each kept one once at the end, also after a failure. Commands remove those that no longer apply.
 
 import {NatsCommand} from '#core/command.ts'
-import {sameConnection} from '#core/connection/same-connection.ts'
+import {selectConnectionFlags} from '#core/connection/same-connection.ts'
 import {countFlag, Flags, lossFlags} from '#core/flags/flags.ts'
 import {
   type Announcement,
@@ -76,7 +76,7 @@ export abstract class RestoreCommand extends NatsCommand {
       const words = ['backup', 'restore', ...select(some), ...repeated]
       return replicas ? [...words, '--replicas', String(replicas)] : words
     }
-    const connection = sameConnection(flags)
+    const connection = selectConnectionFlags(flags)
     const advice = await adviseOneReplica(api, plans, others, {repeat, connection})
     if (advice) this.warn(advice.before)
     // Its commands no longer apply after the restore.

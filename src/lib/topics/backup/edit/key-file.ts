@@ -4,7 +4,7 @@ import {CliError, ExitCode} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
-import {readNamedFile} from '#core/os/files.ts'
+import {readNamedText} from '#core/os/files.ts'
 import {partialPath, removeAbandoned} from '#core/os/partial-file.ts'
 import {renameFile} from '#core/os/platform.ts'
 
@@ -22,7 +22,7 @@ export const getKeyPath = (target: string): string =>
 
 /** @throws CliError if the file is missing (3) or not a key file */
 export function readKeyFile(path: string): ObfuscationKeys {
-  const text = readNamedFile(path, {maxSize: MAX_FILE_BYTES, absentCode: ExitCode.NotFound})
+  const text = readNamedText(path, {maxSize: MAX_FILE_BYTES, absentCode: ExitCode.NotFound})
   const hint = '`nats backup edit --obfuscate` writes the key file as TARGET.keys.json'
   const refuse = (problem: string) =>
     new CliError(`${quote(path)} is not a key file: ${problem}`, {hint})

@@ -1,5 +1,5 @@
 import {compareValues, type Integer} from '#core/base/integers.ts'
-import {nanoTime} from '#core/base/units.ts'
+import {formatNanoTime} from '#core/base/units.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import {decodeLosslessly} from '#core/message/headers.ts'
 import type {ArchivedMessage} from '../archive/format.ts'
@@ -74,7 +74,7 @@ export async function readBackupContents(
     bytes,
     first_seq: first?.sequence ?? 0,
     last_seq: last?.sequence ?? 0,
-    first_time: first && nanoTime(first.time),
-    last_time: last && nanoTime(last.time),
+    first_time: first && formatNanoTime(first.time),
+    last_time: last && formatNanoTime(last.time),
   }
 }

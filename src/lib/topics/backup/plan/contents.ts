@@ -1,4 +1,4 @@
-import {CliError, PAYLOAD_LIMITS} from '#core/base/errors.ts'
+import {CliError, PAYLOAD_LIMITS_TEXT} from '#core/base/errors.ts'
 import {type Integer, maxInteger, minus} from '#core/base/integers.ts'
 import type {StreamConfig, StreamState} from '#core/jetstream/api/streams.ts'
 import type {ArchivedConsumer, ArchivedMessage, ArchiveEntry} from '../archive/format.ts'
@@ -89,7 +89,7 @@ export class RestoredContents {
 
     throw new CliError(
       `message ${sequence} has ${size} bytes, and exceeds the max_payload of the server, ${this.maxPayload}`,
-      {hint: `nothing was restored; raise ${PAYLOAD_LIMITS}`},
+      {hint: `nothing was restored; raise ${PAYLOAD_LIMITS_TEXT}`},
     )
   }
 

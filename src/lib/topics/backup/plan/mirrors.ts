@@ -1,7 +1,7 @@
 // A mirror has the sequences of its origin. If it is ahead, it skips the messages that reuse them.
 import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import type {StreamState} from '#core/jetstream/api/streams.ts'
-import {hasEarlierMessages, isBefore} from '#core/jetstream/health/mirror.ts'
+import {hasMessagesOfFormerOrigin, isBefore} from '#core/jetstream/health/mirror.ts'
 import {counted} from '#core/output/human.ts'
 import type {BackupDescription} from '../folder.ts'
 import {copiesFrom} from '../order.ts'
@@ -24,7 +24,7 @@ export function findMirrorAhead(origin: Stream, others: Stream[]): Stream | unde
     copiesFrom(mirror.config, origin.config) &&
     hasStarted(mirror) &&
     mirror.state.last_seq > origin.state.last_seq &&
-    !hasEarlierMessages(mirror, origin) &&
+    !hasMessagesOfFormerOrigin(mirror, origin) &&
     !isBefore(mirror.state.last_ts, origin.state.last_ts)
   return others.filter(isAhead).sort((a, b) => (a.state.last_seq > b.state.last_seq ? -1 : 1))[0]
 }

@@ -325,7 +325,7 @@ async function readContents(
 
 /** @throws ApiError if servers would refuse the stream */
 export const checkRestore = (dryRun: DryRun, {backup, size}: RestorePlan): Promise<void> =>
-  dryRun.restoreStream(backup.config, backup.state.consumer_count, size)
+  dryRun.simulateRestoreStream(backup.config, backup.state.consumer_count, size)
 
 /** `Stream ORDERS: 12 messages, 2 consumers, 3 replicas` */
 export function renderRestorePlan({

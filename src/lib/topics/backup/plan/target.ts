@@ -7,7 +7,7 @@ import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {type AccountInfo, checkFeatures, jetstreamHas} from '#core/jetstream/api/requirements.ts'
 import {listStoredSubjects, type StreamConfig, streamNames} from '#core/jetstream/api/streams.ts'
 import {checkReplicasPossible} from '#core/jetstream/change/single-server.ts'
-import {configNeeds} from '#core/jetstream/config/fields.ts'
+import {listRequiredFeatures} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 
 // Checks of the servers that a stream is restored on.
@@ -68,7 +68,7 @@ export async function checkSubjects(api: JetStreamApi, config: StreamConfig): Pr
  */
 export async function checkSettings(api: JetStreamApi, config: StreamConfig): Promise<string[]> {
   const {metadata, ...settings} = config
-  await checkFeatures(api, configNeeds(settings, STREAM_FIELDS)).catch((error) => {
+  await checkFeatures(api, listRequiredFeatures(settings, STREAM_FIELDS)).catch((error) => {
     if (error instanceof CliError && error.exitCode === ExitCode.Failed) {
       error.hint =
         'nothing was restored; update the server, or give a configuration without these settings with `nats stream restore --config FILE`'
@@ -76,7 +76,7 @@ export async function checkSettings(api: JetStreamApi, config: StreamConfig): Pr
     throw error
   })
 
-  const hasMetadata = configNeeds({metadata}, STREAM_FIELDS).length > 0
+  const hasMetadata = listRequiredFeatures({metadata}, STREAM_FIELDS).length > 0
   if (!hasMetadata || (await jetstreamHas(api, 'metadata'))) return []
   return ['its metadata is left out, because the server is too old for it']
 }

@@ -35,7 +35,7 @@ export const jsConsume: BenchmarkKind<'stream' | 'consumer' | 'batch'> = {
   }),
   countsDuplicates: () => true,
   setUp: async (context) => (await import('../setup/read.ts')).setUpConsumer(context),
-  facts: ['consumer'],
+  requiredFacts: ['consumer'],
   findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/consume.ts')).consumeMessages(options),
 }

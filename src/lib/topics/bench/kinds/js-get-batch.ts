@@ -32,7 +32,7 @@ export const jsGetBatch: BenchmarkKind<'stream' | 'batch'> = {
     batch: getBatchSize(options),
   }),
   setUp: async (context) => (await import('../setup/read.ts')).setUpBatchGetting(context),
-  facts: ['first', 'last', 'messages', 'direct', 'gaps'],
+  requiredFacts: ['first', 'last', 'messages', 'direct', 'gaps'],
   findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getInBatches(options),
 }

@@ -14,7 +14,7 @@ export const jsGetSync: BenchmarkKind<'stream'> = {
   onlyReceives: true,
   settings: (options) => ({stream: planStream(options)}),
   setUp: async (context) => (await import('../setup/read.ts')).setUpGetting(context),
-  facts: ['first', 'last', 'messages', 'direct', 'gaps'],
+  requiredFacts: ['first', 'last', 'messages', 'direct', 'gaps'],
   findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/get.ts')).getOneByOne(options),
 }

@@ -15,7 +15,7 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     distribution: 'split',
     latencyOf: 'atomic batch',
     // One batch is in flight, and a single answer covers all of it.
-    window: (plan) => ({...oneBatch(plan), perAnswer: plan.batch}),
+    inFlightLimit: (plan) => ({...oneBatch(plan), messagesPerAnswer: plan.batch}),
   },
   timingDescription: `${FROM_START} the answer to the last commit. The latency is that of a batch, from its first message to the answer to its commit.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
@@ -26,7 +26,7 @@ export const jsPubAtomic: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     ...batchFlags('Messages per batch'),
   }),
   settings: (options) => ({stream: planStream(options), batch: getBatchSize(options)}),
-  fillsBatches: true,
+  isAnsweredPerBatch: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'atomic'),
   workload: async (options) =>
     (await import('../workload/js-publish-atomic.ts')).publishAtomic(options),

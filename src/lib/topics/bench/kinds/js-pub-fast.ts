@@ -15,7 +15,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
     role: 'publisher',
     distribution: 'split',
     latencyOf: 'acknowledgement',
-    window: (plan) => {
+    inFlightLimit: (plan) => {
       // The "flow" of a fast batch is the number of messages for each acknowledgement.
       const perAnswer = chooseMaxFlow(plan, plan.size)
       // A higher --batch only helps if it is what limits the flow, not the memory or the rate.
@@ -23,7 +23,11 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
         perAnswer === plan.batch
           ? '--max-outstanding-acks, --batch or --clients'
           : '--max-outstanding-acks'
-      return {messages: perAnswer * (plan.outstandingAcks ?? 1), perAnswer, flags: flagsToRaise}
+      return {
+        messages: perAnswer * (plan.outstandingAcks ?? 1),
+        messagesPerAnswer: perAnswer,
+        flagsToRaise: flagsToRaise,
+      }
     },
   },
   timingDescription: `${FROM_START} the answer to the last message. The latency is the time from writing a block of messages to the answer that covers it.`,
@@ -42,7 +46,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
     batch: getBatchSize(options),
     outstandingAcks: options['max-outstanding-acks'] ?? 1,
   }),
-  fillsBatches: true,
+  isAnsweredPerBatch: true,
   setUp: async (context) => (await import('../setup/publish.ts')).setUpStream(context, 'fast'),
   workload: async (options) => (await import('../workload/fast.ts')).publishFast(options),
 }

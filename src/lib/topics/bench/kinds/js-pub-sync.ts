@@ -8,7 +8,7 @@ export const jsPubSync: BenchmarkKind<'subject' | 'stream'> = {
     role: 'publisher',
     distribution: 'split',
     latencyOf: 'acknowledged publish',
-    window: oneAtATime,
+    inFlightLimit: oneAtATime,
   },
   timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a message, from when it was first sent (with a rate: from when it was due) to its acknowledgement.`,
   args: subjectArg('Subject to publish to, which the stream stores'),

@@ -23,14 +23,14 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
     role: 'publisher',
     distribution: 'split',
     latencyOf: 'acknowledged publish',
-    window: oneBatch,
+    inFlightLimit: oneBatch,
   },
   subscribers: {
     role: 'subscriber',
     distribution: 'each',
     latencyOf: 'delivery',
     // Each subscriber gets all messages, so more clients would not help it.
-    window: (plan) => ({...oneBatch(plan), flags: '--batch'}),
+    inFlightLimit: (plan) => ({...oneBatch(plan), flagsToRaise: '--batch'}),
   },
   timingDescription: `${FROM_START} the last message received. The latency is the time from when a message was due (without a rate: first sent) to its first delivery.`,
   args: subjectArg('Subject to publish to, which the stream stores'),
@@ -59,7 +59,7 @@ export const jsPubsub: BenchmarkKind<'subject' | 'stream' | 'batch'> = {
   // Each body begins with a stamp, which identifies the message.
   minSize: () => STAMP_BYTES,
   setUp: async (context) => (await import('../setup/pubsub.ts')).setUpPubsub(context),
-  facts: ['consumer'],
+  requiredFacts: ['consumer'],
   workload: async (options) =>
     (await import('../workload/js-pubsub.ts')).createPublisherOrSubscriber(options),
 }

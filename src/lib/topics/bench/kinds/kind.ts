@@ -17,20 +17,20 @@ import type {
  * Describes how much a client has in flight at most. It limits nothing: a result uses it to explain
  * why a rate was not reached.
  */
-export type ClientWindow = {
+export type InFlightLimit = {
   /** The most messages that a client can have unanswered. */
   messages: number
   /** How many of these messages one answer covers. The default is 1. */
-  perAnswer?: number
+  messagesPerAnswer?: number
   /** Ends the advice `raise …`: the flags that allow more in flight. */
-  flags: string
+  flagsToRaise: string
 }
 
-export const oneAtATime = (): ClientWindow => ({messages: 1, flags: '--clients'})
+export const oneAtATime = (): InFlightLimit => ({messages: 1, flagsToRaise: '--clients'})
 
-export const oneBatch = ({batch = 1}: BenchmarkSettings): ClientWindow => ({
+export const oneBatch = ({batch = 1}: BenchmarkSettings): InFlightLimit => ({
   messages: batch,
-  flags: '--batch or --clients',
+  flagsToRaise: '--batch or --clients',
 })
 
 type Clients = {
@@ -45,7 +45,7 @@ type Clients = {
   /** What the latency measures. */
   latencyOf?: string
   /** For kinds with a rate. Undefined if no fixed number limits the unanswered messages. */
-  window?(plan: BenchmarkSettings): ClientWindow | undefined
+  inFlightLimit?(plan: BenchmarkSettings): InFlightLimit | undefined
 }
 
 /**
@@ -85,7 +85,7 @@ export type BenchmarkKind<Has extends SettingName = never> = {
    * The facts about the stream or bucket that `setUp` always collects. An agent, which runs clients
    * on another machine, gets them from the coordinator and refuses a job without one of them.
    */
-  facts?: (keyof WorkloadFacts)[]
+  requiredFacts?: (keyof WorkloadFacts)[]
   /** Creates the work of one client. */
   workload(options: WorkloadOptions<Has>): Promise<Workload>
 
@@ -102,7 +102,7 @@ export type BenchmarkKind<Has extends SettingName = never> = {
    * The server answers only complete batches. So a search must not try rates at which filling a
    * batch takes too long, and more latencies are needed to tell whether a backlog grows.
    */
-  fillsBatches?: true
+  isAnsweredPerBatch?: true
   /** The clients only receive: --size is the expected size. */
   onlyReceives?: true
   /** The subject can have wildcards. */

@@ -20,7 +20,7 @@ export const kvGet: BenchmarkKind<'bucket'> = {
   settings: (options) => ({bucket: planKvBucket(options)}),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingKeys(context),
   storedSubjects: ({bucket}) => `$KV.${bucket.name}.>`,
-  facts: ['direct', 'values'],
+  requiredFacts: ['direct', 'values'],
   findRateAlternative: 'kv put',
   workload: async (options) => (await import('../workload/buckets.ts')).getKeys(options),
 }

@@ -11,7 +11,7 @@ import {planKvBucket, planStorage} from './settings.ts'
 
 export const kvPut: BenchmarkKind<'bucket'> = {
   title: 'JetStream KV putter',
-  clients: {role: 'putter', distribution: 'split', latencyOf: 'put', window: oneAtATime},
+  clients: {role: 'putter', distribution: 'split', latencyOf: 'put', inFlightLimit: oneAtATime},
   timingDescription: `${FROM_START} the last acknowledgement. The latency is that of a put, from when it was sent (with a rate: from when it was due) to its acknowledgement.`,
   args: {},
   flags: createBenchFlags({
@@ -31,6 +31,6 @@ export const kvPut: BenchmarkKind<'bucket'> = {
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingKeys(context),
   storedSubjects: ({bucket}) => `$KV.${bucket.name}.>`,
-  facts: ['direct', 'values'],
+  requiredFacts: ['direct', 'values'],
   workload: async (options) => (await import('../workload/buckets.ts')).putKeys(options),
 }

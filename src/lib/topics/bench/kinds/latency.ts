@@ -27,8 +27,8 @@ export const latency: BenchmarkKind<'subject'> = {
     distribution: 'split',
     latencyOf: 'round trip',
     // Only requests wait for answers, so only their number in flight is limited.
-    window: ({way}) =>
-      way === 'request' ? {messages: MAX_REQUESTS, flags: '--clients'} : undefined,
+    inFlightLimit: ({way}) =>
+      way === 'request' ? {messages: MAX_REQUESTS, flagsToRaise: '--clients'} : undefined,
   },
   timingDescription: `${FROM_START} the last answer or delivery. The latency counts from when a message was due, also where the client was late (no coordinated omission), except for up to 2.5 ms of a late timer.`,
   args: subjectArg('Subject; without --request, a token is added for each client'),

@@ -21,7 +21,7 @@ export const objectGet: BenchmarkKind<'bucket'> = {
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpGettingObjects(context),
   storedSubjects: ({bucket}) => `$O.${bucket.name}.>`,
-  facts: ['direct', 'values'],
+  requiredFacts: ['direct', 'values'],
   findRateAlternative: 'js pubsub',
   workload: async (options) => (await import('../workload/buckets.ts')).getObjects(options),
 }

@@ -22,7 +22,7 @@ export const objectPut: BenchmarkKind<'bucket'> = {
   }),
   setUp: async (context) => (await import('../setup/buckets.ts')).setUpPuttingObjects(context),
   storedSubjects: ({bucket}) => `$O.${bucket.name}.>`,
-  facts: ['direct', 'values'],
+  requiredFacts: ['direct', 'values'],
   findRateAlternative: 'js pub async',
   workload: async (options) => (await import('../workload/buckets.ts')).putObjects(options),
 }

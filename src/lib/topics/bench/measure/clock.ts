@@ -85,7 +85,7 @@ const MAX_TIMER_DELAY_MS = 2.5
  * Waits until `time`, accurate to a few microseconds, or until the signal is aborted. The last
  * milliseconds are busy waiting.
  */
-export async function until(time: number, signal: AbortSignal): Promise<void> {
+export async function waitExactlyUntil(time: number, signal: AbortSignal): Promise<void> {
   for (;;) {
     const left = time - clock()
     if (left <= 0 || signal.aborted) return
@@ -98,7 +98,7 @@ export async function until(time: number, signal: AbortSignal): Promise<void> {
 export async function waitExactly(ms: number, signal: AbortSignal): Promise<void> {
   const end = clock() + ms
   if (ms >= 1) await sleep(Math.floor(ms), signal)
-  await until(end, signal)
+  await waitExactlyUntil(end, signal)
 }
 
 /**
@@ -167,7 +167,7 @@ export class Pace {
    */
   waitWithoutBursts(index: number): Promise<void> {
     if (this.interval >= MIN_TIMER_INTERVAL_MS) return this.waitWithTimer(index)
-    return until(this.dueTime(index), this.signal)
+    return waitExactlyUntil(this.dueTime(index), this.signal)
   }
 
   /**

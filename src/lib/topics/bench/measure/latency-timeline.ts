@@ -32,7 +32,7 @@ export class LatencyRecorder {
    * @param middle milliseconds from the start of the run to the middle of the period
    * @param length of the period, in milliseconds
    */
-  sample(middle: number, length = 0): void {
+  assignToIntervals(middle: number, length = 0): void {
     const start = middle - length / 2
     const end = middle + length / 2
     while (end / this.recorded.interval >= MAX_INTERVALS) {

@@ -205,7 +205,7 @@ export class Tally {
   }
 
   /** For a client that sends: the parts that make the figures add up to `due` messages. */
-  balance(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
+  summarizeSending(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
     const {sent, unanswered} = this
     return {sent, not_sent: Math.max(0, due - sent), unanswered}
   }

@@ -154,7 +154,7 @@ export const MARK_BYTES = 8
  * The settings of a plan as reports show and compare them, with the names of the Go client. Those
  * that are not set are undefined.
  */
-export function planFacts(plan: BenchmarkSettings): {[name: string]: unknown} {
+export function describeSettings(plan: BenchmarkSettings): {[name: string]: unknown} {
   const {stream, consumer, bucket} = plan
   return {
     clients: plan.clients,

@@ -68,7 +68,7 @@ const STDOUT_DESCRIPTOR = 1
  *
  * @throws UsageError that names the flag and the file
  */
-export function openReports(paths: ReportPaths, reporter: Reporter, isJson = false): Reports {
+export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = false): Reports {
   const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
     const path = paths[format]
     return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]

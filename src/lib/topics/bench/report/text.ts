@@ -3,7 +3,7 @@ import {bytes, counted, duration, formatNumber} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'
 import {type Cell, renderTable} from '#core/output/layout/table.ts'
 import {type Bar, renderLogBars} from '#core/output/live/plot.ts'
-import {join, perScreen, type Span, styled, type Text} from '#core/output/sanitize.ts'
+import {createSpan, join, type Span, styled, type Text} from '#core/output/sanitize.ts'
 import {type BenchmarkPlan, getGroupTitle, kinds} from '../kinds/index.ts'
 import type {LatencyStats, Totals} from '../measure/tally.ts'
 import type {ClientRole} from '../plan/plan.ts'
@@ -153,7 +153,7 @@ export function listGroups({kind}: BenchmarkPlan, run: Run): Group[] {
  * lines have no latencies, because a chart of them follows.
  */
 export const renderLines = (plan: BenchmarkPlan, run: Run): Span =>
-  perScreen(({terminal}) => {
+  createSpan(({terminal}) => {
     const lines = listGroups(plan, run).flatMap((group, i) => [
       ...(i === 0 ? [] : ['']),
       ...formatGroup(group, terminal),

@@ -5,7 +5,7 @@
 import {type CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
-import {parseBytes, parseDecimal, parseDuration} from '#core/base/units.ts'
+import {parseBytes, parseDecimal, parseMilliseconds} from '#core/base/units.ts'
 import {counted} from '#core/output/human.ts'
 import {type BenchmarkPlan, countsDuplicates} from '../kinds/index.ts'
 import {
@@ -46,7 +46,7 @@ const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
   value === undefined || value < 0 ? undefined : Number(value) * factor
 
 /**
- * Reads the value of an assertion in the unit of its figure. `parseDuration` returns milliseconds.
+ * Reads the value of an assertion in the unit of its figure. `parseMilliseconds` returns milliseconds.
  */
 const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
   rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
@@ -57,11 +57,11 @@ const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => numbe
   },
   seconds: {
     wanted: 'a duration, for example 10s',
-    read: (text) => scaled(parseDuration(text), 1 / 1000) ?? parseDecimal(text),
+    read: (text) => scaled(parseMilliseconds(text), 1 / 1000) ?? parseDecimal(text),
   },
   latency: {
     wanted: 'a duration, for example 5ms',
-    read: (text) => scaled(parseDuration(text), 1000),
+    read: (text) => scaled(parseMilliseconds(text), 1000),
   },
 }
 
@@ -223,7 +223,7 @@ export function checkAssertionsOf(
 }
 
 /** `2 assertions failed: …` */
-export function describeFailed(texts: string[]): string {
+export function describeFailedAssertions(texts: string[]): string {
   const list = texts.length === 1 ? ` ${texts[0]}` : `\n  ${texts.join('\n  ')}`
   return `${counted(texts.length, 'assertion')} failed:${list}`
 }

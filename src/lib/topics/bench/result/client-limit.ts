@@ -7,7 +7,7 @@
 import {counted} from '#core/output/human.ts'
 import {SMALL_BYTES} from '#core/wire/link.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import type {ClientWindow} from '../kinds/kind.ts'
+import type {InFlightLimit} from '../kinds/kind.ts'
 import type {ClientResult, Run} from './result.ts'
 
 /** Utilization from which a thread is CPU-bound. */
@@ -92,12 +92,12 @@ export function findClientLimit(
   const {clients, subscribers} = kinds[plan.kind]
   const planAtRate = {...plan, rate}
   for (const group of subscribers ? [clients, subscribers] : [clients]) {
-    const window = group.window?.(planAtRate)
+    const window = group.inFlightLimit?.(planAtRate)
     const members = run.clients.filter(({role}) => role === group.role)
     if (!window || !areWindowsFull(planAtRate, run, members, window, responseTime)) continue
 
     const who = group === clients ? 'client' : group.role
-    return `each ${who} has at most ${counted(window.messages, 'message')} in flight; raise ${window.flags}`
+    return `each ${who} has at most ${counted(window.messages, 'message')} in flight; raise ${window.flagsToRaise}`
   }
   return undefined
 }
@@ -107,7 +107,7 @@ function areWindowsFull(
   plan: BenchmarkPlan,
   run: Run,
   members: ClientResult[],
-  window: ClientWindow,
+  window: InFlightLimit,
   responseTime = 0,
 ): boolean {
   if (members.length === 0) return false
@@ -134,7 +134,7 @@ function areWindowsFull(
 function estimateRoundTrip(
   plan: BenchmarkPlan,
   client: ClientResult,
-  window: ClientWindow,
+  window: InFlightLimit,
 ): number {
   const {size, clients, rate = 0} = plan
   const minLatencyMs = (client.latency?.min ?? 0) / 1000
@@ -142,7 +142,7 @@ function estimateRoundTrip(
   const {rtt = minLatencyMs, quickest_answer: quickestAnswerMs} = client
 
   // If much data precedes an answer, even the shortest latency can be that of a full link.
-  const bytesPerAnswer = size * (window.perAnswer ?? 1)
+  const bytesPerAnswer = size * (window.messagesPerAnswer ?? 1)
   if (bytesPerAnswer > SMALL_BYTES) return rtt
   // A single message waits for no other.
   if (clients * window.messages === 1) return minLatencyMs

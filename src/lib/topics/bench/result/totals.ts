@@ -156,12 +156,12 @@ function checkBacklogGrowth(
   {kind, rate}: BenchmarkPlan,
   reports: GroupReport[],
 ): boolean | undefined {
-  const {findRateAlternative, fillsBatches} = kinds[kind]
+  const {findRateAlternative, isAnsweredPerBatch} = kinds[kind]
   const supportsFindRate = findRateAlternative === undefined
   const parts = reports.map(({latencies}) => latencies)
   if (!rate || !supportsFindRate || !parts.every((part) => part !== undefined)) return undefined
   // The last batch is shorter than the others, so a few batches say nothing.
-  const minLatencies = fillsBatches ? 12 : 3
+  const minLatencies = isAnsweredPerBatch ? 12 : 3
   return hasBacklogGrown(mergeIntervals(parts), minLatencies)
 }
 

@@ -16,7 +16,7 @@ import {
   splitsMessages,
 } from '../kinds/client-shares.ts'
 import {type BenchmarkPlan, kinds} from '../kinds/index.ts'
-import {clock, shiftClock, until} from '../measure/clock.ts'
+import {clock, shiftClock, waitExactlyUntil} from '../measure/clock.ts'
 import {INTERVAL_MS, type LatencyIntervals, LatencyRecorder} from '../measure/latency-timeline.ts'
 import {type ClientReport, Tally} from '../measure/tally.ts'
 import {measureUtilization} from '../measure/utilization.ts'
@@ -126,8 +126,8 @@ function describeLatency({kind, way}: BenchmarkPlan, role: ClientRole): string {
  * @throws CliError if it could not send messages that were due
  */
 function checkConnected(client: BenchClient, run: ClientRun): void {
-  const {number, share, due, tally, cancelled} = run
-  const isBehind = share.rate !== undefined && tally.sent < due
+  const {number, share, dueMessages, tally, cancelled} = run
+  const isBehind = share.rate !== undefined && tally.sent < dueMessages
   if (client.isConnected || number < 0 || cancelled.aborted || !isBehind) return
   throw new CliError('the connection was lost before all messages were sent', {
     exitCode: ExitCode.Partial,
@@ -206,7 +206,7 @@ export class LocalGroup implements ClientGroup {
       const share = shares[member.client] ?? {first: 0, count: 0}
       // The workload reads the run from its client when a message arrives.
       client.run = new ClientRun({tally, share, number, cancelled, published})
-      client.run.scheduledBytes = estimateScheduledBytes(this.options.plan, share)
+      client.run.scheduledBandwidth = estimateScheduledBytes(this.options.plan, share)
       return workload.prepare?.(client.run)
     })
     await Promise.all(preparing)
@@ -214,7 +214,7 @@ export class LocalGroup implements ClientGroup {
 
   async run(time: RunTime): Promise<GroupReport> {
     const delay = monitorEventLoopDelay({resolution: 10})
-    await until(time.start, this.cancel.signal)
+    await waitExactlyUntil(time.start, this.cancel.signal)
     delay.enable()
     const readUtilization = measureUtilization()
     const readLatencies = this.recordLatencies(time.start)
@@ -247,7 +247,7 @@ export class LocalGroup implements ClientGroup {
       for (const latencies of clientLatencies) latencies.flush()
       const now = clock()
       const middleSinceStart = (previous + now) / 2 - start
-      recorder.sample(middleSinceStart, now - previous)
+      recorder.assignToIntervals(middleSinceStart, now - previous)
       previous = now
     }
     const timer = setInterval(sample, INTERVAL_MS).unref()
@@ -293,7 +293,7 @@ export class LocalGroup implements ClientGroup {
     const latencyOf = describeLatency(plan, member.role)
     return () => ({
       ...tally.report(member, latencyOf, reconnects),
-      ...(sends && tally.balance(run.due)),
+      ...(sends && tally.summarizeSending(run.dueMessages)),
       unsent,
       server,
       rtt,

@@ -40,7 +40,7 @@ import {
 import {TimelineRecorder} from '../result/timeline.ts'
 import {combineRun, isLossMeasured, sum, toSpread} from '../result/totals.ts'
 import {listWarnings} from '../result/warnings.ts'
-import {runNumber} from '../workload/messages.ts'
+import {toRunHash} from '../workload/messages.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
 import type {Agents} from './agent/agents.ts'
 import {
@@ -315,7 +315,7 @@ class RunningBenchmark {
     env.observer?.runEnds?.()
     const interrupted = this.earlyEnd?.interrupted ? true : undefined
     // The stamp in the bodies tells the messages of this run from others in the stream.
-    const storedRun = {stamp: runNumber(options.id, number), elapsed: clock() - start}
+    const storedRun = {stamp: toRunHash(options.id, number), elapsed: clock() - start}
     const shouldReadStored = number >= 0 && !this.earlyEnd
     const stored = shouldReadStored
       ? await this.setup.readStored?.(storedRun, env.signal)

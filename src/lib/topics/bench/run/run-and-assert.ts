@@ -26,9 +26,8 @@ export async function applyAssertions(outcome: BenchmarkOutcome): Promise<Benchm
   const {result: measured, failure} = outcome
   if (!measured.plan.assertions) return outcome
 
-  const {isAcceptedFailure, checkAssertionsOf, describeFailed, parseAssertion} = await import(
-    '../result/assertions.ts'
-  )
+  const {isAcceptedFailure, checkAssertionsOf, describeFailedAssertions, parseAssertion} =
+    await import('../result/assertions.ts')
   const assertions = measured.plan.assertions.map(parseAssertion)
   const checked = checkAssertionsOf(assertions, measured)
   const result = {
@@ -39,7 +38,9 @@ export async function applyAssertions(outcome: BenchmarkOutcome): Promise<Benchm
 
   const canAssertionsDecide = !failure || failure.exitCode === ExitCode.Partial
   if (canAssertionsDecide && failed.length > 0) {
-    const message = [describeFailed(failed), ...(failure ? [failure.message] : [])].join('\n')
+    const message = [describeFailedAssertions(failed), ...(failure ? [failure.message] : [])].join(
+      '\n',
+    )
     const {hint} = failure ?? {}
     return {result, failure: new CliError(message, {hint, exitCode: ExitCode.Different, result})}
   }

@@ -2,7 +2,7 @@ import {availableParallelism} from 'node:os'
 import {join} from 'node:path'
 import {Worker} from 'node:worker_threads'
 import {waitAtMost} from '#core/base/timer.ts'
-import {withSharedSecrets} from '#core/connection/login/embed.ts'
+import {withSecretsForThread} from '#core/connection/login/embed.ts'
 import type {RunOrder} from '../kinds/client-shares.ts'
 import {compareClock} from '../measure/clock.ts'
 import type {BenchmarkSettings, RunTime} from '../plan/plan.ts'
@@ -49,8 +49,8 @@ export async function startOnThisMachine(
   const parts = Array.from({length: threads}, (_, i) =>
     members.filter((_, at) => at % threads === i),
   )
-  const settings = await withSharedSecrets(options.settings)
-  const receiving = options.receiving && (await withSharedSecrets(options.receiving))
+  const settings = await withSecretsForThread(options.settings)
+  const receiving = options.receiving && (await withSecretsForThread(options.receiving))
   const groups = await startAll(
     parts.map((members) => ThreadGroup.start({...options, members, settings, receiving}, events)),
   )

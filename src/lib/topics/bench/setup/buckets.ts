@@ -11,7 +11,7 @@ import {newObjectConfig} from '#topics/object/config.ts'
 import {metaSubject, metaSubjects} from '#topics/object/meta.ts'
 import type {BucketPlan} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import type {SetupCheck} from './check-context.ts'
+import type {DryRunContext} from './check-context.ts'
 import {BUCKET_DESCRIPTION, isCreatedByBenchmark} from './own-stream.ts'
 import {createAndWait, reconfigure, withOpenFields} from './reconfigure.ts'
 
@@ -35,14 +35,14 @@ export const setUpPuttingObjects = (context: SetupContext<'bucket'>): Promise<Wo
 
 /** For a dry run: whether the bucket exists, or can be created. */
 export async function checkBenchBucket(
-  {plan, api, dryRun, defaults, info}: SetupCheck,
+  {plan, api, dryRun, defaults, info}: DryRunContext,
   creates: boolean,
 ): Promise<void> {
   if (info) return
 
   const kind = plan.kind.startsWith('object') ? OBJECT : KV
   const wanted = withOpenFields(toConfig(kind, plan.bucket!), plan)
-  if (creates) await dryRun.createStream(await defaults.complete(wanted))
+  if (creates) await dryRun.simulateCreateStream(await defaults.complete(wanted))
   else await findBucket(api, kind, plan.bucket!.name)
 }
 

@@ -8,7 +8,7 @@ import type {BenchmarkSettings} from '../plan/plan.ts'
  * What the checks of --dry-run get. They find out whether the setup of a benchmark would fail, and
  * change nothing on the server.
  */
-export type SetupCheck = {
+export type DryRunContext = {
   plan: BenchmarkSettings & {kind: string}
   api: JetStreamApi
   /** Simulates changes of streams and consumers, and throws what the server would refuse. */

@@ -10,9 +10,9 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {ifFound} from '#core/jetstream/api/api-error.ts'
 import {purgeStream} from '#core/jetstream/api/destructive/requests.ts'
 import {
-  checkVersion,
+  checkFeaturesOfVersion,
   jetstreamVersion,
-  newerThan,
+  listMissingFeatures,
   type Requirement,
 } from '#core/jetstream/api/requirements.ts'
 import {
@@ -24,7 +24,7 @@ import {
 import {USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {getSubjectFilter, type SettingsWith} from '../plan/plan.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import type {SetupCheck} from './check-context.ts'
+import type {DryRunContext} from './check-context.ts'
 import {findFixedSetting, isOwnStream, STREAM_DESCRIPTION} from './own-stream.ts'
 import {
   checkSubjectsReachStream,
@@ -66,7 +66,7 @@ export async function setUpStream(
 }
 
 /** The checks of `setUpStream`, for a dry run. */
-export async function checkPublishing(check: SetupCheck): Promise<void> {
+export async function checkPublishing(check: DryRunContext): Promise<void> {
   const {api, dryRun, defaults, info} = check
   const plan = check.plan as SettingsWith<'subject' | 'stream'>
   const {name, create} = plan.stream
@@ -76,8 +76,8 @@ export async function checkPublishing(check: SetupCheck): Promise<void> {
   if (!info && !create) throw missingStream(api, name)
   if (!info || (create && isOwnStream(info.config))) {
     // The stream of an earlier benchmark is checked like a new one, after its storage is released.
-    dryRun.deleteStream(name)
-    await dryRun.createStream(await defaults.complete(withOpenFields(wanted, plan)))
+    dryRun.simulateDeleteStream(name)
+    await dryRun.simulateCreateStream(await defaults.complete(withOpenFields(wanted, plan)))
     return checkAllowsBatches(wanted, batch)
   }
 
@@ -94,7 +94,7 @@ async function checkServerVersion(
   batch: keyof typeof BATCHES | undefined,
 ): Promise<string> {
   const version = await jetstreamVersion(api)
-  checkVersion(version, [
+  checkFeaturesOfVersion(version, [
     ...(batch ? [BATCHES[batch].needs] : []),
     ...(plan.stream.persistAsync ? [toRequirement('--persistasync', 'persistMode')] : []),
   ])
@@ -146,7 +146,7 @@ function newConfig(
   // necessary to create the stream again.
   const staysAsync = existing?.persist_mode === 'async' && !findFixedSetting(plan, existing)
   const isAsync = persistAsync || staysAsync
-  const supports = (feature: Requirement) => newerThan(version, [feature]).length === 0
+  const supports = (feature: Requirement) => listMissingFeatures(version, [feature]).length === 0
   return {
     name,
     description: STREAM_DESCRIPTION,

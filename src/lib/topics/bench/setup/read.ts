@@ -24,7 +24,7 @@ import {clock} from '../measure/clock.ts'
 import {OWN_CONSUMER, type SettingsWith} from '../plan/plan.ts'
 import type {GetFacts} from '../workload/get.ts'
 import type {SetupContext, WorkloadSetup} from '../workload/workload.ts'
-import type {SetupCheck} from './check-context.ts'
+import type {DryRunContext} from './check-context.ts'
 import {createConsumerConfig, setUpOwnConsumer} from './own-consumer.ts'
 import {missingStream} from './publish.ts'
 
@@ -54,7 +54,7 @@ const suggestFilling = (name: string) =>
   `select another one with --stream, or create and fill it: ${shellLine`nats bench js pub async SUBJECT --create --stream ${name}`}`
 
 /** For a dry run: whether the stream exists, and the consumer exists or can be created. */
-export async function checkReading({api, dryRun, info, ...check}: SetupCheck): Promise<void> {
+export async function checkReading({api, dryRun, info, ...check}: DryRunContext): Promise<void> {
   const plan = check.plan as SettingsWith<'stream' | 'consumer'>
   const {name} = plan.stream
   if (!info) throw missingStream(api, name, suggestFilling(name))
@@ -65,8 +65,8 @@ export async function checkReading({api, dryRun, info, ...check}: SetupCheck): P
     // A benchmark lowers max_ack_pending to what the server allows.
     const config = {...createConsumerConfig(plan), name: OWN_CONSUMER, max_ack_pending: undefined}
     // The benchmark replaces a consumer that an earlier one has left.
-    await dryRun.deleteConsumer(name, OWN_CONSUMER)
-    await dryRun.saveConsumer(name, config)
+    await dryRun.simulateDeleteConsumer(name, OWN_CONSUMER)
+    await dryRun.simulateSaveConsumer(name, config)
   } else {
     await findConsumer({plan, api, reporter: SILENT})
   }
@@ -134,7 +134,7 @@ export async function setUpBatchGetting(context: SetupContext<'stream'>): Promis
   const [filter = '>'] = plan.consumer?.filter ?? []
   if (filter !== '>') {
     // The first message on the subject reports how many follow.
-    const answer = await api.ask(`DIRECT.GET.${name}`, {
+    const answer = await api.requestRaw(`DIRECT.GET.${name}`, {
       seq: facts.first,
       next_by_subj: filter,
       batch: 1,

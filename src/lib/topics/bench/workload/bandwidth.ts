@@ -59,9 +59,9 @@ export function chooseWindow(client: BenchClient, direction: Direction): number 
  */
 export function chooseStartWindow({run, connection}: BenchClient, direction: Direction): number {
   const {roundTrip} = getLink(connection)
-  if (!run?.scheduledBytes) return 0
+  if (!run?.scheduledBandwidth) return 0
   if (clock() - run.startsAt > RESERVE_MS + START_ROUND_TRIPS * roundTrip) return 0
-  const bandwidth = Math.min(run.scheduledBytes, MAX_START_BANDWIDTH)
+  const bandwidth = Math.min(run.scheduledBandwidth, MAX_START_BANDWIDTH)
   const needed = bandwidth * SCHEDULED_ROUND_TRIPS[direction] * roundTrip
   return Math.min(needed, MAX_WINDOW_BYTES)
 }

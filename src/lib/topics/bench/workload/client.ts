@@ -49,7 +49,7 @@ export class ClientRun {
   /** The number of clients in the benchmark. */
   clients = 1
   /** With a rate: the bytes per millisecond that this client has to send or receive. */
-  scheduledBytes = 0
+  scheduledBandwidth = 0
   /** A client that receives resolves this when it expects no more messages. */
   readonly allReceived = deferred<void>()
   private readonly endController = new AbortController()
@@ -90,7 +90,7 @@ export class ClientRun {
    * The number of messages that the client had to send until the run was over, even if it was
    * blocked. Without a rate, that is its whole share, or none if the run has a duration or no end.
    */
-  get due(): number {
+  get dueMessages(): number {
     if (this.dueAtEnd !== undefined) return this.dueAtEnd
 
     const {count} = this.share
@@ -101,7 +101,7 @@ export class ClientRun {
 
   /** No more messages become due while the client waits for its last answers. */
   private freezeDue(): void {
-    this.dueAtEnd = this.due
+    this.dueAtEnd = this.dueMessages
   }
 
   /** Aborted when the run is interrupted or its time is up. */
@@ -146,12 +146,16 @@ export class ClientRun {
   finish(wasHeldUp: boolean): Unsent | undefined {
     this.cancelTimer()
     this.freezeDue()
-    const {tally, pace, due} = this
+    const {tally, pace, dueMessages} = this
     tally.endMeasuredTime(wasHeldUp)
-    if (!pace || due <= tally.sent) return undefined
+    if (!pace || dueMessages <= tally.sent) return undefined
 
     const getWait = (index: number) => clock() - pace.dueTime(index)
-    return {count: due - tally.sent, longest: getWait(tally.sent), shortest: getWait(due)}
+    return {
+      count: dueMessages - tally.sent,
+      longest: getWait(tally.sent),
+      shortest: getWait(dueMessages),
+    }
   }
 }
 

@@ -377,7 +377,7 @@ export class Exchange implements Receiver<void> {
     const sentByPerformanceClock = performance.now() - (now - sent)
     if (now - sent < this.setAsideAfter) return
     // A later PING must have been answered. If none was sent yet, this sends one.
-    if (!getLink(client.connection).hasCaughtUp(sentByPerformanceClock)) return
+    if (!getLink(client.connection).checkIfCaughtUp(sentByPerformanceClock)) return
 
     const begun = inFlight.getLatencyStart(index)
     this.setAside.set(inFlight.getReplyNumber(index), {index, begun, sent})

@@ -5,7 +5,7 @@ import {clock} from '../measure/clock.ts'
 import {PublisherRecorder} from '../measure/delivery/records.ts'
 import {Exchange, type ReplyVerdict} from './exchange.ts'
 import {StreamSubscriber, type StreamSubscriberOptions} from './js-subscriber.ts'
-import {runNumber, writeStamp} from './messages.ts'
+import {toRunHash, writeStamp} from './messages.ts'
 import {createTemplate} from './templates.ts'
 import {getBody, type Workload, type WorkloadOptions} from './workload.ts'
 
@@ -55,7 +55,7 @@ function publishWithStamps(options: WorkloadOptions<'batch'>): Workload {
 
   return {
     prepare({number, share, tally}) {
-      stamp.runHash = runNumber(id, number)
+      stamp.runHash = toRunHash(id, number)
       recorder = new PublisherRecorder(share.rate)
       tally.recorder = recorder
     },

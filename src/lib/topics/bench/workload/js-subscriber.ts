@@ -13,7 +13,7 @@ import {SubscriberRecorder} from '../measure/delivery/records.ts'
 import {getSubscriberConsumer} from '../plan/plan.ts'
 import {Acks} from './acks.ts'
 import type {ClientRun} from './client.ts'
-import {isStamp, readIndex, readPublisher, readTime, runNumber} from './messages.ts'
+import {isStamp, readIndex, readPublisher, readTime, toRunHash} from './messages.ts'
 import {PullInbox} from './pull-requests.ts'
 import {
   onlyWhileConnected,
@@ -57,7 +57,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
 
   prepare({number, tally}: ClientRun): void {
     const {id, plan} = this.options
-    this.runHash = runNumber(id, number)
+    this.runHash = toRunHash(id, number)
     this.recorder = new SubscriberRecorder(plan.rate)
     tally.recorder = this.recorder
   }

@@ -8,7 +8,7 @@ import {clock} from '../measure/clock.ts'
 import {LatencyStarts} from '../measure/latency-starts.ts'
 import {countSendable} from './bandwidth.ts'
 import {BenchClient, type ClientRun} from './client.ts'
-import {ReceivedNumbers, readMarkedIndex, runNumber, writeMark} from './messages.ts'
+import {ReceivedNumbers, readMarkedIndex, toRunHash, writeMark} from './messages.ts'
 import {startProbes, waitForLate, waitForProbes} from './pubsub.ts'
 import {request} from './request.ts'
 import {createFrames, createTemplate} from './templates.ts'
@@ -94,7 +94,7 @@ class LatencyMeter implements Workload, Receiver<void> {
   }
 
   prepare({number}: ClientRun): void {
-    this.runHash = runNumber(this.benchmarkId, number)
+    this.runHash = toRunHash(this.benchmarkId, number)
     this.received = new ReceivedNumbers()
   }
 

@@ -58,7 +58,7 @@ const STAMP_MAGIC = 0x4e415453
  *
  * @param run from 0; -1 is the warm-up
  */
-export function runNumber(id: string, run: number): number {
+export function toRunHash(id: string, run: number): number {
   let hash = 2166136261
   for (const letter of `${id}/${run}`) hash = Math.imul(hash ^ letter.charCodeAt(0), 16777619)
   return hash >>> 0

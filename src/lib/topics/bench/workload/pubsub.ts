@@ -14,7 +14,7 @@ import {
   readIndex,
   readPublisher,
   readTime,
-  runNumber,
+  toRunHash,
   writeStamp,
 } from './messages.ts'
 import {GroupPublisher} from './publish.ts'
@@ -78,7 +78,7 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
 
   const probe = Buffer.alloc(STAMP_BYTES)
   writeStamp(probe, 0, {
-    runHash: runNumber(id, PROBE_RUN),
+    runHash: toRunHash(id, PROBE_RUN),
     publisher: member.client,
     index: 0,
     time: 0,
@@ -90,7 +90,7 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
 
   return {
     prepare({number}) {
-      runHash = runNumber(id, number)
+      runHash = toRunHash(id, number)
       if (facts.isSpread) stopProbes ??= startProbes(client, probeSubject, probe)
     },
     work(run) {
@@ -102,7 +102,7 @@ export function publishOrSubscribe(options: WorkloadOptions<'subject'>): Workloa
 
 function subscribeAndCheck(options: WorkloadOptions<'subject'>): Workload {
   const {plan, client, id, facts, reporter} = options
-  const probeHash = runNumber(id, PROBE_RUN)
+  const probeHash = toRunHash(id, PROBE_RUN)
   /** The publishers whose probes have arrived. */
   const reached = new Set<number>()
   /** Only before the first run, and only if the clients may be on different servers. */
@@ -157,7 +157,7 @@ function subscribeAndCheck(options: WorkloadOptions<'subject'>): Workload {
 
   return {
     async prepare({number}) {
-      runHash = runNumber(id, number)
+      runHash = toRunHash(id, number)
       received = new Map()
       published = undefined
       if (!needsProbes) return

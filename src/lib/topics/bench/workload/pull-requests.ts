@@ -127,7 +127,7 @@ export class PullInbox {
   countMessage(frame: Frame): void {
     this.responseCount++
     const requests = this.openRequests
-    requests.took(frame)
+    requests.noteMessage(frame)
     if (this.consumer.priority_policy === 'pinned_client') requests.pin ??= readPin(frame)
   }
 
@@ -155,7 +155,7 @@ export class PullInbox {
   /** Ends a request. Returns the number of messages that it did not deliver. */
   endRequest(status: PullStatus): number {
     const before = this.expected
-    this.openRequests.ended(status)
+    this.openRequests.noteEnd(status)
     return before - this.expected
   }
 

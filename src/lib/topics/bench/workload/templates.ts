@@ -3,7 +3,7 @@
 // Those are zeros in the template, and have the same width in every message.
 
 import {nuid} from '@nats-io/nats-core'
-import {CliError, PAYLOAD_LIMITS} from '#core/base/errors.ts'
+import {CliError, PAYLOAD_LIMITS_TEXT} from '#core/base/errors.ts'
 import {encodeHeaders, parseHeaders} from '#core/message/headers.ts'
 import {type FrameMessage, Frames, layout, type Vary, writeDigits} from '#core/wire/frames.ts'
 import type {BenchmarkSettings} from '../plan/plan.ts'
@@ -95,7 +95,7 @@ export function checkSize({connection}: BenchClient, size: number): void {
     throw new CliError(
       `a message of ${size} bytes, headers included, exceeds the maximum payload of the server (${limit})`,
       {
-        hint: `reduce --size, or raise ${PAYLOAD_LIMITS}`,
+        hint: `reduce --size, or raise ${PAYLOAD_LIMITS_TEXT}`,
       },
     )
   }

@@ -20,7 +20,7 @@ import {pauseUntil, startPolicy} from './time.ts'
 export type Place = {api: JetStreamApi; stream: string}
 
 /** The configuration that the Go client gives a consumer without flags. */
-export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
+export const defaultConsumerConfig = (options: ConsumerOptions): ConsumerConfig => ({
   ack_policy: options.target ? 'none' : 'explicit',
   deliver_policy: 'all',
   // A backoff has a delivery before and after each wait. A push consumer gets no limit, because
@@ -34,7 +34,7 @@ export const newConsumer = (options: ConsumerOptions): ConsumerConfig => ({
 /**
  * Applies options to a configuration, and keeps everything else.
  *
- * @param base `newConsumer`, an existing configuration or a file
+ * @param base `defaultConsumerConfig`, an existing configuration or a file
  * @param options is modified: with NATS_COMPAT=go, options without effect are deleted from it
  * @throws UsageError for contradictions, and for options without effect
  */

@@ -6,7 +6,7 @@ import {times} from '#core/base/integers.ts'
 import {quote} from '#core/base/text.ts'
 import {parseBytes, toRfc3339} from '#core/base/units.ts'
 import type {FlagFacts} from '#core/flags/facts.ts'
-import {simplify} from '#core/flags/printed-values.ts'
+import {normalizeSpelling} from '#core/flags/printed-values.ts'
 import type {Token} from '#core/flags/tokens.ts'
 
 type Translate = FlagFacts['translate']
@@ -43,7 +43,7 @@ const START_ALIASES = [
 
 /** Ignores case, dashes and underscores, so that `--opt_start_seq` is `--opt-start-seq`. */
 const isWrittenAs = (token: Token, flag: string): boolean =>
-  token.kind === 'option' && simplify(token.written) === simplify(flag)
+  token.kind === 'option' && normalizeSpelling(token.written) === normalizeSpelling(flag)
 
 /**
  * --deliver-policy, --opt-start-seq and --opt-start-time are all aliases of --deliver, which derives
@@ -56,7 +56,7 @@ export const translateStart: Translate = (token, allTokens) => {
       if (!isValid(value)) throw new UsageError(`${written}: ${quote(value)} is not ${wanted}`)
     } else if (allTokens.some((other) => isWrittenAs(other, flag))) {
       // Another token gives the sequence or time, so this one may only name the matching policy.
-      if (simplify(value) === simplify(policy)) return 'drop'
+      if (normalizeSpelling(value) === normalizeSpelling(policy)) return 'drop'
       throw new UsageError(`${written} and ${flag} contradict each other`, 'give one of them')
     }
   }

@@ -3,30 +3,30 @@
 // from `consumer info` or JSON. `meaning` is what the help says about -1.
 import {UsageError} from '#core/base/errors.ts'
 import {
-  aboutFlag,
   countFlag,
   durationLimit,
   durationNsFlag,
   emptyMeansNotGiven,
   Flags,
   type FlagValues,
-  limit,
   mayBeEmpty,
+  numberLimit,
   repeatable,
   sizeLimit,
+  summaryWithoutRemarks,
   textFlag,
   withDefaultsInHelp,
   withFacts,
 } from '#core/flags/flags.ts'
 import {atMostOne, type Contradictions} from '#core/flags/usage.ts'
-import {nameField} from '#core/jetstream/config/field-names.ts'
+import {listFieldAliases} from '#core/jetstream/config/field-names.ts'
 import type {Field} from '#core/jetstream/config/fields.ts'
 import {refuseDelays, translateRate, translateStart} from './field-values.ts'
 
 // Both kinds of flag accept -1. The API gets it as -1, or as 0 for fields in which 0 is no limit or
 // the default of the server.
-const limitOrMinusOne = limit(-1)
-const limitOrZero = limit(0)
+const limitOrMinusOne = numberLimit(-1)
+const limitOrZero = numberLimit(0)
 
 const percent = Flags.custom<number>({
   helpValue: 'PERCENT',
@@ -72,7 +72,7 @@ export const editableFlags = {
     summary: "Description of the consumer; '' removes it",
   }),
   filter: repeatable('SUBJECTS', 'Filter subjects: one, or a comma-separated list; > for all', {
-    hiddenAliases: ['filter_subject', 'filter_subjects'].flatMap(nameField),
+    hiddenAliases: ['filter_subject', 'filter_subjects'].flatMap(listFieldAliases),
   }),
   'headers-only': Flags.boolean({allowNo: true, summary: 'Deliver headers without bodies'}),
   'max-deliver': limitOrMinusOne({summary: 'Maximum number of deliveries of a message'}),
@@ -119,7 +119,9 @@ export const consumerFlags = {
         'Deliver policy: start with all, new, last or the last of each subject (subject), or at a sequence, a time, or a duration ago',
     }),
     {
-      hiddenAliases: ['deliver_policy', 'opt_start_seq', 'opt_start_time'].flatMap(nameField),
+      hiddenAliases: ['deliver_policy', 'opt_start_seq', 'opt_start_time'].flatMap(
+        listFieldAliases,
+      ),
       translate: translateStart,
     },
   ),
@@ -206,7 +208,7 @@ export const contradictions: Contradictions<ConsumerOptions> = {
 
 /** The description of a field, from the flag that sets it. */
 export const aboutField = ({flag}: Field): string | undefined =>
-  flag && aboutFlag(consumerFlags[flag as keyof typeof consumerFlags])
+  flag && summaryWithoutRemarks(consumerFlags[flag as keyof typeof consumerFlags])
 
 /** The headings in the help of `consumer add`, `edit` and `copy`. */
 export const consumerHelpGroups = {

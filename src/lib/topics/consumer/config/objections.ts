@@ -1,7 +1,7 @@
 // While `consumer add` prompts, the answers so far are checked after each question. An objection is
 // something that the server will probably refuse, or that can hardly be meant: the question is
 // asked again, but the user can insist. Options that are certainly invalid throw instead.
-import {findTier} from '#core/jetstream/api/account-limits.ts'
+import {findTierOrAccount} from '#core/jetstream/api/account-limits.ts'
 import {ifOnline} from '#core/jetstream/api/api-error.ts'
 import {listFilters, listReachableConsumers} from '#core/jetstream/api/consumers.ts'
 import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
@@ -14,7 +14,7 @@ import {CONSUMER_RULES} from '#core/jetstream/change/refusals/consumer-rules.ts'
 import {ifSuccessful} from '#core/jetstream/hints/failure.ts'
 import {checkSubject} from '#core/message/subject.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {applyOptions, newConsumer, type Place} from './build.ts'
+import {applyOptions, defaultConsumerConfig, type Place} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 
@@ -45,7 +45,7 @@ export async function createConsumerCheck(
     // A new consumer has no earlier settings, so the base is empty.
     if (!unanswered.includes('target')) dropModeFlags({}, options, reporter)
     if (!unanswered.includes('backoff')) dropBackoffFlags({}, options, reporter)
-    const config = applyOptions(newConsumer(options), options, new Date())
+    const config = applyOptions(defaultConsumerConfig(options), options, new Date())
     if (options.target) checkSubject(options.target, 'target')
     for (const filter of listFilters(config)) checkSubject(filter, 'filter', {wildcards: true})
     if (!facts) return findUnlikelyInConsumer(config)
@@ -81,6 +81,6 @@ async function readFacts({api, stream: streamName}: Place, name: string | undefi
   const others = (listing?.items ?? [])
     .filter((other) => other.name !== name && !other.config.sourcing)
     .map(({config}) => config)
-  const maxPending = account && findTier(account, stream).limits?.max_ack_pending
+  const maxPending = account && findTierOrAccount(account, stream).limits?.max_ack_pending
   return {stream, others, maxPending, version: await jetstreamVersion(api)}
 }

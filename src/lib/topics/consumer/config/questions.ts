@@ -13,11 +13,11 @@ import {
   askText,
   askYes,
   checkWith,
-  needAnswers,
+  refuseMissingWithoutTerminal,
 } from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {countBackoffSteps, newConsumer, type Place} from './build.ts'
+import {countBackoffSteps, defaultConsumerConfig, type Place} from './build.ts'
 import {type ConsumerOptions, consumerFlags} from './flags.ts'
 import {dropModeFlags} from './redundant.ts'
 import {startPolicy} from './time.ts'
@@ -136,7 +136,7 @@ const QUESTIONS: Question[] = [
     option: 'max-deliver',
     when: isAcknowledged,
     ask: async (option, options) => {
-      const proposed = String(newConsumer(options).max_deliver)
+      const proposed = String(defaultConsumerConfig(options).max_deliver)
       return readCount(await askFlag('Maximum Allowed Deliveries', option, proposed, checkLimit))
     },
   },
@@ -172,7 +172,7 @@ export function checkBeforePrompts(
     ...(stream || isDraft ? [] : ['STREAM']),
     ...(consumer || options.ephemeral ? [] : ['CONSUMER']),
   ]
-  needAnswers(missing, MissingArgument)
+  refuseMissingWithoutTerminal(missing, MissingArgument)
 }
 
 /** Prompts for the settings without a flag. */

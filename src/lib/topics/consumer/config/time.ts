@@ -1,6 +1,6 @@
 import {UsageError} from '#core/base/errors.ts'
 import {parseInteger} from '#core/base/integers.ts'
-import {parseDuration, parseTime, toRfc3339} from '#core/base/units.ts'
+import {parseMilliseconds, parseTime, toRfc3339} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 
 /** Values of --deliver, of the Go client and of the API. */
@@ -27,7 +27,7 @@ export function startPolicy(given: string, now: Date): Partial<ConsumerConfig> {
     return {deliver_policy: 'by_start_sequence', opt_start_seq: parseInteger(text)}
   }
 
-  const ago = parseDuration(text)
+  const ago = parseMilliseconds(text)
   const start =
     ago !== undefined && ago > 0 ? new Date(now.getTime() - ago).toISOString() : toRfc3339(text)
   if (start) return {deliver_policy: 'by_start_time', opt_start_time: start}
@@ -45,7 +45,7 @@ export function startPolicy(given: string, now: Date): Partial<ConsumerConfig> {
 export function pauseUntil(text: string, now: Date): Date {
   // `consumer info` prints a remark after the time.
   const time = text.replace(/ \((\S+ remaining|passed)\)$/, '')
-  const ahead = parseDuration(text)
+  const ahead = parseMilliseconds(text)
   const until =
     ahead !== undefined && ahead >= 0 ? new Date(now.getTime() + ahead) : parseTime(time)
   if (until) return until

@@ -2,7 +2,7 @@
 // may exist already, and `add` then updates that consumer. So `toWantedConsumer` adds what the
 // comparison needs: which fields the user gave, and which times are relative to now.
 import type {Json} from '#core/base/json.ts'
-import {parseDuration} from '#core/base/units.ts'
+import {parseMilliseconds} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
 import type {ConfigFile} from '#core/jetstream/change/edit.ts'
 import type {WantedConsumer} from '#core/jetstream/change/wanted.ts'
@@ -13,8 +13,8 @@ import {INDIRECT_FLAGS} from '#core/jetstream/config/indirect-flags.ts'
 import {describeDefaults, describeFixed, KEYS_NOTICE} from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
 import type {Reporter} from '#core/output/reporter.ts'
-import {writeError} from '#core/output/stdout.ts'
-import {applyOptions, buildConsumer, newConsumer, type Place, withName} from './build.ts'
+import {writeStderr} from '#core/output/stdout.ts'
+import {applyOptions, buildConsumer, defaultConsumerConfig, type Place, withName} from './build.ts'
 import type {ConsumerOptions} from './flags.ts'
 import {askConsumer, askName, listOpenQuestions} from './questions.ts'
 import {checkStartSequence, replaceUnreliableStartTime} from './start.ts'
@@ -45,19 +45,20 @@ export async function fromFlags(
   const asks = hasOpenQuestions && shouldAsk('optional')
   const assumesDefaults = hasOpenQuestions && !asks
   const asksName = consumer === undefined && !flags.ephemeral
-  if (asks || asksName) writeError(KEYS_NOTICE)
+  if (asks || asksName) writeStderr(KEYS_NOTICE)
 
   const name = asksName ? await askName() : consumer
   const options = asks ? await askConsumer(name, flags, givenFlags, place, reporter) : flags
 
   const now = new Date()
-  const unnamed = buildConsumer(reporter, newConsumer(options), options, now)
+  const unnamed = buildConsumer(reporter, defaultConsumerConfig(options), options, now)
   const config = name ? withName(unnamed, name, flags.ephemeral) : unnamed
   if (!place || !(asks || asksName)) return {config, assumesDefaults}
 
   // `equivalentCommand` builds the configuration without each option, to omit those without effect.
   // It is not given the defaults of the fields, which can be different in this stream or account.
-  const build = (chosen: ConsumerOptions) => applyOptions(newConsumer(chosen), chosen, now)
+  const build = (chosen: ConsumerOptions) =>
+    applyOptions(defaultConsumerConfig(chosen), chosen, now)
   const words = ['consumer', 'add', place.stream]
   if (name) words.push(name)
   if (options.ephemeral) words.push('--ephemeral')
@@ -106,10 +107,10 @@ export async function toWantedConsumer(
   // A duration gives another time in each run. For the fields in `relative`, an existing consumer
   // keeps the time that the same duration gave it, so that repeating the command changes nothing.
   const relative: WantedConsumer['relative'] = []
-  if (parseDuration(flags.deliver ?? '')) relative.push('opt_start_time')
+  if (parseMilliseconds(flags.deliver ?? '')) relative.push('opt_start_time')
   // A pause is kept only if defaults are assumed, because such a run must not change the consumer.
   // Otherwise, as with --defaults, the same command pauses the consumer again.
-  if (parseDuration(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')
+  if (parseMilliseconds(flags.pause ?? '') && assumesDefaults) relative.push('pause_until')
   return {
     stream,
     config: await replaceUnreliableStartTime(api, stream, config, api.reporter),

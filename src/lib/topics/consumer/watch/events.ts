@@ -1,5 +1,5 @@
 import {toJson} from '#core/base/json.ts'
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import {counted, formatNumber, formatTimeOfDay, goDuration} from '#core/output/human.ts'
 import type {OutputStream} from '#core/output/pipe/stream.ts'
 import type {Answer} from './answer.ts'
@@ -32,9 +32,9 @@ export function printJson(output: OutputStream): EventPrinter {
         after: toNanoseconds(lateness.after),
         wait: toNanoseconds(lateness.wait),
       }
-      print({time: isoTime(Date.now()), ...answer, late})
+      print({time: formatIsoTime(Date.now()), ...answer, late})
     },
-    overdue: (count) => print({time: isoTime(Date.now()), type: 'overdue', count}),
+    overdue: (count) => print({time: formatIsoTime(Date.now()), type: 'overdue', count}),
   }
 }
 

@@ -2,7 +2,7 @@ import {mapConcurrently} from '#core/base/concurrent.ts'
 import {groupBy} from '#core/base/group.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {quote} from '#core/base/text.ts'
-import {isoTime} from '#core/base/units.ts'
+import {formatIsoTime} from '#core/base/units.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {type Letter, messageKey} from '../letters.ts'
@@ -121,7 +121,7 @@ function traceAll(places: Places, originals: OriginalMessage[], to: string | und
 }
 
 function createId({sequence, time, subject}: OriginalPosition, to: string | undefined): string {
-  return `dead-letter:${sequence}:${isoTime(Math.floor(time))}:${subject}${to === undefined ? '' : `:${to}`}`
+  return `dead-letter:${sequence}:${formatIsoTime(Math.floor(time))}:${subject}${to === undefined ? '' : `:${to}`}`
 }
 
 /** The position in an ID of `createId`; undefined for another ID. */

@@ -1,7 +1,7 @@
 import {groupBy} from '#core/base/group.ts'
 import {maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {currentState} from '#core/jetstream/api/stream-state.ts'
+import {waitForState} from '#core/jetstream/api/stream-state.ts'
 import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -75,7 +75,7 @@ async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Rep
     })
   }
 
-  const state = await currentState(api, config.name)
+  const state = await waitForState(api, config.name)
   const oldest = letters.map(({sequence}) => sequence).reduce(minInteger)
   const sequence = maxInteger(plus(oldest, 1), minus(state.lastSequence, MAX_REQUESTED - 1))
   const slice = {stream: config.name, subjects: [], start: {sequence}, end: state.lastSequence}

@@ -4,7 +4,7 @@ import {type Integer, plus} from '#core/base/integers.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {delay} from '#core/base/timer.ts'
 import {isOnline} from '#core/jetstream/api/offline.ts'
-import {currentState} from '#core/jetstream/api/stream-state.ts'
+import {waitForState} from '#core/jetstream/api/stream-state.ts'
 import type {PubAck} from '#core/jetstream/publish/outcome.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
@@ -23,7 +23,7 @@ export async function readEnds(copies: ReplayCopy[]): Promise<Ends> {
   const places = new Map(copies.flatMap(listSearched).map((place) => [place.key, place]))
   const ends: Ends = new Map()
   await forEachConcurrently(places.values(), CONCURRENCY.requests, async ({api, key, stream}) => {
-    ends.set(key, (await currentState(api, stream.config.name)).lastSequence)
+    ends.set(key, (await waitForState(api, stream.config.name)).lastSequence)
   })
   return ends
 }

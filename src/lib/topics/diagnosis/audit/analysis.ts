@@ -5,7 +5,7 @@ import {parseJsonDocument} from '#core/documents/json-file.ts'
 import {counted, localTime} from '#core/output/human.ts'
 import {renderRecord} from '#core/output/layout/record.ts'
 import {join, styled, styles, type Text} from '#core/output/sanitize.ts'
-import {describeProblem, METADATA, type Metadata} from '#core/system-api/archive-format.ts'
+import {describeProblem, METADATA_MODEL, type Metadata} from '#core/system-api/archive-format.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {type AuditCheck, type AuditSetting, CHECKS, SUITES} from './checks.ts'
 import type {AuditFacts} from './facts.ts'
@@ -143,7 +143,7 @@ const RESULT = {check: CHECK, outcome: 0, outcome_string: '', examples: {example
 const ANALYSIS = {
   type: '',
   time: '',
-  metadata: METADATA,
+  metadata: METADATA_MODEL,
   skipped_checks: [''],
   skipped_suites: [''],
   checks: [RESULT],

@@ -2,7 +2,7 @@ import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {isObject, parseJson, toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {parseCount, parseDuration} from '#core/base/units.ts'
+import {parseCount, parseMilliseconds} from '#core/base/units.ts'
 import {
   Flags,
   type FlagValues,
@@ -13,7 +13,7 @@ import {
   withVariable,
 } from '#core/flags/flags.ts'
 import {isCommentKey} from '#core/jetstream/config/ignored-fields.ts'
-import {readNamedFile} from '#core/os/files.ts'
+import {readNamedText} from '#core/os/files.ts'
 import {goDuration} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {selection} from '#core/system-api/flags.ts'
@@ -70,7 +70,7 @@ const DEFAULTS: GatherSettings = {
 }
 
 function readCpuDuration(text: string): number | undefined {
-  const value = parseDuration(text) ?? 0
+  const value = parseMilliseconds(text) ?? 0
   return value > 0 && value <= MAX_CPU_MS ? value : undefined
 }
 
@@ -199,7 +199,7 @@ function readConfigFile(file: string, source: string, reporter: Reporter): Gathe
   const fail = (problem: string) =>
     new UsageError(`${where}: ${problem}`, 'to create a valid file, use --write-config FILE')
 
-  const content = readNamedFile(file, {name: where})
+  const content = readNamedText(file, {name: where})
   let parsed: unknown
   try {
     parsed = parseJson(content)

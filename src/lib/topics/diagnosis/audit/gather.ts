@@ -20,7 +20,7 @@ import {
   type Metadata,
 } from '#core/system-api/archive-format.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
-import {askServer} from '#core/system-api/requests.ts'
+import {requestPagesById} from '#core/system-api/requests.ts'
 import {REQUEST_KINDS, type ServerQuestion} from '#core/system-api/servers.ts'
 import {userInfo} from '#core/system-api/user-info.ts'
 import {type ArchiveFile, withoutNames} from './archive-file.ts'
@@ -109,7 +109,7 @@ async function planSteps(
 
     const maxWait = question.kind === 'PROFILEZ' ? timeout + cpuDuration : timeout
     let isKnown = false
-    for await (const answer of askServer(nc, server, question, maxWait)) {
+    for await (const answer of requestPagesById(nc, server, question, maxWait)) {
       isKnown = true
       if (isFault(answer)) {
         if (mayBeTooLarge(answer)) tooLarge.add(question.kind)

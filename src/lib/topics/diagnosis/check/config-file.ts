@@ -1,13 +1,13 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {
-  flagValue,
-  validFields,
+  catchFieldErrors,
+  readFlagValue,
   YamlDocument,
   type YamlEntry,
   type YamlFlag,
 } from '#core/documents/yaml.ts'
-import {readNamedFile} from '#core/os/files.ts'
+import {readNamedText} from '#core/os/files.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'
 import {jetstream} from './jetstream.ts'
@@ -37,14 +37,14 @@ export async function readChecks(
   path: string,
   findSettings: (context: string | undefined) => Promise<Settings>,
 ) {
-  const text = readNamedFile(path, {maxSize: MAX_SIZE, absentCode: ExitCode.NotFound})
+  const text = readNamedText(path, {maxSize: MAX_SIZE, absentCode: ExitCode.NotFound})
   const document = new YamlDocument(text, path, 'nats help checks describes this file')
   const file = document.entries(document.root, 'a configuration')
   document.checkKeys(file, ['context', 'checks'], 'a configuration')
 
   const listed = file.get('checks')
   if (!listed) {
-    document.fault(document.root.at, 'the configuration needs a list named "checks"')
+    document.addFault(document.root.at, 'the configuration needs a list named "checks"')
   }
 
   /** Checks of the same context share their settings, and thereby a connection. */
@@ -59,7 +59,7 @@ export async function readChecks(
     known.set(name, settings)
     return settings.catch((error) => {
       if (!context || !(error instanceof CliError)) throw error
-      document.fault(context.at, error.message)
+      document.addFault(context.at, error.message)
       return undefined
     })
   }
@@ -70,7 +70,7 @@ export async function readChecks(
     const fields = document.entries(item, 'a check')
     document.checkKeys(fields, ['name', 'kind', 'context', 'properties'], 'a check')
     for (const field of ['name', 'kind']) {
-      if (!fields.has(field)) document.fault(item.at, `a check has a ${field}`)
+      if (!fields.has(field)) document.addFault(item.at, `a check has a ${field}`)
     }
 
     const nameField = fields.get('name')
@@ -115,9 +115,9 @@ async function readProperties(
   let isComplete = true
   for (const [name, flag] of Object.entries(flags)) {
     const property = properties.get(name)
-    options[name] = property ? await flagValue(document, property, flag) : flag.default
+    options[name] = property ? await readFlagValue(document, property, flag) : flag.default
     if (!property && flag.required) {
-      document.fault(entry?.keyAt ?? at, `a check of kind ${kind} needs the property ${name}`)
+      document.addFault(entry?.keyAt ?? at, `a check of kind ${kind} needs the property ${name}`)
     }
     if (options[name] === undefined && (property || flag.required)) isComplete = false
 
@@ -126,7 +126,7 @@ async function readProperties(
   }
 
   if (!isComplete) return undefined
-  const ready = await validFields(document, properties, at, () => check.prepare(options))
+  const ready = await catchFieldErrors(document, properties, at, () => check.prepare(options))
   return ready && {ready, zeros}
 }
 

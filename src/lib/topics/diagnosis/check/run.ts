@@ -5,7 +5,7 @@ import {describeError} from '#core/base/errors.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {setDeadline, waitAtMost} from '#core/base/timer.ts'
 import {closeConnection, openConnection} from '#core/connection/connect.ts'
-import {withSystemLogin} from '#core/connection/login/local-login.ts'
+import {withLocalSystemLogin} from '#core/connection/login/local-login.ts'
 import {isSystemUser} from '#core/connection/login/system-user.ts'
 import {resolveSystemContext} from '#core/connection/settings/partner.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
@@ -197,7 +197,7 @@ function createTarget(settings: Settings, trace: CheckTarget['trace']): CheckTar
   }
 
   const connectSystem = async () => {
-    const local = withSystemLogin(settings)
+    const local = withLocalSystemLogin(settings)
     if (local) return open(local)
     const partner = resolveSystemContext(settings)
     const isRefused = partner && !(await isSystemUser(connection(), settings.timeout.value / 4))

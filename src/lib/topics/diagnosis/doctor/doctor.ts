@@ -1,8 +1,8 @@
 import {CliError} from '#core/base/errors.ts'
 import type {Json} from '#core/base/json.ts'
 import {quoteForShell} from '#core/base/text.ts'
-import {sameConnection} from '#core/connection/same-connection.ts'
-import {LOGINS} from '#core/connection/settings/partner.ts'
+import {selectConnectionFlags} from '#core/connection/same-connection.ts'
+import {LOGIN_SETTINGS} from '#core/connection/settings/partner.ts'
 import {type Advice, advise} from '#core/jetstream/health/advice.ts'
 import {counted, formatNumber} from '#core/output/human.ts'
 import {
@@ -330,7 +330,7 @@ const SERVER_COMMAND = /^( && )?nats\sserver\s/
 
 /** Adds the connection flags to each suggested command, with the context that it needs. */
 export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherContexts): Diagnosis {
-  const forServers = sameConnection({...given, context: others.system ?? given.context})
+  const forServers = selectConnectionFlags({...given, context: others.system ?? given.context})
   const forAccount = chooseAccountFlags(given, others)
   const addTo = (line: string): string =>
     line.replace(UP_TO_FLAGS, (command) => {
@@ -347,10 +347,10 @@ export function addConnection(diagnosis: Diagnosis, given: Json, others: OtherCo
 
 /** All commands but `server …` need the login of the account, not that of the system account. */
 function chooseAccountFlags(given: Json, {account, server}: OtherContexts): string[] {
-  if (!account && !server) return sameConnection(given)
+  if (!account && !server) return selectConnectionFlags(given)
 
-  const noLogin = Object.fromEntries([...LOGINS, 'tlskey'].map((name) => [name, undefined]))
-  const flags = sameConnection({...given, ...noLogin, context: account ?? given.context})
+  const noLogin = Object.fromEntries([...LOGIN_SETTINGS, 'tlskey'].map((name) => [name, undefined]))
+  const flags = selectConnectionFlags({...given, ...noLogin, context: account ?? given.context})
   return server && flags.length > 0 ? ['--server', server] : flags
 }
 

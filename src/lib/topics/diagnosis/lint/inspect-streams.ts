@@ -28,7 +28,7 @@ import {createSample, type Sample} from '#core/jetstream/health/progress/sample.
 import {serverClock} from '#core/output/human.ts'
 import {forwardTo} from '#core/output/reporter.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
-import {ABANDONED, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
+import {ABANDONED_UPLOAD_MS, findOrphanedChunks, type Orphan} from '#topics/object/contents.ts'
 import {hasUnsettled, readSettled} from '../thresholds/replicas.ts'
 import {PROGRESS_CHECKS} from './catalog.ts'
 import {createLintSetup, type Facts, ORIGIN, type StreamFacts, type Twin} from './setup.ts'
@@ -218,7 +218,9 @@ export async function abandonedChunks(
       bucket,
       forwardTo(({text}) => unchecked.push(text)),
     )
-    return orphans.filter(({newest}) => serverClock(info) - Date.parse(newest) > ABANDONED)
+    return orphans.filter(
+      ({newest}) => serverClock(info) - Date.parse(newest) > ABANDONED_UPLOAD_MS,
+    )
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     unchecked.push(`cannot look for orphaned chunks in ${info.config.name}: ${error.message}`)

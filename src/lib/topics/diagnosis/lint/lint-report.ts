@@ -6,7 +6,11 @@ import {ErrorCode} from '#core/jetstream/api/error-codes.ts'
 import {accountInfo, jetstreamVersion} from '#core/jetstream/api/requirements.ts'
 import {formatCommands} from '#core/jetstream/health/advice.ts'
 import {listDeadLetterStreams} from '#core/jetstream/health/dead-letter-streams.ts'
-import {type LimitedConsumer, listLimited, unrecorded} from '#core/jetstream/health/unrecorded.ts'
+import {
+  describeUnrecorded,
+  type LimitedConsumer,
+  listLimitedConsumers,
+} from '#core/jetstream/health/unrecorded.ts'
 import {inTime} from '#core/jetstream/hints/failure.ts'
 import {counted} from '#core/output/human.ts'
 import {
@@ -108,7 +112,7 @@ async function lintStreams(
     stream,
     checks,
     (setup, {cluster}) => {
-      limited.push(...listLimited(setup.stream.config.name, setup.consumers))
+      limited.push(...listLimitedConsumers(setup.stream.config.name, setup.consumers))
       const problems = mergeReplicaProblems(findProblems(setup, rules, options), cluster)
       for (const problem of problems) found.push({problem, setup})
     },
@@ -181,7 +185,7 @@ async function findUnrecorded(api: JetStreamApi, limited: LimitedConsumer[], unc
     const {stores, unreachable} = await listDeadLetterStreams(api.asOptional)
     const configs = stores.map(({config}) => config)
     // A stream that cannot be reached is reported anyway, and may keep the dead letters.
-    return unreachable.length > 0 ? undefined : unrecorded(limited, configs)
+    return unreachable.length > 0 ? undefined : describeUnrecorded(limited, configs)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     unchecked.push(`cannot check whether a stream keeps dead letters: ${error.message}`)

@@ -6,7 +6,7 @@ import {
   listFollowers,
   MAX_LAG,
 } from '#core/jetstream/cluster/cluster-info.ts'
-import {listLimited, unrecorded} from '#core/jetstream/health/unrecorded.ts'
+import {describeUnrecorded, listLimitedConsumers} from '#core/jetstream/health/unrecorded.ts'
 import {bytes, counted, duration, serverClock} from '#core/output/human.ts'
 import type {Finding, ObjectProblem} from '#core/output/layout/findings.ts'
 import {completeAdvice} from '../lint/advice/complete.ts'
@@ -407,8 +407,10 @@ export function withoutDeadLetters({streams}: System): ObjectProblem[] {
   const accounts = [...new Set(streams.map(({account}) => account))]
   return accounts.flatMap((object) => {
     const own = streams.filter(({account}) => account === object)
-    const limited = own.flatMap(({name, consumers}) => listLimited(name, [...consumers.values()]))
-    const evidence = unrecorded(
+    const limited = own.flatMap(({name, consumers}) =>
+      listLimitedConsumers(name, [...consumers.values()]),
+    )
+    const evidence = describeUnrecorded(
       limited,
       own.flatMap(({info}) => info?.config ?? []),
     )

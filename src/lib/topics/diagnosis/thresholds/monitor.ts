@@ -2,7 +2,7 @@ import {followsGoClient} from '#core/base/compat.ts'
 import {type Integer, integerOrZero, maxInteger, plus} from '#core/base/integers.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
-import {parseCount, parseDuration} from '#core/base/units.ts'
+import {parseCount, parseMilliseconds} from '#core/base/units.ts'
 import {countFlag, Flags} from '#core/flags/flags.ts'
 import type {ConsumerInfo} from '#core/jetstream/api/consumers.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
@@ -43,7 +43,7 @@ const atCount = (summary: string) => ({...COUNT, flag: countFlag({summary})})
 const atLimit = (summary: string) => ({...COUNT, flag: countLimit(summary)})
 const afterTime = (summary: string) => ({
   wanted: 'a duration',
-  read: orNone(parseDuration),
+  read: orNone(parseMilliseconds),
   flag: time(summary),
 })
 const SWITCH = {wanted: 'true or false', read: parseSwitch}

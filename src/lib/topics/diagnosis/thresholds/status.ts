@@ -1,7 +1,7 @@
 import {followsGoClient} from '#core/base/compat.ts'
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
-import {durationFlag, limit, numberFlag} from '#core/flags/flags.ts'
+import {durationFlag, numberFlag, numberLimit} from '#core/flags/flags.ts'
 import type {PeerInfo} from '#core/jetstream/api/cluster.ts'
 import type {SourceState} from '#core/jetstream/api/streams.ts'
 import {counted, duration, formatNumber, shortList} from '#core/output/human.ts'
@@ -170,7 +170,7 @@ const showSilence = ({name, silence}: Follower) =>
   silence === Infinity ? `${name} ever` : `${name} for ${duration(silence)}`
 
 /** A flag for the number that raises an alert; the Go client accepts -1 for none. */
-export const countLimit = (summary: string) => limit(0)({summary, meaning: 'none'})
+export const countLimit = (summary: string) => numberLimit(0)({summary, meaning: 'none'})
 
 const NONE = '-1 for none'
 

@@ -18,7 +18,7 @@ import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {encodeHeaders, type HeaderList} from '#core/message/headers.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {describesValue, type Entry, frameEntry} from '../entry.ts'
+import {describesValue, type Entry, entryFromFrame} from '../entry.ts'
 import {newestEntry} from '../read.ts'
 import {readRevisions} from '../scan.ts'
 import {revisionHeader} from '../write.ts'
@@ -129,7 +129,7 @@ export class Copier {
     let draining: Promise<void> | undefined
 
     const message: Receiver['message'] = (frame, delivered) => {
-      const entry = frameEntry(originals, frame, delivered)!
+      const entry = entryFromFrame(originals, frame, delivered)!
       lastRead = entry.revision
       if (entry.revision <= (expired.get(entry.key) ?? 0) || !this.isWorthCopying(entry)) return
       // The value is only valid during this call.

@@ -17,7 +17,7 @@ import type {StreamConfig, StreamInfo} from '#core/jetstream/api/streams.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {bucketInfo, KV, purgeSubjects} from '#core/jetstream/bucket/kind.ts'
 import {updateStream} from '#core/jetstream/change/send.ts'
-import {OLD_PREFIX} from '#core/jetstream/config/metadata.ts'
+import {OLD_PREFIX_KEY} from '#core/jetstream/config/metadata.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
@@ -146,7 +146,7 @@ async function copyAndPurge(
   // Only now is the last sequence of the originals final.
   const info = await bucketInfo(api, KV, name)
   const detached = Bucket.of(api, info)
-  const oldPrefix = info.config.metadata?.[OLD_PREFIX]
+  const oldPrefix = info.config.metadata?.[OLD_PREFIX_KEY]
   // Anybody can edit metadata. A prefix such as `$KV.` or the bucket's own would purge its keys.
   if (!oldPrefix || !BUCKET_PREFIX.test(oldPrefix) || oldPrefix === detached.prefix) {
     return {stored: 0, removed: 0}
@@ -181,7 +181,7 @@ async function copyAndPurge(
   await checkAllRead(originals, lastRead)
   const purged = await purgeStream(api, detached.stream, {filter: `${oldPrefix}>`}, announcement)
   await updateConfig(detached, (config) => {
-    const {[OLD_PREFIX]: _, ...metadata} = config.metadata ?? {}
+    const {[OLD_PREFIX_KEY]: _, ...metadata} = config.metadata ?? {}
     return {...config, metadata}
   })
   return {stored: copier.stored, removed: plus(removed, purged)}

@@ -6,7 +6,7 @@ import type {ReadContext} from '#core/jetstream/read/slice.ts'
 import {parseTtl} from '#core/message/ttl.ts'
 import {serverClock} from '#core/output/human.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type Entry, frameEntry} from '../entry.ts'
+import {type Entry, entryFromFrame} from '../entry.ts'
 import {readRevisions} from '../scan.ts'
 
 export const TTL = 'Nats-TTL'
@@ -30,7 +30,7 @@ export async function readEntries(
   entry: (entry: Entry) => void,
 ): Promise<void> {
   const message: Receiver['message'] = (frame, delivered) =>
-    entry(frameEntry(bucket, frame, delivered)!)
+    entry(entryFromFrame(bucket, frame, delivered)!)
   await readRevisions(bucket, [], {message}, context)
   context.interrupt?.throwIfAborted()
 }

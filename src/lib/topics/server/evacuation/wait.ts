@@ -3,9 +3,9 @@ import {poll} from '#core/base/retry.ts'
 import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {listServers} from '#core/jetstream/cluster/move/peers.ts'
 import {
+  addHintToInterrupt,
   describeUnfinished,
-  explainInterrupt,
-  START_MS,
+  MOVE_START_MS,
   type WaitOptions,
 } from '#core/jetstream/cluster/move/wait.ts'
 import {counted} from '#core/output/human.ts'
@@ -21,7 +21,7 @@ import {
 } from './plan.ts'
 
 const POLL_MS = 500
-/** Like START_MS, for streams that are expected to stay. */
+/** Like MOVE_START_MS, for streams that are expected to stay. */
 const EXPECTED_START_MS = 2000
 const UNKNOWN_OBSTACLE =
   'the cluster chose no other server: it may lack storage or have reached max_ha_assets, or the stream is new'
@@ -36,7 +36,7 @@ export async function waitForEvacuation(
   read: () => Promise<ClusterPlacement>,
   {server, before, timeout, signal}: WaitOptions & {server: string; before: ClusterPlacement},
 ): Promise<StreamOutcome[]> {
-  explainInterrupt(signal)
+  addHintToInterrupt(signal)
   const followed = new Map(findStreamsOn(before, server))
   let lastActive = performance.now()
 
@@ -61,7 +61,7 @@ export async function waitForEvacuation(
     if (stayed.length === 0) return true
 
     const isExpected = stayed.every(({reason}) => reason !== UNKNOWN_OBSTACLE)
-    return performance.now() - lastActive >= (isExpected ? EXPECTED_START_MS : START_MS)
+    return performance.now() - lastActive >= (isExpected ? EXPECTED_START_MS : MOVE_START_MS)
   }
 
   const outcomes = await withStatusLine((show) =>

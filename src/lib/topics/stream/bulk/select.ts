@@ -1,7 +1,7 @@
 import {existsSync} from 'node:fs'
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {NotFoundError, UsageError} from '#core/base/errors.ts'
-import {nearestName} from '#core/base/flag-words.ts'
+import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import {CONCURRENCY} from '#core/base/limits.ts'
 import {quote} from '#core/base/text.ts'
 import {Args} from '#core/flags/flags.ts'
@@ -203,7 +203,7 @@ async function findAll<T>(
     hint,
     async () => {
       const others = (await list()).filter((name) => !names.includes(name))
-      const near = new Set(missing.flatMap((name) => nearestName(name, others) ?? []))
+      const near = new Set(missing.flatMap((name) => findSimilarIgnoringCase(name, others) ?? []))
       return near.size > 0 && hint !== UNQUOTED
         ? `did you mean ${[...near].join(', ')}?`
         : undefined

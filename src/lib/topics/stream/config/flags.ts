@@ -5,36 +5,36 @@
 import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'
-import {parseDuration} from '#core/base/units.ts'
+import {parseMilliseconds} from '#core/base/units.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
 import type {FlagFacts} from '#core/flags/facts.ts'
 import {
-  aboutFlag,
   countFlag,
   durationLimit,
   durationOrDefault,
   emptyMeansNotGiven,
   Flags,
   type FlagValues,
-  limit,
   mayBeEmpty,
+  numberLimit,
   repeatable,
   sequenceFlag,
   sizeLimit,
   splitList,
+  summaryWithoutRemarks,
   textFlag,
   textOrNoneFlag,
   withDefaultsInHelp,
   withFacts,
 } from '#core/flags/flags.ts'
-import {simplify} from '#core/flags/printed-values.ts'
+import {normalizeSpelling} from '#core/flags/printed-values.ts'
 import type {Contradictions} from '#core/flags/usage.ts'
 import type {StreamConfig, StreamSource} from '#core/jetstream/api/streams.ts'
 import {
   type Conversions,
   changesByFlags,
   type Field,
-  normalise,
+  toApiValues,
 } from '#core/jetstream/config/fields.ts'
 import {expandDomain} from '#core/jetstream/config/source-domain.ts'
 import {
@@ -46,14 +46,14 @@ import {
 } from '#core/jetstream/config/stream-fields.ts'
 
 // These flags accept -1 for no limit, which is also -1 in the API.
-const countLimitFlag = limit(-1)
+const countLimitFlag = numberLimit(-1)
 const sizeLimitFlag = sizeLimit(-1)
 
 const negatableFlag = (summary: string) => Flags.boolean({allowNo: true, summary})
 
 /** `stream info` prints two settings as "New Per Subject". */
 const translateDiscard: FlagFacts['translate'] = (token) => {
-  if (simplify(token.value) !== 'newpersubject') return 'keep'
+  if (normalizeSpelling(token.value) !== 'newpersubject') return 'keep'
   return [
     {...token, value: 'new'},
     {...token, kind: 'switch', flag: {name: 'discard-per-subject', type: 'boolean'}, isOn: true},
@@ -62,7 +62,7 @@ const translateDiscard: FlagFacts['translate'] = (token) => {
 
 /** In other brokers, retention is a time. */
 const refuseAge: FlagFacts['translate'] = ({value}) => {
-  if (!parseDuration(value)) return 'keep'
+  if (!parseMilliseconds(value)) return 'keep'
   throw new UsageError(
     `--retention takes limits, interest or workqueue, not ${quote(value)}`,
     `to keep messages for that time, replace it with --max-age ${quoteForShell(value)}`,
@@ -206,7 +206,7 @@ export const contradictions: Contradictions<StreamOptions> = {
 
 /** Describes a configuration field with the text of its flag. */
 export const aboutField = ({flag}: Field) =>
-  flag && aboutFlag(newStreamFlags[flag as keyof typeof newStreamFlags])
+  flag && summaryWithoutRemarks(newStreamFlags[flag as keyof typeof newStreamFlags])
 
 /** Conversions for flags whose value differs from that of the field. */
 const CONVERSIONS: Conversions = {
@@ -301,7 +301,7 @@ export function parseSource(flag: string, text: string): StreamSource {
   if (!text.trimStart().startsWith('{')) return {name: text}
   const source = parseJsonDocument(flag, text, undefined, ExitCode.Usage)
   if (isObject(source) && typeof source.name === 'string' && source.name) {
-    return normalise(expandDomain(source), SOURCE_FIELDS) as StreamSource
+    return toApiValues(expandDomain(source), SOURCE_FIELDS) as StreamSource
   }
   throw new UsageError(`${flag}: the JSON needs a "name" field with the name of the stream`)
 }

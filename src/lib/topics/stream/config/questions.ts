@@ -23,10 +23,10 @@ import {
   askYes,
   checkWith,
   KEYS_NOTICE,
-  needAnswers,
+  refuseMissingWithoutTerminal,
 } from '#core/output/prompt/ask.ts'
 import {shouldAsk} from '#core/output/prompt/questions.ts'
-import {writeError} from '#core/output/stdout.ts'
+import {writeStderr} from '#core/output/stdout.ts'
 import {newStreamFlags, parseSource, type StreamOptions} from './flags.ts'
 import {proposeSize, proposeWindow} from './proposals.ts'
 
@@ -193,7 +193,7 @@ export async function askStream(
   const listOpen = (options: StreamOptions) =>
     questionsToAsk.filter((question) => isOpen(question, options))
   const optionsToAsk = listOpen(given).map(({option}) => option)
-  needAnswers([
+  refuseMissingWithoutTerminal([
     ...(name === undefined ? ['STREAM'] : []),
     ...(optionsToAsk.includes('subjects') ? ['--subjects'] : []),
   ])
@@ -203,7 +203,7 @@ export async function askStream(
 
   const asksOrigins = asksAll && Boolean(given.mirror ?? given.source)
   const asked = optionsToAsk.length > 0 || name === undefined || asksOrigins
-  if (asked) writeError(KEYS_NOTICE)
+  if (asked) writeStderr(KEYS_NOTICE)
 
   const stream =
     name ??

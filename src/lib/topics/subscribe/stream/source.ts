@@ -3,7 +3,7 @@ import {toRequirement} from '#core/base/server-versions.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {checkName} from '#core/jetstream/api/name.ts'
 import {checkFeatures} from '#core/jetstream/api/requirements.ts'
-import {availableState, currentEnd, streamServerHas} from '#core/jetstream/api/stream-state.ts'
+import {currentEnd, stateFromAnyReplica, streamServerHas} from '#core/jetstream/api/stream-state.ts'
 import {streamNames} from '#core/jetstream/api/streams.ts'
 import {checkSequence, warnIfBeyond} from '#core/jetstream/read/check-sequence.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
@@ -93,7 +93,9 @@ export async function planSlice(
 
 /** --direct can read without a leader, and takes the state of any replica. Others wait for one. */
 const fetchStateIfPermitted = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
-  direct ? api.ifPermitted((api) => availableState(api, stream)) : stateIfPermitted(api, stream)
+  direct
+    ? api.ifPermitted((api) => stateFromAnyReplica(api, stream))
+    : stateIfPermitted(api, stream)
 
 export function startFromFlags(flags: SubscribeFlags): Start {
   if (flags.last) return {last: true}

@@ -1,6 +1,6 @@
 import {describe, expect, test} from 'vitest'
 import {type BalanceMember, describePlan, planBalance} from '#core/jetstream/cluster/balance.ts'
-import {peerNames} from '#core/jetstream/cluster/cluster-info.ts'
+import {formatPeerNames} from '#core/jetstream/cluster/cluster-info.ts'
 import {countLeaders, renderLeaders} from '#core/jetstream/cluster/leaders.ts'
 
 test.each([
@@ -19,7 +19,7 @@ test.each([
   [{name: 'C1', replicas: [{name: 'n1', current: true}]}, 'n1 (no leader)'],
   [{leader: 'alone'}, ''],
   [null, ''],
-])('peerNames of %j', (cluster, names) => expect(peerNames(cluster)).toBe(names))
+])('peerNames of %j', (cluster, names) => expect(formatPeerNames(cluster)).toBe(names))
 
 test('leaders are counted for each server that has any, and shown as shares of the total', () => {
   const led = (leader?: string) => ({name: 'C1', leader, replicas: [{name: 'n9', current: true}]})

@@ -1,15 +1,20 @@
 import {writeFileSync} from 'node:fs'
 import {join} from 'node:path'
 import {describe, expect, test} from 'vitest'
-import {applyFileToConfig, CONSUMER, readConfigFile, STREAM} from '#core/jetstream/change/edit.ts'
+import {
+  applyFileToConfig,
+  CONSUMER_IDENTITY,
+  readConfigFile,
+  STREAM_IDENTITY,
+} from '#core/jetstream/change/edit.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
-  configFaults,
-  configNeeds,
   type Fields,
   listDifferences,
-  normalise,
+  listInvalidFields,
+  listRequiredFeatures,
   renderDifferences,
+  toApiValues,
   unknownFields,
 } from '#core/jetstream/config/fields.ts'
 import {withoutServerMetadata} from '#core/jetstream/config/metadata.ts'
@@ -115,7 +120,8 @@ describe('differences', () => {
 })
 
 describe('overlay of a file', () => {
-  const over = (file: object) => applyFileToConfig(stream, file as never, STREAM, STREAM_FIELDS)
+  const over = (file: object) =>
+    applyFileToConfig(stream, file as never, STREAM_IDENTITY, STREAM_FIELDS)
 
   test('changes only the fields of a partial file, and reports the others', () => {
     const {config, kept} = over({name: 'RENAMED', max_msgs: 5, description: 'x'})
@@ -175,7 +181,7 @@ describe('overlay of a file', () => {
     const {config} = applyFileToConfig(
       consumer,
       {filter_subject: 'c', name: 'D'} as never,
-      CONSUMER,
+      CONSUMER_IDENTITY,
       CONSUMER_FIELDS,
     )
 
@@ -213,9 +219,11 @@ describe('readConfigFile', () => {
 
 describe('configFaults', () => {
   test('accepts the configurations of servers', () => {
-    expect(configFaults(stream, STREAM_FIELDS)).toEqual([])
-    expect(configFaults({name: 'A', mirror: null, description: null}, STREAM_FIELDS)).toEqual([])
-    expect(configFaults({...consumer, max_waiting: -1}, CONSUMER_FIELDS)).toEqual([])
+    expect(listInvalidFields(stream, STREAM_FIELDS)).toEqual([])
+    expect(listInvalidFields({name: 'A', mirror: null, description: null}, STREAM_FIELDS)).toEqual(
+      [],
+    )
+    expect(listInvalidFields({...consumer, max_waiting: -1}, CONSUMER_FIELDS)).toEqual([])
   })
 
   test.each<[object, string]>([
@@ -264,7 +272,7 @@ describe('configFaults', () => {
       `/description: must be a string of at most 4096 bytes but is ["${'x'.repeat(58)}…`,
     ],
   ])('of a stream: %j', (config, fault) =>
-    expect(configFaults(config as never, STREAM_FIELDS)).toEqual([fault]),
+    expect(listInvalidFields(config as never, STREAM_FIELDS)).toEqual([fault]),
   )
 
   test.each<[object, string]>([
@@ -283,14 +291,14 @@ describe('configFaults', () => {
       '/opt_start_time: must be a time: 2026-01-02T03:04:05Z but is "2026-01-02"',
     ],
   ])('of a consumer: %j', (config, fault) =>
-    expect(configFaults(config as never, CONSUMER_FIELDS)).toEqual([fault]),
+    expect(listInvalidFields(config as never, CONSUMER_FIELDS)).toEqual([fault]),
   )
 })
 
 describe('normalise', () => {
   test('converts durations and times at any depth', () => {
     expect(
-      normalise(
+      toApiValues(
         {
           max_age: '1h30m',
           duplicate_window: -1,
@@ -309,7 +317,9 @@ describe('normalise', () => {
       consumer_limits: {inactive_threshold: 604800e9},
       sources: [{name: 'A', opt_start_time: '2026-01-02T02:04:05.123456789Z'}],
     })
-    expect(normalise({backoff: ['1s', 5, 'x']}, CONSUMER_FIELDS)).toEqual({backoff: [1e9, 5, 'x']})
+    expect(toApiValues({backoff: ['1s', 5, 'x']}, CONSUMER_FIELDS)).toEqual({
+      backoff: [1e9, 5, 'x'],
+    })
   })
 })
 
@@ -343,7 +353,7 @@ test('a stream with an empty list of sources has its name as its subject', () =>
 
 describe('configNeeds', () => {
   const needs = (config: object, fields: Fields = STREAM_FIELDS, before?: object) =>
-    configNeeds(config as never, fields, before as never).map(
+    listRequiredFeatures(config as never, fields, before as never).map(
       ({what, version}) => `${what} ${version}`,
     )
 

@@ -1,7 +1,7 @@
 import {afterEach, describe, expect, test, vi} from 'vitest'
 import {assignRoles, assignShares} from '#topics/bench/kinds/client-shares.ts'
 import {type BenchKindName, type BenchmarkPlan, KINDS} from '#topics/bench/kinds/index.ts'
-import {clock, Pace, sleep, until, whenAborted} from '#topics/bench/measure/clock.ts'
+import {clock, Pace, sleep, waitExactlyUntil, whenAborted} from '#topics/bench/measure/clock.ts'
 import {MAX_SUBJECTS, subjectOrder} from '#topics/bench/plan/subjects.ts'
 
 const planOf = (kind: BenchKindName, more: Partial<BenchmarkPlan> = {}): BenchmarkPlan => ({
@@ -176,7 +176,7 @@ test('an abort ends current and later waits', async () => {
   const controller = new AbortController()
   const waiting = [
     sleep(1e9, controller.signal),
-    until(clock() + 1e9, controller.signal),
+    waitExactlyUntil(clock() + 1e9, controller.signal),
     whenAborted(controller.signal),
   ]
   controller.abort()

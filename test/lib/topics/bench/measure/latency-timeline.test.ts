@@ -6,7 +6,7 @@ function record(samples: [elapsed: number, ...latencies: [number, number][]][]) 
   const recorder = new LatencyRecorder()
   for (const [elapsed, ...latencies] of samples) {
     for (const [latency, count] of latencies) recorder.add(latency * 1e6, count)
-    recorder.sample(elapsed)
+    recorder.assignToIntervals(elapsed)
   }
   return recorder.intervals
 }
@@ -50,7 +50,7 @@ test('a late timer makes no gap', () => {
     [420, 521],
   ] as const) {
     recorder.add(1e6, to - from)
-    recorder.sample((from + to) / 2, to - from)
+    recorder.assignToIntervals((from + to) / 2, to - from)
   }
   expect(inMilliseconds(toTimeline([recorder.intervals])!.p50)).toEqual([1, 1, 1, 1, 1])
 })

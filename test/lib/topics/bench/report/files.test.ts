@@ -10,7 +10,7 @@ import {
   totals,
 } from '#support/fixtures/bench-results.ts'
 import {temporaryFolder} from '#support/lifetime.ts'
-import {openReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
+import {prepareReports, toCsv, toHgrm} from '#topics/bench/report/files.ts'
 import {labelResults} from '#topics/bench/result/selection.ts'
 
 const cellsOf = (csv: string) =>
@@ -122,7 +122,7 @@ describe('files', () => {
     writeFileSync(join(folder, 'real.csv'), 'old')
     symlinkSync('real.csv', csv)
 
-    const reports = openReports({csv, hgrm, html}, SILENT)
+    const reports = prepareReports({csv, hgrm, html}, SILENT)
     expect(readdirSync(folder).sort()).toEqual(['a.csv', 'real.csv'])
     expect(readFileSync(csv, 'utf8')).toBe('old')
     expect(await reports.write(results(), {})).toEqual([
@@ -138,7 +138,7 @@ describe('files', () => {
   test('are not written without latencies', async () => {
     const folder = temporaryFolder()
     const hgrm = join(folder, 'a.hgrm')
-    const sentences = await openReports({hgrm}, SILENT).write(
+    const sentences = await prepareReports({hgrm}, SILENT).write(
       labelResults([createResult('sub')]),
       {},
     )
@@ -153,28 +153,28 @@ describe('files', () => {
     symlinkSync('file', join(folder, 'link'))
 
     const at = (name: string) => join(folder, name)
-    expect(() => openReports({csv: at('no/a.csv')}, SILENT)).toThrow(
+    expect(() => prepareReports({csv: at('no/a.csv')}, SILENT)).toThrow(
       /^--csv: cannot write ".*\/no\/a.csv": folder ".*\/no" does not exist$/,
     )
-    expect(() => openReports({html: at('sub')}, SILENT)).toThrow(
+    expect(() => prepareReports({html: at('sub')}, SILENT)).toThrow(
       /^--html: cannot write .*: it is a folder$/,
     )
-    expect(() => openReports({html: `${at('new')}/`}, SILENT)).toThrow(
+    expect(() => prepareReports({html: `${at('new')}/`}, SILENT)).toThrow(
       /^--html: cannot write .*: it is a folder$/,
     )
-    expect(() => openReports({hgrm: at('file/a.hgrm')}, SILENT)).toThrow(
+    expect(() => prepareReports({hgrm: at('file/a.hgrm')}, SILENT)).toThrow(
       /^--hgrm: cannot write .*: (folder .* does not exist|".*" is not a folder)/,
     )
-    expect(() => openReports({hgrm: at('a\0b')}, SILENT)).toThrow('the name is invalid')
-    expect(() => openReports({csv: at('link'), html: at('file')}, SILENT)).toThrow(
+    expect(() => prepareReports({hgrm: at('a\0b')}, SILENT)).toThrow('the name is invalid')
+    expect(() => prepareReports({csv: at('link'), html: at('file')}, SILENT)).toThrow(
       '--csv and --html write to the same file',
     )
-    expect(() => openReports({csv: '/dev/null', html: '/dev/null'}, SILENT)).not.toThrow()
+    expect(() => prepareReports({csv: '/dev/null', html: '/dev/null'}, SILENT)).not.toThrow()
   })
 
   test('that cannot be written later cause an error with the result', async () => {
     const folder = temporaryFolder()
-    const reports = openReports({csv: join(folder, 'a.csv')}, SILENT)
+    const reports = prepareReports({csv: join(folder, 'a.csv')}, SILENT)
     mkdirSync(join(folder, 'a.csv'))
     const whole = {figures: 1}
 

@@ -116,7 +116,11 @@ test.each([
   interrupt.abort()
   vi.advanceTimersByTime(300)
   run.finish(false)
-  expect(tally.balance(run.due)).toEqual({sent: 10, not_sent: notSent, unanswered: 0})
+  expect(tally.summarizeSending(run.dueMessages)).toEqual({
+    sent: 10,
+    not_sent: notSent,
+    unanswered: 0,
+  })
 })
 
 test('messages that were not sent have waited since they were due', () => {

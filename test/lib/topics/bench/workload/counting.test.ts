@@ -4,16 +4,16 @@ import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import {Latencies, mergeLatencies, sharedCounters, Tally} from '#topics/bench/measure/tally.ts'
 import {findFailure, isIncomplete} from '#topics/bench/result/failure.ts'
 import type {Run} from '#topics/bench/result/result.ts'
-import {InFlightMessages} from '#topics/bench/workload/in-flight.ts'
 import {TimelineRecorder} from '#topics/bench/result/timeline.ts'
 import {combineRun, sumReports, toSpread} from '#topics/bench/result/totals.ts'
+import {InFlightMessages} from '#topics/bench/workload/in-flight.ts'
 import {
   isStamp,
   ReceivedNumbers,
   readIndex,
   readPublisher,
   readTime,
-  runNumber,
+  toRunHash,
   writeStamp,
 } from '#topics/bench/workload/messages.ts'
 import {MessagePool} from '#topics/bench/workload/workload.ts'
@@ -275,7 +275,7 @@ describe('messages in flight', () => {
 describe('stamps', () => {
   test('can be written and read at any position', () => {
     const bytes = Buffer.alloc(64)
-    const run = runNumber('id', 3)
+    const run = toRunHash('id', 3)
     writeStamp(bytes, 5, {runHash: run, publisher: 7, index: 2 ** 40 + 1, time: 123456.789})
     expect(isStamp(bytes, 5, 33, run)).toBe(true)
 
@@ -285,8 +285,8 @@ describe('stamps', () => {
       123456.789,
     ])
     expect(isStamp(bytes, 5, 32, run)).toBe(false)
-    expect(isStamp(bytes, 5, 33, runNumber('id', 4))).toBe(false)
-    expect(isStamp(bytes, 5, 33, runNumber('other', 3))).toBe(false)
+    expect(isStamp(bytes, 5, 33, toRunHash('id', 4))).toBe(false)
+    expect(isStamp(bytes, 5, 33, toRunHash('other', 3))).toBe(false)
     expect(isStamp(bytes, 4, 33, run)).toBe(false)
   })
 

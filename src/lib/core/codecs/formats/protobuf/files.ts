@@ -3,7 +3,7 @@ import {basename, dirname, isAbsolute, join, normalize, relative, resolve, sep} 
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
 import {isVisibleFolder} from '#core/os/file-types.ts'
-import {readNamedBytes, readNamedFile} from '#core/os/files.ts'
+import {readNamedBytes, readNamedText} from '#core/os/files.ts'
 import {isBuiltIn} from './built-in.ts'
 import {createFile, type ProtoFile} from './declarations.ts'
 import {parseProtoFile} from './source.ts'
@@ -73,7 +73,7 @@ function readSources(paths: string[], importPaths: string[]): ProtoFile[] {
 /** Sets the content or the problem of a file, and returns its imports. */
 function parseFile(file: ProtoFile): string[] {
   try {
-    const {content, imports} = parseProtoFile(readNamedFile(file.name), file.name)
+    const {content, imports} = parseProtoFile(readNamedText(file.name), file.name)
     file.content = content
     return imports
   } catch (error) {

@@ -33,7 +33,7 @@ export const lossOfAtMost = (messages: Integer, estimated: string): Loss =>
   messages > 0 ? {messages, estimated, positions: 0} : NO_LOSS
 
 /** The loss if the server will delete this many consumers of a stream when they are inactive. */
-export const whenInactive = (consumers: number, {config, state}: StreamInfo): Loss => ({
+export const lossOfInactiveConsumers = (consumers: number, {config, state}: StreamInfo): Loss => ({
   messages: 0,
   positions: consumers,
   later: consumers > 0 && config.retention === 'interest' ? state.messages : undefined,

@@ -14,10 +14,10 @@ import {ApiError, ifFound, isOffline, withErrorPrefix} from '../../api/api-error
 import {type ConsumerConfig, listReachableConsumers} from '../../api/consumers.ts'
 import type {ConsumerOperation, StreamOperation} from '../../api/destructive/operation.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
-import {checkVersion, jetstreamVersion} from '../../api/requirements.ts'
+import {checkFeaturesOfVersion, jetstreamVersion} from '../../api/requirements.ts'
 import {listStoredSubjects, type StreamConfig, streamInfo, streamNames} from '../../api/streams.ts'
 import {CONSUMER_FIELDS} from '../../config/consumer-fields.ts'
-import {configNeeds, type Fields, listDifferences} from '../../config/fields.ts'
+import {type Fields, listDifferences, listRequiredFeatures} from '../../config/fields.ts'
 import {isFixed} from '../../config/fixed.ts'
 import {STREAM_FIELDS} from '../../config/stream-fields.ts'
 import {checkRules, exceeds, toRefusal} from '../refusal.ts'
@@ -77,14 +77,16 @@ export class DryRun {
   /** Checks the creation of a stream that does not exist, an update, or saving a consumer. */
   async check(operation: StreamOperation | ConsumerOperation, fields?: Fields): Promise<void> {
     if (!operation.after) return
-    if (operation.kind === 'consumer') return this.saveConsumer(operation.stream, operation.after)
+    if (operation.kind === 'consumer') {
+      return this.simulateSaveConsumer(operation.stream, operation.after)
+    }
     return operation.action === 'update'
-      ? this.updateStream(operation.before, operation.after, fields)
-      : this.createStream(operation.after, fields)
+      ? this.simulateUpdateStream(operation.before, operation.after, fields)
+      : this.simulateCreateStream(operation.after, fields)
   }
 
   /** For a stream that does not exist. */
-  createStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
+  simulateCreateStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
     const change = {action: 'create', stream: config.name} as const
     return this.checkAsRequest(`Stream ${config.name}`, change, config, async () => {
       await this.checkStream(config, undefined, fields)
@@ -95,7 +97,7 @@ export class DryRun {
     })
   }
 
-  updateStream(
+  simulateUpdateStream(
     before: StreamConfig,
     after: StreamConfig,
     fields: Fields = STREAM_FIELDS,
@@ -111,7 +113,11 @@ export class DryRun {
     })
   }
 
-  restoreStream(config: StreamConfig, consumers: number, size: RestoredSize): Promise<void> {
+  simulateRestoreStream(
+    config: StreamConfig,
+    consumers: number,
+    size: RestoredSize,
+  ): Promise<void> {
     const backup = {config, state: {bytes: size.stored}}
     return this.checkAsRequest(
       `Stream ${config.name}`,
@@ -131,17 +137,17 @@ export class DryRun {
     )
   }
 
-  deleteStream(name: string): void {
+  simulateDeleteStream(name: string): void {
     this.deletedStreams.add(name)
     this.room?.release(name)
   }
 
   /** Creates a consumer, or updates the one that has its name. */
-  saveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
+  simulateSaveConsumer(stream: string, config: ConsumerConfig): Promise<void> {
     const name = config.name || config.durable_name || '(ephemeral)'
     const change = {action: 'consumer', stream} as const
     return this.checkAsRequest(`Consumer ${stream} > ${name}`, change, {config}, async () => {
-      checkVersion(this.version, configNeeds(config, CONSUMER_FIELDS))
+      checkFeaturesOfVersion(this.version, listRequiredFeatures(config, CONSUMER_FIELDS))
       const parent = await this.findWithConsumers(stream)
       if (!parent) return
 
@@ -167,7 +173,7 @@ export class DryRun {
     })
   }
 
-  async deleteConsumer(stream: string, name: string): Promise<void> {
+  async simulateDeleteConsumer(stream: string, name: string): Promise<void> {
     const parent = await this.findWithConsumers(stream)
     parent?.consumers.delete(name)
   }
@@ -196,7 +202,7 @@ export class DryRun {
     before: StreamConfig | undefined,
     fields: Fields,
   ) {
-    checkVersion(this.version, configNeeds(config, fields, before))
+    checkFeaturesOfVersion(this.version, listRequiredFeatures(config, fields, before))
     checkRules(STREAM_RULES, config, this.version)
     const gainsReplicas = exceeds(config.num_replicas, before?.num_replicas || 1)
     const warning = gainsReplicas && (await checkReplicasPossible(this.api, config))

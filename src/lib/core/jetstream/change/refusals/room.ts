@@ -2,8 +2,8 @@ import {bytes, counted} from '#core/output/human.ts'
 import {
   findStorageKind,
   findStorageLimit,
-  findTier,
-  findUnused,
+  findTierOrAccount,
+  findUnusedBytes,
   lacksTier,
   SEE_LIMITS,
 } from '../../api/account-limits.ts'
@@ -58,7 +58,7 @@ export class AccountRoom {
   }
 
   findLimits(config: StreamConfig): NonNullable<Usage['limits']> {
-    return findTier(this.account, config).limits ?? {}
+    return findTierOrAccount(this.account, config).limits ?? {}
   }
 
   release(name: string): void {
@@ -71,13 +71,13 @@ export class AccountRoom {
    * @throws ApiError if it does not fit
    */
   take(config: StreamConfig, isNew: boolean, size = NOTHING_RESTORED): void {
-    const tier = findTier(this.account, config)
+    const tier = findTierOrAccount(this.account, config)
     if (lacksTier(this.account, config)) {
       throw toRefusal(ErrorCode.NoLimits, 'no JetStream default or applicable tiered limit present')
     }
 
     const others = [...this.streams.values()].filter(
-      (other) => other.name !== config.name && findTier(this.account, other) === tier,
+      (other) => other.name !== config.name && findTierOrAccount(this.account, other) === tier,
     )
     const {max_streams: maxStreams = 0} = this.findLimits(config)
     if (isNew && exceeds(others.length + 1, maxStreams)) {
@@ -140,7 +140,7 @@ export class AccountRoom {
 
     // The restored messages must fit beside the stored ones, and those of earlier restores.
     const restored = others.reduce((sum, one) => sum + (this.restoredBytes.get(one) ?? 0), 0)
-    const unused = findUnused(this.account, config) - restored
+    const unused = findUnusedBytes(this.account, config) - restored
     if (size.stored > unused) throw refuse(size.stored, unused)
   }
 }

@@ -1,4 +1,4 @@
-import {findUnused, lacksTier} from '../../api/account-limits.ts'
+import {findUnusedBytes, lacksTier} from '../../api/account-limits.ts'
 import type {JetStreamApi} from '../../api/api.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {accountInfo} from '../../api/requirements.ts'
@@ -34,5 +34,5 @@ export async function findFreeBytes(
     api.reporter,
   )
   if (!account || lacksTier(account, config)) return Infinity
-  return findUnused(account, config) / (config.num_replicas || 1)
+  return findUnusedBytes(account, config) / (config.num_replicas || 1)
 }

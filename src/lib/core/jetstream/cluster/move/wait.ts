@@ -12,7 +12,7 @@ const POLL_MS = 200
 /** Without a leader there is no response, so the next request must not wait long. */
 const RESPONSE_MS = 1000
 /** A move that has not begun after this time will not begin. */
-export const START_MS = 10_000
+export const MOVE_START_MS = 10_000
 
 /** Why a move has not ended yet; undefined once there is a leader and no target. */
 export function describeUnfinished(cluster: ClusterInfo | null | undefined): string | undefined {
@@ -25,7 +25,7 @@ export type WaitOptions = {timeout: number; signal: AbortSignal}
  * Makes the error of an interrupt say that it ends only the wait. That error is the reason of the
  * signal, which the interrupted wait throws.
  */
-export function explainInterrupt(signal: AbortSignal): void {
+export function addHintToInterrupt(signal: AbortSignal): void {
   signal.addEventListener('abort', () => {
     const reason: CliError = signal.reason
     reason.hint =
@@ -46,7 +46,7 @@ export async function waitForMove(
   group: RaftGroup,
   {timeout, signal, from, result}: WaitOptions & {from?: string; result: object},
 ): Promise<string[]> {
-  explainInterrupt(signal)
+  addHintToInterrupt(signal)
   let lastUnfinishedAt = performance.now()
   /** `step` says what is still awaited, and is undefined when the wait is over. */
   const readState = async () => {
@@ -56,9 +56,9 @@ export async function waitForMove(
     if (unfinished) lastUnfinishedAt = performance.now()
 
     // Before a move begins, the group looks as if it had ended. So a group that is still on `from`
-    // gets START_MS without any activity, counted anew after each election or other move.
+    // gets MOVE_START_MS without any activity, counted anew after each election or other move.
     const hasStayed = from !== undefined && servers.includes(from)
-    const mayStillBegin = hasStayed && performance.now() - lastUnfinishedAt < START_MS
+    const mayStillBegin = hasStayed && performance.now() - lastUnfinishedAt < MOVE_START_MS
     return {
       servers,
       step: unfinished ?? (mayStillBegin ? 'waiting for the move to begin' : undefined),

@@ -19,7 +19,7 @@ import {isNotFound} from '../../api/api-error.ts'
 import {createListingLimiter, listReachableConsumers} from '../../api/consumers.ts'
 import {isOnline} from '../../api/offline.ts'
 import {type StreamInfo, streamInfo} from '../../api/streams.ts'
-import {requestSubjects} from '../../api/subject-list.ts'
+import {requestSubjectsIfSmall} from '../../api/subject-list.ts'
 import {getMessage} from '../../read/get.ts'
 import {mayBeBehind} from './behind.ts'
 import {needsSecondSample} from './problems.ts'
@@ -129,7 +129,7 @@ async function addDetails(
   const listsSubjects = countStuck(observation) > 0 && (state.num_subjects ?? 0) <= MAX_SUBJECTS
   const list = listsSubjects
     ? await ifPossible(
-        limiters.subjectLists(() => requestSubjects(api.asOptional, observation.info)),
+        limiters.subjectLists(() => requestSubjectsIfSmall(api.asOptional, observation.info)),
       )
     : undefined
   return {...observation, next, subjects: list?.subjects}

@@ -163,7 +163,7 @@ export class PullRequests {
   }
 
   /** About how many messages fit into the window, for requests without a limit in bytes. */
-  get fitting(): number {
+  get maxBatchForLink(): number {
     return Math.ceil(Math.min(this.window, MAX_BYTES) / (this.averageBytes ?? ASSUMED_BYTES))
   }
 
@@ -178,7 +178,7 @@ export class PullRequests {
   }
 
   /** To be called for each message. */
-  took({subjectStart, end}: Frame): void {
+  noteMessage({subjectStart, end}: Frame): void {
     const size = end - subjectStart
     this.averageBytes =
       this.averageBytes === undefined
@@ -189,7 +189,7 @@ export class PullRequests {
   }
 
   /** To be called when a request ends with a status. */
-  ended({code, missing, isTooLarge}: PullStatus): void {
+  noteEnd({code, missing, isTooLarge}: PullStatus): void {
     // After other messages, just the rest of the request was too small. Otherwise the window is.
     if (isTooLarge && !this.hasReceivedMessage) {
       this.minWindow = Math.min(2 * this.window, MAX_WINDOW)

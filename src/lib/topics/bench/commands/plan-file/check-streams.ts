@@ -7,7 +7,7 @@ import type {PlanJob, PlanStage} from './read.ts'
  *
  * @throws UsageError
  */
-export function checkStreams(stages: PlanStage[]): void {
+export function checkStreamConflicts(stages: PlanStage[]): void {
   for (const {name, jobs} of stages) {
     for (const [i, job] of jobs.entries()) {
       const earlier = jobs.slice(0, i).find((other) => isConflict(other, job))

@@ -4,8 +4,8 @@
 
 import {joinWithAnd} from '#core/base/text.ts'
 import {
-  flagValue,
-  validFields,
+  catchFieldErrors,
+  readFlagValue,
   type YamlDocument,
   type YamlEntry,
   type YamlFlag,
@@ -78,7 +78,7 @@ export function readJobFields(
     const name = FLAGS_BY_ALIAS.get(entry.key) ?? entry.key
     const other = fields.get(name)
     if (other) {
-      document.fault(entry.keyAt, `${other.key} and ${entry.key} are the same; give one of them`)
+      document.addFault(entry.keyAt, `${other.key} and ${entry.key} are the same; give one of them`)
     }
     fields.set(name, entry)
   }
@@ -94,20 +94,20 @@ export function readJobFields(
  */
 export async function planJob(document: YamlDocument, fields: Map<string, JobField>, at: number) {
   const kindField = fields.get('kind')
-  if (!kindField) document.fault(at, 'a job needs a kind, for example kind: js pub async')
+  if (!kindField) document.addFault(at, 'a job needs a kind, for example kind: js pub async')
   kindField?.markUsed?.()
   const kind = kindField && document.oneOf(kindField, 'kind', KINDS)
   if (!kind) return undefined
 
   const {options, given, isValid} = await readJobValues(document, kind, fields)
   if ('subject' in kinds[kind].args && !fields.has('subject')) {
-    document.fault(at, `a job of kind ${kind} needs a subject`)
+    document.addFault(at, `a job of kind ${kind} needs a subject`)
   }
 
   // A missing subject does not end this, so that the other faults of the job are reported too.
   if (!isValid) return undefined
   // This turns a UsageError of `createPlan` into a fault at the field that the error names.
-  return validFields(document, fields, at, () => ({
+  return catchFieldErrors(document, fields, at, () => ({
     plan: createPlan(kind, options, readPayload(options)?.length),
     words: toAgentWords(kind, given),
     readPayload: () => readPayload(options),
@@ -134,13 +134,13 @@ async function readJobValues(
     if (!flag && !(name in args)) {
       if (optional) continue
 
-      document.fault(keyAt, describeForeignField(kind, name, key))
+      document.addFault(keyAt, describeForeignField(kind, name, key))
       isValid = false
       continue
     }
 
     markUsed?.()
-    const value = flag ? await flagValue(document, field, flag) : document.text(field, key)
+    const value = flag ? await readFlagValue(document, field, flag) : document.text(field, key)
     if (value === undefined) isValid = false
 
     // Without a `--no-…` flag, the command line cannot express `false`, which is the default.
@@ -203,7 +203,7 @@ export const readSweep = (
 
     for (const [i, {text, at}] of values.entries()) {
       if (values.findIndex((other) => other.text === text) < i) {
-        document.fault(at, `${key} has ${text} twice`)
+        document.addFault(at, `${key} has ${text} twice`)
       }
     }
 

@@ -77,7 +77,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
 
   if (count > MAX_STAGES) {
     const at = drafts.find(({sweepFields}) => sweepFields.length > 0)?.sweepFields[0]?.at ?? root.at
-    document.fault(
+    document.addFault(
       at,
       `sweeps produce ${formatNumber(count)} stages, but the maximum is ${formatNumber(MAX_STAGES)}; remove some values`,
     )
@@ -92,7 +92,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   }
 
   for (const [name, {key, keyAt}] of defaults) {
-    if (!usedDefaults.has(name)) document.fault(keyAt, `no job of this plan uses ${key}`)
+    if (!usedDefaults.has(name)) document.addFault(keyAt, `no job of this plan uses ${key}`)
   }
 
   document.throwFaults()
@@ -143,7 +143,7 @@ function readItems(
 ): YamlValue[] {
   const entry = entries.get(name)
   if (entry) return document.items(entry, name, example)
-  document.fault(at, `${what} needs ${name}, a list`)
+  document.addFault(at, `${what} needs ${name}, a list`)
   return []
 }
 
@@ -151,7 +151,7 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
   const stage = document.entries(item, 'a stage')
   document.checkKeys(stage, ['name', 'sweep', 'jobs'], 'a stage')
   const at = stage.get('name')?.at ?? item.at
-  if (!stage.has('name')) document.fault(item.at, 'a stage needs a name')
+  if (!stage.has('name')) document.addFault(item.at, 'a stage needs a name')
   const name = optionalText(document, stage, 'name') ?? ''
   const jobs = readItems(document, stage, 'jobs', '- kind: pub', {
     what: 'a stage',
@@ -175,7 +175,7 @@ function readJob(document: YamlDocument, item: YamlValue): JobDraft {
 
   for (const [name, {key, keyAt}] of readJobFields(document, sweep, 'a sweep')) {
     if (fields.has(name)) {
-      document.fault(keyAt, `${key} is both a field and in the sweep of this job; remove one`)
+      document.addFault(keyAt, `${key} is both a field and in the sweep of this job; remove one`)
     }
   }
 
@@ -232,7 +232,7 @@ async function expandSweeps(
 
   for (const field of sweepFields) {
     if (!usedSweepFields.has(field)) {
-      document.fault(
+      document.addFault(
         field.at,
         `no job of this stage uses the sweep parameter ${field.values[0]!.key}`,
       )
@@ -336,7 +336,7 @@ export function renderPlanFile({name, stages}: PlanFile): Text {
   })
 }
 
-export function renderResults(results: BenchmarkResult[]): Text {
+export function renderPlanResults(results: BenchmarkResult[]): Text {
   const others = results.filter((result) => !isSwept(result))
   const sweeps = listSweeps([results]).map((sweep) => renderSweep(sweep))
   return join(others.length > 0 ? [renderJobs(others), ...sweeps] : sweeps, '\n\n')

@@ -19,7 +19,7 @@ function isCoveredBy(other: FileResult, job: FileResult, assertion: Assertion): 
 }
 
 /** Checks the assertions for all results. The findings of a group are ordered by assertion. */
-export function checkAll(groups: ResultGroup[], assertions: Assertion[]) {
+export function checkAllResults(groups: ResultGroup[], assertions: Assertion[]) {
   const all = groups.flatMap(({entries}) => entries)
   const mustCheck = (assertion: Assertion, job: FileResult) =>
     planHasFigure(assertion, job.result.plan) ||

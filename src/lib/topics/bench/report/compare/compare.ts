@@ -7,7 +7,7 @@ import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import {join, styled, type Text} from '#core/output/sanitize.ts'
-import {planFacts} from '../../plan/plan.ts'
+import {describeSettings} from '../../plan/plan.ts'
 import {
   FIGURES,
   type FigureName,
@@ -80,7 +80,7 @@ function toEntries(reads: FileResult[], isOneFile: boolean): Entry[] {
 }
 
 /** Lists the results of all groups for a report, each with the first of its group as its base. */
-export const forReport = (groups: ResultGroup[], isOneFile: boolean): LabelledResult[] =>
+export const labelForReport = (groups: ResultGroup[], isOneFile: boolean): LabelledResult[] =>
   groups.flatMap(({title, entries}) =>
     entries.map(({label, file, result}) => ({
       file: isOneFile ? undefined : file,
@@ -191,7 +191,7 @@ const STREAM_FIELDS = [
 const STREAM_SETTINGS = new Set(['storage', 'replicas', 'history', 'max-bytes'])
 
 function collectSettings({plan, stream}: BenchmarkResult): Facts {
-  const facts = Object.entries(planFacts(plan))
+  const facts = Object.entries(describeSettings(plan))
     .filter(([name]) => !IGNORED_FIELDS.has(name))
     .filter(([name]) => !(stream && STREAM_SETTINGS.has(name)))
   const streamSettings = stream

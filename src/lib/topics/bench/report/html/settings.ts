@@ -1,5 +1,5 @@
 import {bytes, formatNumber} from '#core/output/human.ts'
-import {planFacts} from '../../plan/plan.ts'
+import {describeSettings} from '../../plan/plan.ts'
 import type {BenchmarkResult} from '../../result/result.ts'
 import {html, type Markup} from './markup.ts'
 
@@ -15,7 +15,7 @@ function formatSetting(name: string, value: unknown): string {
 
 export const listSettings = ({plan, command}: BenchmarkResult): Settings =>
   new Map(
-    Object.entries<unknown>({...planFacts(plan), [COMMAND]: command})
+    Object.entries<unknown>({...describeSettings(plan), [COMMAND]: command})
       .filter(([, value]) => value !== undefined && value !== false)
       .map(([name, value]) => [name, formatSetting(name, value)]),
   )

@@ -169,7 +169,7 @@ const FACTS: {[fact in keyof WorkloadFacts]-?: (value: unknown) => boolean} = {
 export function checkFacts(kind: BenchKindName, facts: unknown): WorkloadFacts {
   if (!isObject(facts)) throw new UsageError('the benchmark details are missing')
   for (const [fact, isValid] of Object.entries(FACTS)) {
-    const isUsed = fact in facts || kinds[kind].facts?.includes(fact as keyof WorkloadFacts)
+    const isUsed = fact in facts || kinds[kind].requiredFacts?.includes(fact as keyof WorkloadFacts)
     if (isUsed && !isValid(facts[fact])) {
       throw new UsageError(`the benchmark details are invalid: ${fact}`)
     }

@@ -8,7 +8,7 @@ import {checkDeletable} from '#core/jetstream/loss/remove.ts'
 import {counted} from '#core/output/human.ts'
 import {type BenchmarkPlan, kinds} from '../../kinds/index.ts'
 import {checkBenchBucket} from '../../setup/buckets.ts'
-import type {SetupCheck} from '../../setup/check-context.ts'
+import type {DryRunContext} from '../../setup/check-context.ts'
 import {checkPublishing} from '../../setup/publish.ts'
 import {checkSubscribable} from '../../setup/pubsub.ts'
 import {checkReading} from '../../setup/read.ts'
@@ -38,7 +38,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
   }
 }
 
-async function checkBenchmark(check: SetupCheck & {plan: BenchmarkPlan}): Promise<void> {
+async function checkBenchmark(check: DryRunContext & {plan: BenchmarkPlan}): Promise<void> {
   const {plan, info} = check
   const {clients, subscribers} = kinds[plan.kind]
   if (info && subscribers) checkSubscribable(info)

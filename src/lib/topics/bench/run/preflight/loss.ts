@@ -35,7 +35,7 @@ const loadEffects = () => import('./effects.ts')
 
 export type BenchmarkForecast = {
   /** The losses to announce, and the question to ask. */
-  plan: LossPlan
+  lossPlan: LossPlan
   hasForeignLoss: boolean
   /** About streams that store the messages of a benchmark, although it does not name them. */
   warnings: Notice[]
@@ -106,7 +106,7 @@ export async function forecastBenchmarks(
   }
 
   return {
-    plan: lossPlan,
+    lossPlan: lossPlan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
     warnings: writes.map(({warning}) => warning),
     ownPurges: ownPurges.map(

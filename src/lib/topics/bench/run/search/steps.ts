@@ -91,7 +91,7 @@ function findFirstRate({kind, way, batch = 1, clients, assertions = []}: Benchma
   const latencyLimits = assertions
     .map(parseAssertion)
     .filter(({name, value}) => getFigure(name).unit === 'latency' && value > 0)
-  if (!kinds[kind].fillsBatches || latencyLimits.length === 0) return undefined
+  if (!kinds[kind].isAnsweredPerBatch || latencyLimits.length === 0) return undefined
   const limitSeconds = minOfList(latencyLimits.map(({value}) => value)) / MICROSECONDS_PER_SECOND
   return (BATCH_FILLS_PER_LIMIT * batch * clients) / limitSeconds
 }

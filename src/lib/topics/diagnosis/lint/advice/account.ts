@@ -2,14 +2,14 @@ import {formatBytes, parseBytes} from '#core/base/units.ts'
 import {
   findStorageKind,
   findStorageLimit,
-  findTier,
+  findTierOrAccount,
   lacksTier,
 } from '#core/jetstream/api/account-limits.ts'
 import type {Situation} from '../checks/check.ts'
 
 /** A higher limit takes at most half of what is free, so that other streams still find room. */
 function fitSize(wanted: number, {account, stream: {config, state}}: Situation) {
-  const tier = findTier(account, config)
+  const tier = findTierOrAccount(account, config)
   const kind = findStorageKind(config)
   const free = findStorageLimit(account, config) - Number(tier[`reserved_${kind}`] ?? 0)
   const copies = tier === account ? config.num_replicas || 1 : 1

@@ -6,7 +6,7 @@ import {
   adviseOnLimit,
   adviseOnTimeouts,
   describeHigherLimit,
-  LIMIT_BUFFERS,
+  LIMIT_BUFFERS_ADVICE,
   mayBufferTooMuch,
 } from '#core/jetstream/health/advice.ts'
 import {countRedeliveries, isAcknowledging} from '#core/jetstream/health/consumer.ts'
@@ -158,7 +158,7 @@ export const DELIVERY_CHECKS = {
     // An expired ack wait cannot be observed.
     explainedBy: 'redelivered',
     advice: ({problem}) => [
-      problem.commands ? advise('with a longer wait, retries come later') : LIMIT_BUFFERS,
+      problem.commands ? advise('with a longer wait, retries come later') : LIMIT_BUFFERS_ADVICE,
     ],
   },
 

@@ -4,7 +4,7 @@ import {
   correctFilters,
   findUnlikelyInConsumer,
   findUnlikelyInStream,
-  isOutside,
+  matchesNoStoredSubject,
 } from '#core/jetstream/change/plausibility.ts'
 import {adviceCommand, advise} from '#core/jetstream/health/advice.ts'
 import {formatNames} from '../../thresholds/status.ts'
@@ -26,7 +26,9 @@ function receivesNothing(consumer: Consumer, {config}: StreamFacts['stream']): b
   const wanted = listOwnFilters(consumer)
   // The consumer still has messages from before a change of the stream.
   const isBusy = consumer.num_pending > 0 || consumer.num_ack_pending > 0
-  return !isBusy && wanted.length > 0 && wanted.every((filter) => isOutside(filter, config))
+  return (
+    !isBusy && wanted.length > 0 && wanted.every((filter) => matchesNoStoredSubject(filter, config))
+  )
 }
 
 const checkStream = ({config}: LintedStream): LintProblem[] =>

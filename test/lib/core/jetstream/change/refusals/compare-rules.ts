@@ -57,7 +57,7 @@ export function testRules(server: ServerVersion | 'cluster'): void {
 
   test.each(STREAM_EXAMPLES.filter(applies))('stream %j', async ({refused, correction}) => {
     const create = (config: StreamConfig) =>
-      isAccepted((dryRun) => dryRun.createStream(config), 'STREAM.CREATE.S', config)
+      isAccepted((dryRun) => dryRun.simulateCreateStream(config), 'STREAM.CREATE.S', config)
     expect(await create(toStream(refused))).toBe(false)
     expect(await create(toStream({...refused, ...correction}))).toBe(true)
   })
@@ -69,7 +69,7 @@ export function testRules(server: ServerVersion | 'cluster'): void {
 
     const create = (config: ConsumerConfig) =>
       isAccepted(
-        (dryRun) => dryRun.saveConsumer('S', config),
+        (dryRun) => dryRun.simulateSaveConsumer('S', config),
         `CONSUMER.CREATE.S.${config.name ?? 'C'}`,
         {
           stream_name: 'S',
@@ -88,7 +88,11 @@ export function testRules(server: ServerVersion | 'cluster'): void {
       await addConsumer(limits)
 
       const update = (config: StreamConfig) =>
-        isAccepted((dryRun) => dryRun.updateStream(toStream(), config), 'STREAM.UPDATE.S', config)
+        isAccepted(
+          (dryRun) => dryRun.simulateUpdateStream(toStream(), config),
+          'STREAM.UPDATE.S',
+          config,
+        )
       expect(
         await update(toStream({consumer_limits: {...limits, [field]: limits[field]! - 1}})),
       ).toBe(false)
