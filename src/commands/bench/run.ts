@@ -4,12 +4,8 @@ import {reportForecasts} from '#core/jetstream/api/destructive/announcement.ts'
 import {addLosses} from '#core/jetstream/api/destructive/loss.ts'
 import {BenchCommand} from '#topics/bench/commands/command.ts'
 import {checkStreamConflicts} from '#topics/bench/commands/plan-file/check-streams.ts'
-import {
-  loadPlan,
-  renderPlanFile,
-  renderPlanResults,
-  selectStages,
-} from '#topics/bench/commands/plan-file/read.ts'
+import {loadPlan, selectStages} from '#topics/bench/commands/plan-file/read.ts'
+import {renderPlanFile, renderPlanResults} from '#topics/bench/commands/plan-file/render.ts'
 import type {BenchmarkPlan} from '#topics/bench/kinds/index.ts'
 import {agentFlags} from '#topics/bench/plan/flags.ts'
 import {groupResults, labelForReport} from '#topics/bench/report/compare/compare.ts'

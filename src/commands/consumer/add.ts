@@ -12,7 +12,7 @@ import {
   checkStreamOfFile,
   readConfigFile,
   withConfigFileChecks,
-} from '#core/jetstream/change/edit.ts'
+} from '#core/jetstream/change/config-file.ts'
 import {type Added, describeAdded} from '#core/jetstream/change/review.ts'
 import {addConsumer} from '#core/jetstream/change/save-consumer.ts'
 import {findConsumerWarnings} from '#core/jetstream/change/warnings.ts'

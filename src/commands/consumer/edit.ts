@@ -7,12 +7,11 @@ import {type ConsumerInfo, pickConsumerInfo} from '#core/jetstream/api/consumers
 import {isName} from '#core/jetstream/api/name.ts'
 import {allStreamsFlag, consumerArgs} from '#core/jetstream/api/pick.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
+import {CONSUMER_IDENTITY, checkStreamOfFile} from '#core/jetstream/change/config-file.ts'
 import {
-  CONSUMER_IDENTITY,
   changeConfig,
   changeDescription,
   changeFlags,
-  checkStreamOfFile,
   type EditPreview,
   wantsEditor,
 } from '#core/jetstream/change/edit.ts'

@@ -16,7 +16,7 @@ import {
   checkKnownFields,
   readConfigFile,
   withConfigFileChecks,
-} from '#core/jetstream/change/edit.ts'
+} from '#core/jetstream/change/config-file.ts'
 import {type Added, describeAdded} from '#core/jetstream/change/review.ts'
 import {addStream} from '#core/jetstream/change/save-stream.ts'
 import {findStreamWarnings} from '#core/jetstream/change/warnings.ts'

@@ -3,12 +3,12 @@ import {examples, withGroups} from '#core/flags/flags.ts'
 import {namesOfGiven} from '#core/flags/usage.ts'
 import {allStreamsFlag, streamArg} from '#core/jetstream/api/pick.ts'
 import {pickStreamInfo, type StreamInfo} from '#core/jetstream/api/streams.ts'
+import {STREAM_IDENTITY} from '#core/jetstream/change/config-file.ts'
 import {
   changeConfig,
   changeDescription,
   changeFlags,
   type EditPreview,
-  STREAM_IDENTITY,
   wantsEditor,
 } from '#core/jetstream/change/edit.ts'
 import {editStream} from '#core/jetstream/change/save-stream.ts'

@@ -9,10 +9,11 @@ import {purgeAccount} from '#core/jetstream/api/destructive/requests.ts'
 import {isName} from '#core/jetstream/api/name.ts'
 import {describeDown} from '#core/jetstream/cluster/cluster-info.ts'
 import {bytes, counted} from '#core/output/human.ts'
+import {resolveAccountId} from '#core/system-api/account-id.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
 import {readNamedDomain, selectDomain} from '#core/system-api/domain.ts'
 import {findMetaGroup} from '#core/system-api/meta.ts'
-import {collectAnswers, resolveAccountId, type Servers} from '#core/system-api/servers.ts'
+import {collectAnswers, type Servers} from '#core/system-api/servers.ts'
 
 const POLL_MS = 100
 

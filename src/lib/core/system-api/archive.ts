@@ -7,6 +7,7 @@ import yauzl, {type Entry, type ZipFile} from 'yauzl'
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
+import {withAccountId} from './account-id.ts'
 import {type AnswerFault, isFault, readAnswer, type ServerResponse} from './answer.ts'
 import {fromFolder, METADATA_FILE, parseMetadata, UNCLUSTERED} from './archive-format.ts'
 import {locateAccountAnswers, mergeArchivedConnections} from './archived-answers.ts'
@@ -20,7 +21,6 @@ import {
   type ServerQuestion,
   type ServerSelection,
   type Servers,
-  withAccountId,
 } from './servers.ts'
 import {askStatistics} from './statistics.ts'
 

@@ -16,6 +16,7 @@ import {formatWaitedTime} from '#core/output/human.ts'
 import {inboxPrefix} from '#core/wire/internals.ts'
 import {checkLiveness} from '#core/wire/liveness.ts'
 import {ResponseWait} from '#core/wire/wait.ts'
+import {withAccountId} from './account-id.ts'
 import {
   type AnswerFault,
   isFault,
@@ -40,7 +41,6 @@ import {
   type ServerQuestion,
   type ServerSelection,
   type Servers,
-  withAccountId,
   withSelection,
 } from './servers.ts'
 

@@ -6,9 +6,10 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {describeError, ExitCode} from '#core/base/errors.ts'
 import type {Connections} from '#core/connection/connections.ts'
 import type {Setting} from '#core/connection/settings/settings.ts'
+import {namesAccount} from './account-id.ts'
 import type {ServerResponse} from './answer.ts'
 import {LiveServers} from './live.ts'
-import {namesAccount, type RequestOutcome, type ServerQuestion, type Servers} from './servers.ts'
+import type {RequestOutcome, ServerQuestion, Servers} from './servers.ts'
 
 /** Servers answer these requests to any user, with the data of its own account. */
 const isForAnyUser = (question: ServerQuestion): boolean =>

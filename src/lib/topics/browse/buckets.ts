@@ -11,7 +11,7 @@ import {
   toBucketName,
   toStreamName,
 } from '#core/jetstream/bucket/kind.ts'
-import {formatLimit} from '#core/jetstream/config/metadata.ts'
+import {formatLimit} from '#core/jetstream/config/rows.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {toMessage} from '#core/jetstream/read/stored-message.ts'
 import {hasWildcard} from '#core/message/subject.ts'

@@ -12,9 +12,9 @@ import {
   isPush,
   type ListedConsumer,
 } from '#core/jetstream/api/consumers.ts'
+import {Criteria} from '#core/jetstream/api/criteria.ts'
 import {isConsumerOfCopy} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
-import {Criteria} from '#core/jetstream/api/pick.ts'
 import {listFollowers} from '#core/jetstream/cluster/cluster-info.ts'
 import {counted, serverClock} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'

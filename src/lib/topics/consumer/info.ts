@@ -1,7 +1,7 @@
 import {type ConsumerConfig, type ConsumerInfo, isPush} from '#core/jetstream/api/consumers.ts'
 import {clusterRows} from '#core/jetstream/cluster/cluster-info.ts'
 import {moveSection} from '#core/jetstream/cluster/move-section.ts'
-import {hostRows, ifPositive, metadataRows} from '#core/jetstream/config/metadata.ts'
+import {hostRows, ifPositive, metadataRows} from '#core/jetstream/config/rows.ts'
 import {
   age,
   bytes,

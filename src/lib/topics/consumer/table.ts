@@ -1,6 +1,6 @@
 import {type ConsumerInfo, isLastDeliveryUnknown} from '#core/jetstream/api/consumers.ts'
 import {showState} from '#core/jetstream/api/offline.ts'
-import {emptyColumns} from '#core/jetstream/config/metadata.ts'
+import {emptyColumns} from '#core/jetstream/config/rows.ts'
 import {age, formatNumber, localTime, serverClock} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
 import type {Span} from '#core/output/sanitize.ts'

@@ -23,12 +23,7 @@ import {bucketFlags, newBucketFlags} from '#core/jetstream/bucket/flags.ts'
 import {checkBucket, KV, toBucketName, toStreamName} from '#core/jetstream/bucket/kind.ts'
 import {clusterSection, headline} from '#core/jetstream/bucket/render.ts'
 import {moveSection} from '#core/jetstream/cluster/move-section.ts'
-import {
-  formatLimit,
-  ifPositive,
-  metadataRows,
-  placementRows,
-} from '#core/jetstream/config/metadata.ts'
+import {formatLimit, ifPositive, metadataRows, placementRows} from '#core/jetstream/config/rows.ts'
 import {defaultDuplicateWindow, defaultStreamConfig} from '#core/jetstream/config/stream-fields.ts'
 import {bytes, formatNumber, nanoDuration} from '#core/output/human.ts'
 import {type Row, renderRecord} from '#core/output/layout/record.ts'

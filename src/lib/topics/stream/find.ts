@@ -15,10 +15,10 @@ import {
 } from '#core/flags/flags.ts'
 import {readPattern} from '#core/flags/pattern.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
+import {Criteria} from '#core/jetstream/api/criteria.ts'
 import {isMqttStream} from '#core/jetstream/api/name.ts'
 import {evaluateOffline, isOnline} from '#core/jetstream/api/offline.ts'
 import {describeMissing} from '#core/jetstream/api/pages.ts'
-import {Criteria} from '#core/jetstream/api/pick.ts'
 import {
   type ListedStream,
   listReachableStreams,

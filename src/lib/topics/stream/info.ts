@@ -16,7 +16,7 @@ import {
   ifPositive,
   metadataRows,
   placementRows,
-} from '#core/jetstream/config/metadata.ts'
+} from '#core/jetstream/config/rows.ts'
 import {
   bytes,
   formatNumber,

@@ -3,7 +3,7 @@ import {isOnline, showState} from '#core/jetstream/api/offline.ts'
 import type {ListedStream, SourceState, StreamInfo} from '#core/jetstream/api/streams.ts'
 import type {Subject} from '#core/jetstream/api/subject-list.ts'
 import {formatPeerNames} from '#core/jetstream/cluster/cluster-info.ts'
-import {apiLevel, emptyColumns} from '#core/jetstream/config/metadata.ts'
+import {apiLevel, emptyColumns} from '#core/jetstream/config/rows.ts'
 import {
   age,
   bytes,

@@ -2,7 +2,7 @@
 
 import {compareValues, type Integer} from '#core/base/integers.ts'
 import type {Transform} from '#core/jetstream/api/streams.ts'
-import {ifPositive} from '#core/jetstream/config/metadata.ts'
+import {ifPositive} from '#core/jetstream/config/rows.ts'
 import {nanoDuration} from '#core/output/human.ts'
 
 export const byName = (a: {name: string}, b: {name: string}): number =>

@@ -1,7 +1,8 @@
 import {expect, test} from 'vitest'
 import {LineCounter} from 'yaml'
 import {UsageError} from '#core/base/errors.ts'
-import {catchFieldErrors, parseYaml, YamlDocument} from '#core/documents/yaml.ts'
+import {parseYaml, YamlDocument} from '#core/documents/yaml.ts'
+import {catchFieldErrors} from '#core/documents/yaml-flags.ts'
 
 function parse(text: string) {
   const lineCounter = new LineCounter()

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest'
+import {resolveAccountId} from '#core/system-api/account-id.ts'
 import type {ServerQuestion, Servers} from '#core/system-api/servers.ts'
-import {resolveAccountId} from '#core/system-api/servers.ts'
 
 const key = (letter: string) => `A${letter.repeat(55)}`
 const SERVER = {

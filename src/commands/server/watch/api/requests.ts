@@ -11,8 +11,8 @@ import {
 } from '#core/flags/flags.ts'
 import {dateTime, formatNumber, goDuration} from '#core/output/human.ts'
 import {renderTable} from '#core/output/layout/table.ts'
+import {resolveAccountId} from '#core/system-api/account-id.ts'
 import {fitToModel} from '#core/system-api/conform.ts'
-import {resolveAccountId} from '#core/system-api/servers.ts'
 import {interval, nameApiRequest, RequestCounts, WatchCommand} from '#topics/server/watch.ts'
 
 /** In the system account, JetStream receives the requests of all accounts on these subjects. */

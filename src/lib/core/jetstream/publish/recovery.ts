@@ -6,12 +6,8 @@ import {explainIfLate} from '#core/wire/wait.ts'
 import {ELECTION_MS, type JetStreamApi} from '../api/api.ts'
 import {getMessage} from '../read/get.ts'
 import {toMessage} from '../read/stored-message.ts'
-import {
-  getMessageId,
-  type InFlight,
-  type PendingMessage,
-  type PublishCondition,
-} from './in-flight.ts'
+import type {PublishCondition} from './condition.ts'
+import {getMessageId, type InFlight, type PendingMessage} from './in-flight.ts'
 import {
   AckTimeoutError,
   type PubAck,

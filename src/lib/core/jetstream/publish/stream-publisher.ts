@@ -14,7 +14,8 @@ import {encodedHeaders, inboxPrefix} from '#core/wire/internals.ts'
 import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import type {JetStreamApi} from '../api/api.ts'
-import {InFlight, type PendingMessage, PublishCondition} from './in-flight.ts'
+import {PublishCondition} from './condition.ts'
+import {InFlight, type PendingMessage} from './in-flight.ts'
 import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,

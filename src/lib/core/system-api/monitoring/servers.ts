@@ -5,6 +5,7 @@ import {CONCURRENCY} from '#core/base/limits.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
 import {openTls} from '#core/connection/tls/tls.ts'
 import type {Reporter} from '#core/output/reporter.ts'
+import {withAccountId} from '../account-id.ts'
 import type {AnswerFault, ServerInfo, ServerResponse} from '../answer.ts'
 import {
   describeFaults,
@@ -13,7 +14,6 @@ import {
   type RequestOutcome,
   type ServerQuestion,
   type Servers,
-  withAccountId,
 } from '../servers.ts'
 import {parseAddresses, showAddress} from './addresses.ts'
 import {AddressError, type HttpOptions} from './http.ts'

@@ -1,5 +1,5 @@
 import {UsageError} from '#core/base/errors.ts'
-import {type ConfigFile, readConfigFile} from '#core/jetstream/change/edit.ts'
+import {type ConfigFile, readConfigFile} from '#core/jetstream/change/config-file.ts'
 import {type Fields, listInvalidFields, unknownFields} from '#core/jetstream/config/fields.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import {shortList} from '#core/output/human.ts'

@@ -8,7 +8,7 @@ import {
   textFlag,
   textOrNoneFlag,
 } from '#core/flags/flags.ts'
-import {readConfigFile} from '#core/jetstream/change/edit.ts'
+import {readConfigFile} from '#core/jetstream/change/config-file.ts'
 import {DryRun} from '#core/jetstream/change/refusals/dry-run.ts'
 import {STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'
 import type {Text} from '#core/output/sanitize.ts'

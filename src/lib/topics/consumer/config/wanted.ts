@@ -4,7 +4,7 @@
 import type {Json} from '#core/base/json.ts'
 import {parseMilliseconds} from '#core/base/units.ts'
 import type {ConsumerConfig} from '#core/jetstream/api/consumers.ts'
-import type {ConfigFile} from '#core/jetstream/change/edit.ts'
+import type {ConfigFile} from '#core/jetstream/change/config-file.ts'
 import type {WantedConsumer} from '#core/jetstream/change/wanted.ts'
 import {describeReplacedWait} from '#core/jetstream/change/warnings.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'

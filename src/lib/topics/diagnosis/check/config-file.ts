@@ -1,12 +1,7 @@
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Settings} from '#core/connection/settings/settings.ts'
-import {
-  catchFieldErrors,
-  readFlagValue,
-  YamlDocument,
-  type YamlEntry,
-  type YamlFlag,
-} from '#core/documents/yaml.ts'
+import {YamlDocument, type YamlEntry} from '#core/documents/yaml.ts'
+import {catchFieldErrors, readFlagValue, type YamlFlag} from '#core/documents/yaml-flags.ts'
 import {readNamedText} from '#core/os/files.ts'
 import {connection, credential, request} from './connection.ts'
 import {deadLetters} from './dead-letters.ts'

@@ -2,7 +2,7 @@
 // configuration, the result lists the `open` fields: the user did not give them, so other values
 // can be chosen if the account or the server needs that.
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
-import type {ConfigFile} from '#core/jetstream/change/edit.ts'
+import type {ConfigFile} from '#core/jetstream/change/config-file.ts'
 import {listUnsetFields, listUnsetInFile, type WantedStream} from '#core/jetstream/change/wanted.ts'
 import {durationFlags, equivalentCommand} from '#core/jetstream/config/command-line.ts'
 import {defaultStreamConfig, STREAM_FIELDS} from '#core/jetstream/config/stream-fields.ts'

@@ -6,7 +6,7 @@ import {
   CONSUMER_IDENTITY,
   readConfigFile,
   STREAM_IDENTITY,
-} from '#core/jetstream/change/edit.ts'
+} from '#core/jetstream/change/config-file.ts'
 import {CONSUMER_FIELDS} from '#core/jetstream/config/consumer-fields.ts'
 import {
   type Fields,

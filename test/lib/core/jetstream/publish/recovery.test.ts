@@ -1,6 +1,7 @@
 import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '#core/jetstream/api/api.ts'
-import {InFlight, type PendingMessage, PublishCondition} from '#core/jetstream/publish/in-flight.ts'
+import {PublishCondition} from '#core/jetstream/publish/condition.ts'
+import {InFlight, type PendingMessage} from '#core/jetstream/publish/in-flight.ts'
 import {createRecovery} from '#core/jetstream/publish/recovery.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'

@@ -3,13 +3,8 @@
 // Errors are collected in the document as faults, each with its offset in the text (`at`).
 
 import {joinWithAnd} from '#core/base/text.ts'
-import {
-  catchFieldErrors,
-  readFlagValue,
-  type YamlDocument,
-  type YamlEntry,
-  type YamlFlag,
-} from '#core/documents/yaml.ts'
+import type {YamlDocument, YamlEntry} from '#core/documents/yaml.ts'
+import {catchFieldErrors, readFlagValue, type YamlFlag} from '#core/documents/yaml-flags.ts'
 import {type BenchKindName, type BenchmarkPlan, KINDS, kinds} from '../../kinds/index.ts'
 import {jobFlags, readPayload} from '../../plan/flags.ts'
 import {type GivenFlag, toAgentWords} from '../../run/agent-arguments.ts'

@@ -1,0 +1,55 @@
+import type {Integer} from '#core/base/integers.ts'
+
+/** Whether an item matches. Undefined if that is not known: it is then left out, also inverted. */
+type Test<T, V> = (item: T, value: V) => boolean | undefined
+
+/** The filters of a find command, which must all match. With `invert`, each filter is inverted. */
+export class Criteria<T> {
+  private readonly tests: ((item: T) => boolean)[] = []
+  private readonly invert: boolean
+
+  constructor(invert = false) {
+    this.invert = invert
+  }
+
+  /**
+   * @param flag the value of the flag; undefined and false add no filter
+   * @param test gets an item and the value of the flag
+   * @param inverted the test for --invert. By default, it matches if `test` returns false.
+   */
+  add<V>(
+    flag: V | undefined | false,
+    test: Test<T, V>,
+    inverted: Test<T, V> = (item, value) => test(item, value) === false,
+  ): void {
+    if (flag === undefined || flag === false) return
+    const chosen = this.invert ? inverted : test
+    this.tests.push((item) => chosen(item, flag) === true)
+  }
+
+  /** Adds a filter for at most `limit`. Inverted, it is for at least `limit`. */
+  addAtMost(limit: number | undefined, count: (item: T) => number): void {
+    this.add(
+      limit,
+      (item, limit) => count(item) <= limit,
+      (item, limit) => count(item) >= limit,
+    )
+  }
+
+  /** Adds a filter for a count between 0 and `limit`, exclusive. Inverted, it is above `limit`. */
+  addBelow(limit: number | undefined, count: (item: T) => Integer): void {
+    // A limit of 0 adds no filter.
+    this.add(
+      limit || undefined,
+      (item, limit) => count(item) > 0 && count(item) < limit,
+      (item, limit) => count(item) > limit,
+    )
+  }
+
+  get isEmpty(): boolean {
+    return this.tests.length === 0
+  }
+
+  /** Whether an item matches all filters. */
+  readonly matches = (item: T): boolean => this.tests.every((test) => test(item))
+}

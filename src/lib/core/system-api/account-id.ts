@@ -1,0 +1,93 @@
+import {forEachConcurrently} from '#core/base/concurrent.ts'
+import {NotFoundError, UsageError} from '#core/base/errors.ts'
+import {CONCURRENCY} from '#core/base/limits.ts'
+import type {ServerInfo, ServerResponse} from './answer.ts'
+import {fitToModel} from './conform.ts'
+import {collectAnswers, type ServerQuestion, type Servers} from './servers.ts'
+
+/** The public key of an account, which is its id in operator mode. */
+const ACCOUNT_KEY = /^A[A-Z2-7]{55}$/
+/** The request options that name an account. */
+const ACCOUNT_OPTIONS = ['account', 'acc', 'account_name'] as const
+
+/** Whether the options of a question select an account. */
+export const namesAccount = ({options = {}}: ServerQuestion): boolean =>
+  ACCOUNT_OPTIONS.some((name) => (options as {[name: string]: unknown})[name])
+
+const ACCOUNTZ_MODEL = {system_account: '', accounts: ['']}
+
+/**
+ * Resolves the name of an account to the id that servers use. In operator mode this is a public
+ * key, and the name is its `name_tag`.
+ *
+ * @throws NotFoundError, or UsageError if several accounts have the name
+ */
+export async function resolveAccountId(servers: Servers, name: string): Promise<string> {
+  if (ACCOUNT_KEY.test(name)) return name
+
+  // An archive may have no accounts.
+  const {answers} = await collectAnswers(servers, {kind: 'ACCOUNTZ'}).catch(noAnswersIfNotFound)
+  /** For each account, one server that has it loaded and can be asked for its name. */
+  const serverByAccount = new Map<string, ServerInfo>()
+  let isOperatorMode = false
+
+  for (const {server, data} of answers) {
+    const {system_account, accounts} = fitToModel(data, ACCOUNTZ_MODEL)
+    isOperatorMode ||= ACCOUNT_KEY.test(system_account)
+    for (const account of accounts) serverByAccount.set(account, server)
+  }
+
+  if (!isOperatorMode || serverByAccount.has(name)) return name
+
+  const found = new Set<string>()
+  const ids = [...serverByAccount].filter(([id]) => ACCOUNT_KEY.test(id))
+  await forEachConcurrently(ids, CONCURRENCY.servers, async ([account, server]) => {
+    const question: ServerQuestion = {kind: 'ACCOUNTZ', options: {account}, server}
+    for (const {data} of (await collectAnswers(servers, question).catch(noAnswersIfNotFound))
+      .answers) {
+      if (fitToModel(data, {account_detail: {name_tag: ''}}).account_detail.name_tag === name) {
+        found.add(account)
+      }
+    }
+  })
+
+  const [id] = found
+  if (id === undefined) {
+    throw new NotFoundError(
+      `account ${name} does not exist`,
+      'only accounts in use can be found by name; give the public key of the account',
+    )
+  }
+  if (found.size > 1) {
+    throw new UsageError(
+      `${found.size} accounts have the name ${name}`,
+      `give a public key: ${[...found].sort().join(', ')}`,
+    )
+  }
+
+  return id
+}
+
+function noAnswersIfNotFound(error: unknown): {answers: ServerResponse[]} {
+  if (error instanceof NotFoundError) return {answers: []}
+  throw error
+}
+
+/**
+ * Replaces the name of an account in the options of a question with its id: see `resolveAccountId`.
+ *
+ * @param idsByName a cache, to which this adds
+ */
+export async function withAccountId(
+  servers: Servers,
+  question: ServerQuestion,
+  idsByName: Map<string, string>,
+) {
+  const options: {[name: string]: unknown} = {...question.options}
+  const option = ACCOUNT_OPTIONS.find((name) => options[name])
+  if (!option) return question
+  const name = String(options[option])
+  const id = idsByName.get(name) ?? (await resolveAccountId(servers, name))
+  idsByName.set(name, id)
+  return {...question, options: {...options, [option]: id}}
+}
