@@ -41,6 +41,17 @@ const TIMED: Case[] = [
     line: 'consumer copy @ C D',
     says: REPLACES,
   },
+  {
+    setup: [
+      `${STREAM} --retention work`,
+      `${CONSUMER} --filter @.a`,
+      'pub @.b job -J',
+      'pub @.a job -J',
+      'consumer next @ C',
+    ],
+    line: CONSUMER,
+    says: 'skips',
+  },
   {setup: [CONTEXT], line: 'context add c', says: REPLACES},
   {setup: [CONTEXT], line: 'context copy c d', says: REPLACES},
   {

@@ -91,12 +91,8 @@ export async function forecastSavedConsumer(
   const subject = {kind: 'consumer', stream, consumer: name ?? ''} as const
   const creation = {...subject, action: 'create', after: config} as const
   if (existing && mayUpdateCauseLoss(existing.config, config)) {
-    return forecastLoss(api, title, {
-      ...subject,
-      action: 'update',
-      before: existing.config,
-      after: config,
-    })
+    const update = {...subject, action: 'update', before: existing.config, after: config} as const
+    return {...(await forecastLoss(api, title, update)), isOnlyWarning: !mayCauseLoss(config)}
   }
 
   return isTemporaryConsumer(config)

@@ -17,6 +17,8 @@ export type Forecast = {
   loss: Loss
   /** `deletes 5 messages` */
   descriptions: string[]
+  /** The loss adds no question, because an earlier release ran the same command without one. */
+  isOnlyWarning?: boolean
   /** @throws CliError (8) if the forecast no longer holds */
   recheck?: () => Promise<unknown>
 }
@@ -111,7 +113,8 @@ export class Announcement {
     }
 
     // A loss needs a question. A `timed` one is not enough, because it continues without an answer.
-    const questionKind = isLoss(loss) && asks !== 'required' ? 'optional' : asks
+    const needsAnswer = forecasts.some(({loss, isOnlyWarning}) => isLoss(loss) && !isOnlyWarning)
+    const questionKind = needsAnswer && asks !== 'required' ? 'optional' : asks
     if (questionKind && (await dialog.confirm(question, questionKind))) {
       for (const {recheck} of forecasts) await recheck?.()
     }
