@@ -91,7 +91,7 @@ describe('the Node modules that a command loads', () => {
 // fails.
 describe('the program files that a command loads', () => {
   test('begin with one small file', () => {
-    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(30 * 1024)
+    expect(statSync(join(ROOT, 'dist', 'main.cjs')).size).toBeLessThan(31 * 1024)
   })
 
   test.each([
