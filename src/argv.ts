@@ -39,8 +39,7 @@ export type Node = {
 }
 
 /**
- * Content of index.json, which scripts/build/describe.mjs writes: everything that is needed to find a
- * command.
+ * Content of index.json, which scripts/build/describe.mjs writes: what is needed to find a command.
  */
 export type Index = {
   globalFlags: Record<string, FlagShape>
@@ -232,7 +231,7 @@ function readHelpOrEarlySwitch(state: ParseState): ParseState | undefined {
     // Before the name of the command, --json is kept for it like a global flag.
     return node.id ? undefined : {...state, leading: [...leading, word], lastFlag: name, rest}
   }
-  // `interpret` answers `nats --version`. After a name, --version is not that of the program.
+  // `interpret` answers `nats --version`. After a name, --version is left to the command.
   if (name === 'version' && (token.isOn || id !== '')) return undefined
   // This is a help flag, or a switch that is turned off and so is dropped: `--version=false`.
   return token.isOn ? {...state, helpWord: token.written, rest} : {...state, rest}

@@ -82,7 +82,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Whether its flags take values as `info` and --json print them: `unlimited`, `1,000`. */
   static takesPrintedValues = false
 
-  /** Whether it starts from an existing stream or consumer, and keeps the settings without a flag. */
+  /** Whether it starts from an existing stream or consumer, and keeps settings without a flag. */
   static keepsSettings = false
 
   /** Read-only contexts refuse to connect, unless this is `reads`. */
@@ -175,8 +175,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Runs the command, and prints its result or its error. */
   private async runAndReport(): Promise<Ending> {
     const {goClient} = this.ctor
-    // These two promises can only reject: after a signal that the command does not handle in time
-    // or a lost connection, and after a failed write to stdout.
+    // These promises never resolve. `forcedToEnd` rejects after a lost connection, or a signal that
+    // the command does not handle in time. `outputFailed` rejects if writing to stdout fails.
     const forcedToEnd = this.interruption.listen()
     const outputFailed = watchOutput()
     try {
@@ -262,7 +262,6 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
         trace: flags.trace ? (text) => this.printNotice({text, isData: true}) : undefined,
       },
       pool: this.program?.session,
-      // Read-only settings refuse to connect if this is set, and give it as the reason.
       changeDescription:
         impact === 'reads'
           ? undefined

@@ -1,5 +1,5 @@
-// NATS_COMPAT=go: what changes for scripts that were written for the Go client. docs/guides/migrating.md
-// describes it.
+// NATS_COMPAT=go: what changes for scripts that were written for the Go client.
+// docs/guides/migrating.md describes it.
 import {CliError, type EndingKind, ExitCode, UsageError} from './errors.ts'
 import {quote} from './text.ts'
 
@@ -25,7 +25,7 @@ export type GoCompatibility = {
   successes?: readonly (number | EndingKind)[]
   /** Monitoring systems read its exit codes as OK, warning, critical and unknown. */
   isCheck?: boolean
-  /** The Go client handles signals in this command and exits with 0. In others, it is killed. */
+  /** After a signal, the Go client exits with 0 in this command, instead of being killed. */
   exitsZeroAfterSignal?: boolean
   /**
    * A warning for when all these flags are given: the result then differs from that of the Go

@@ -1,5 +1,5 @@
-// The words of a command line, for code that runs before a command is loaded, too: the written
-// forms of flags, and suggestions for mistyped words.
+// The written forms of flags, and suggestions for mistyped words. This code also runs before a
+// command is loaded.
 import {isSecretName} from './secrets.ts'
 import {truncate} from './text.ts'
 
@@ -54,7 +54,7 @@ const SECRET_FLAGS = new Set([
   'socks-proxy',
   'http-proxy',
 ])
-/** Whether errors must hide the value of a flag. The name has no dashes. */
+/** Whether errors must hide the value of a flag. The name has no leading `--`. */
 export const isSecretFlag = (name: string): boolean => SECRET_FLAGS.has(name) || isSecretName(name)
 
 /** The name of an unknown flag without an attached secret: `--passwordSECRET`. */
@@ -81,7 +81,7 @@ export function findSimilarWord(word: string, known: string[]): string | undefin
   return word.length > 1 ? known.find((name) => name.startsWith(word)) : undefined
 }
 
-/** Like `findSimilarWord`, for the name of a stream or consumer, where the case may be wrong too. */
+/** Like `findSimilarWord`, for the name of a stream or consumer, whose case may be wrong too. */
 export function findSimilarIgnoringCase(name: string, names: string[]): string | undefined {
   const lower = names.map((other) => other.toLowerCase())
   const near = findSimilarWord(name.toLowerCase(), lower)

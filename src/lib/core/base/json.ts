@@ -1,5 +1,5 @@
-// The only reader of JSON from outside. It avoids two problems of JSON.parse, and uses the slower
-// JsonParser only for a text that has one of them:
+// The only reader of JSON from outside. It avoids two problems of JSON.parse. `parseJson` uses the
+// slower JsonParser only for a text that has one of them:
 // - Whole numbers above 2^53 are rounded, but the server's sequences and limits have 64 bits.
 // - Bun, the runtime of the executable, allocates up to 12 KB for an object with a key such as
 //   "999". Such keys and objects are called costly: a small text with many could exhaust memory.
@@ -15,8 +15,9 @@ const LONG_NUMBERS = /\d{16,}/g
 const isDigit = (code: number) => code >= 48 && code <= 57
 
 /**
- * Whether LONG_NUMBERS matches, but much faster. Any 16 digits in a row include one of every 16th
- * character, so only those are examined first. The 15 and 16 here follow from that pattern.
+ * Whether LONG_NUMBERS matches, but much faster. It examines only every 16th character until it
+ * finds a digit, because 16 digits in a row cannot fit between two of these characters. The 15 and
+ * 16 here follow from that pattern.
  */
 function hasLongNumber(text: string): boolean {
   for (let i = 15; i < text.length; i += 16) {

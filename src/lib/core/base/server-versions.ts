@@ -77,7 +77,7 @@ const BEHAVIOURS = {
    * known for 2.11 to 2.14.
    */
   mayIgnoreUnsetConsumerLimits: ['2.11.0'],
-  /** In an account without tiers, each replica of the requested stream counts against the limit. */
+  /** Without tiers, each replica of the requested stream counts against the limit. */
   countsOwnReplicas: ['2.12.9', '2.14.1'],
   /** The size of a backup must fit into the limits before it is restored. */
   checksRestoreSize: ['2.10.0'],
@@ -89,13 +89,15 @@ const BEHAVIOURS = {
   keepsWithDiscardNew: ['2.10.27'],
   /** Other consumers that come and go do not make an interest stream delete dead messages. */
   keepsDeadMessages: ['2.10.27'],
-  /** A work queue with replicas keeps dead messages. Such an interest stream never does. */
+  /**
+   * A work queue with replicas keeps dead messages. An interest stream with replicas loses them.
+   */
   replicatedQueueKeepsDeadMessages: ['2.12.5'],
   /** Raises the TTL of a message to the marker TTL, unless a subject has only one message. */
   raisesTtlToMarker: ['2.11.2'],
   /** A stream with only sources can have a duplicate window of 0. */
   sourcesWithoutDuplicateWindow: ['2.14.0'],
-  /** Purges a memory stream correctly, also if it keeps messages, or up to a deleted sequence. */
+  /** Purges a memory stream with deleted messages correctly with --keep or --seq. */
   purgesMemoryWithGaps: ['2.15.0'],
   /** A source copies an origin from its start if that was created again, or restored. */
   detectsRecreatedSource: ['2.15'],
@@ -152,7 +154,6 @@ export const getSeries = (version: string): string => parseVersion(version).slic
 
 const isAtLeast = (version: string, first: string): boolean => compareVersions(version, first) >= 0
 
-/** Whether a server of this version has a behaviour. */
 export function serverHas(version: string, behaviour: Behaviour): boolean {
   const firstVersions: readonly string[] = BEHAVIOURS[behaviour]
   const firstOfSeries = firstVersions.find((first) => getSeries(first) === getSeries(version))

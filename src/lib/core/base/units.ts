@@ -135,7 +135,7 @@ const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
  * `@1797709129` is a Unix time in seconds, as for `date`.
  *
  * @returns undefined for other text and invalid dates
- * @throws for a time without a zone, whatever the check from `setLocalTimeCheck` throws
+ * @throws the error of the check from `setLocalTimeCheck`, only for a time without a zone
  */
 export function toRfc3339(text: string): string | undefined {
   const unix = UNIX_TIME.exec(text)
@@ -185,8 +185,8 @@ export function formatNanoTime(time: bigint): string {
 }
 
 /**
- * The reverse of formatNanoTime, for all texts that toRfc3339 accepts. Dates without a time and zone
- * begin at midnight in UTC.
+ * The reverse of formatNanoTime, for all texts that toRfc3339 accepts. Dates without a time and
+ * zone begin at midnight in UTC.
  */
 export function parseNanoTime(text: string): bigint | undefined {
   const time = toRfc3339(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : text)

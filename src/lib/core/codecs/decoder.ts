@@ -90,7 +90,7 @@ export class Decoder {
     const where =
       decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
     const decoding = decode === undefined ? {} : parseDecode(decode, where)
-    // A format selects among the schemas of the context only if the flag gives it.
+    // The format selects among the schemas only if it comes from --decode, not from the context.
     const schemas = await Schemas.open(
       options,
       decodeContext === undefined ? decoding?.format : undefined,

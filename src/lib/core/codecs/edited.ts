@@ -80,7 +80,7 @@ function isFormatKnown(
   hasSchema: boolean,
 ): boolean {
   const format = readBodyKind(headers)?.format
-  // Without a schema, `auto` may read these too, but not as the schema of the record did.
+  // Without --schema, `auto` may read such a body too, but `decoded` may come from a schema.
   if (format === 'protobuf' || format === 'avro') return hasSchema && auto !== undefined
   // The headers or a schema give the format, and `auto` has used it.
   if (format || (hasSchema && auto !== undefined)) return auto !== undefined

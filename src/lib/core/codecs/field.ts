@@ -43,7 +43,6 @@ export function compileField(path: string, type: ValueType): (message: Message) 
 
 function parseBody(data: Uint8Array): unknown {
   try {
-    // `brief` tells the parser that the value is dropped before the next body is read.
     return parseJson(Buffer.from(data).toString(), 'brief')
   } catch {
     return undefined

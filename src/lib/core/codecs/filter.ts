@@ -40,8 +40,8 @@ export const MESSAGE_FIELDS: {[name: string]: ValueType} = {
 }
 
 /**
- * The values of these names, and of `decoded`. Most are getters, so that they are computed only if
- * the expression uses them. Each getter sets `isMessageUsed`.
+ * The values of MESSAGE_FIELDS, and of `decoded`. Most are getters, so that they are computed only
+ * if the expression uses them. Each getter sets `isMessageUsed`.
  */
 export class MessageScope {
   /** Undefined only for `nats dead-letters`, if the message that a letter names cannot be read. */
@@ -65,7 +65,7 @@ export class MessageScope {
     this.milliseconds = place?.time
   }
 
-  /** Call this before `decoded` is read. `inspect` decodes the body for it. */
+  /** Call this before `decoded` is read. `inspect` returns the inspected value of the body. */
   useDecoder(decoder: Decoder, inspect: () => unknown): void {
     this.decoder = decoder
     this.inspect = inspect

@@ -8,8 +8,8 @@ import type {PlainObject} from './plain.ts'
 const ESCAPE_LENGTH = 6
 
 /**
- * The last value of `countJsonKeys`. It is usually printed next, so `measureAndCheckJson` takes its
- * size from here instead of walking it again.
+ * The value that `countJsonKeys` has last counted. It is usually printed next, so
+ * `measureAndCheckJson` takes its size from here instead of walking it again.
  */
 let lastCounted: {value: unknown; size: JsonSize} | undefined
 

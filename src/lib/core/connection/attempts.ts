@@ -81,9 +81,7 @@ export class Attempts {
   /** Yields the attempts one by one, so that each can depend on the outcome of those before it. */
   private plan: Generator<Attempt, never>
   private advertised: Target[] = []
-  /**
-   * Has the address of the last connection if that was an advertised one, and is otherwise empty.
-   */
+  /** The address of the last connection if that was an advertised one; otherwise empty. */
   private lastAdvertised: string[] = []
   /** Whether advertised addresses seem reachable. Behind a load balancer or NAT, many are not. */
   private reachesAdvertised = false
@@ -268,8 +266,9 @@ export class Attempts {
 
   /**
    * An address that is likely to be silent is given up early: the one that was just lost, and
-   * advertised ones that we may never reach. The limit grows to half the length of the outage, so
-   * that a distant server is reached in the end. It is at least twice what the last INFO has taken.
+   * advertised ones that we may never reach. The limit is half the length of the outage, from
+   * MIN_RESPONSE_MS up to MAX_RESPONSE_MS. It grows so that a distant server is reached in the end.
+   * It is at least twice what the last INFO has taken.
    */
   private withTimeLimits(
     target: Target,

@@ -1,8 +1,8 @@
 // A command normally has one connection, with its "own" user: that of the flags, variables and
 // context. Requests to all servers need the system account, for which there can be a "second
 // login": that of a server that `server run` has started, or that of the context NAME-sys, which is
-// saved beside the context NAME for the same servers. The first connection that is put to use
-// becomes the main one, so that a command opens no more connections than it needs.
+// saved beside the context NAME for the same servers. The first connection that is used with either
+// login becomes the main one, so that a command opens no more connections than it needs.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {ConnectionEvents} from './connect.ts'
 import {
@@ -34,8 +34,8 @@ type Options = {
   events: ConnectionEvents
   pool?: ConnectionPool
   /**
-   * What read-only settings refuse: `nats stream rm deletes data`. Undefined for a command that
-   * only reads.
+   * The reason with which read-only settings refuse to connect: "`nats stream rm` can delete data".
+   * Undefined for a command that only reads.
    */
   changeDescription?: string
 }
@@ -74,7 +74,8 @@ export class Connections {
   /** The context that has the system account, if the command needs that and did not use it. */
   unusedSystemContext?: string
   /**
-   * A warning that a variable has overruled the selected context. It is printed after a failure.
+   * A warning that a variable has overruled the selected context. It is printed only if the command
+   * then fails to connect, or loses its connection.
    */
   overruledWarning?: string
   /** Whether the connection with the settings of the command could not be opened. */
@@ -255,7 +256,7 @@ export class Connections {
     return connection
   }
 
-  /** Refuses a change with read-only settings, and notes what later messages need to know. */
+  /** Refuses changes if read-only, and sets `target`, `isMinimal` and `addConnectionFlags`. */
   private async checkAndConnect(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
     const {events, pool, changeDescription} = this.options
     const resolved = await settings

@@ -76,8 +76,8 @@ export const lostError = ({server, problem, hint, exitCode}: ConnectionFailure):
 
 /**
  * Combines the failures of all servers. The most specific one decides the exit code and the hint:
- * first one with a code that is not in `order`, such as a file that cannot be read, then a refused
- * login, and last a timeout.
+ * the earliest in `order`. A code that is not in the list, such as that for an unreadable file,
+ * comes before all others.
  */
 export function connectionError(failures: ConnectionFailure[]): CliError {
   const order: number[] = [Auth, Unreachable, Timeout]

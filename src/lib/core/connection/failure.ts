@@ -70,7 +70,7 @@ export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
 /** The kind decides whether other servers are tried, and when reconnecting is given up. */
 export function classifyFailure({error, stage, verifiesClients}: FailedAttempt): FailureKind {
   if (error instanceof CliError) return error.exitCode === Auth ? 'login' : 'other'
-  // A limit of the account is not of this kind, so that it does not end the reconnects.
+  // A limit of the account does not count as `login`, so that it does not end the reconnects.
   if (rejectsCredentials(error)) return 'login'
   if (/maximum connections|throttling/i.test(error.message)) return 'full'
   if (error.name === 'TimeoutError' || stage === 'resolve' || stage === 'connect') return 'down'
@@ -304,7 +304,7 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
   }
 
   // The hint about the JWT fits only if nothing else was sent. Beside a password or a token, the
-  // JWT only leads to an auth callout, which decides by those.
+  // JWT only leads to an auth callout, which checks the password or token.
   const check = 'check the credentials; `nats context explain` shows their sources'
   return [rejected + notSent, hint && sent.length === 1 ? hint : check, Auth]
 }

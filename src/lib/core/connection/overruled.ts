@@ -24,7 +24,7 @@ export function describeOverruled(settings: Settings, {name, context}: SavedCont
   return variable && describe(variable, 'another login')
 }
 
-/** The variable that the login comes from, if the context has logins, and none of them is this. */
+/** The variable that the login comes from, if the context has only other logins. */
 function findVariableOfOtherLogin(
   settings: Settings,
   context: Context,

@@ -87,7 +87,7 @@ export function addConnectionFlags(text: string, given: Given, indent: number): 
   const parts = text.split(QUOTED_VALUE)
   const advice = parts.filter((_, index) => index % 2 === 0).join(' ')
   if (advice.search(JETSTREAM_COMMAND) < 0 && !OTHER_CONNECTING_COMMAND.test(advice)) return text
-  // This piece of text marks a hint that asks for another login.
+  // A hint that asks for another login must not get the flags of the refused login.
   if (text.includes(LOGIN_FLAGS)) return text
 
   // --minimal-requests is not needed to reach the server.

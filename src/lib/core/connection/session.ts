@@ -43,7 +43,7 @@ export type SessionOptions = {
   servers: Server[]
   /** Whether to ignore the addresses that servers advertise. */
   onlyGiven?: boolean
-  /** Called after each successful stage of an attempt. */
+  /** Called after each successful stage of an attempt, except the login. */
   passed?: Route['passed']
   /** Gets each failed attempt. */
   failed?(attempt: FailedAttempt): void
@@ -237,7 +237,7 @@ export class Session implements Dialer, Watcher {
 
     this.lastError = {reason: error.message, at: performance.now()}
     if (/authentication (expired|revoked)/i.test(error.message)) this.expiryError = error
-    // The server disconnects after such an error, and the line about that has it as the reason.
+    // A server disconnects after it rejects a login, and the line for the disconnect has the error.
     if (!rejectsCredentialsOrAccount(error)) {
       this.reporter.inform(`>>> The server reports: ${error.message}`)
     }

@@ -9,7 +9,7 @@ import {tooLargeDecompressed} from './limit.ts'
 /** Provides the memory for uncompressed data. */
 export type Allocate = (size: number) => Buffer
 
-/** The kinds of elements, in the last two bits of their tags. Any other is the fourth kind. */
+/** The kinds of elements, in the last two bits of their tags. 3 is a copy with a long offset. */
 const LITERAL = 0
 const NEAR_COPY = 1
 const COPY = 2

@@ -4,8 +4,8 @@ import {computeChecksum} from './xxhash.ts'
 import {CHECKSUM_BYTES, MAX_BLOCK_BYTES, type ZstdFrame} from './zstd-frames.ts'
 
 // Without a buffer for its output, fzstd allocates the window that a frame declares, and copies it
-// for each block. With one, it does not say how much it wrote. So each frame gets a further block,
-// with random bytes that mark its end.
+// for each block. With a buffer, it does not say how much it wrote. So each frame gets a further
+// block, with random bytes that mark its end.
 const MARK = Buffer.from(Array.from({length: 16}, () => Math.floor(Math.random() * 256)))
 /** In the three bytes of a block header, bit 0 marks the last block. The size begins at bit 3. */
 const LAST_BLOCK = Buffer.from([(MARK.length << 3) | 1, 0, 0, ...MARK])

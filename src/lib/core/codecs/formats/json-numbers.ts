@@ -10,8 +10,8 @@ const WHOLE_DIGITS = 21
 const MAX_SHOWN_LENGTH = 40
 
 /**
- * A fast test of whether a double keeps all digits of the number between `start` and `end`. After
- * false it still may, which `Decimal` can find out.
+ * A fast test of whether a double keeps all digits of the number between `start` and `end`. False
+ * means that this is unknown, and that `Decimal` has to decide.
  */
 export function isKnownToFitDouble(json: string, start = 0, end = json.length): boolean {
   let isShortWithoutExponent = end - start <= SAFE_LENGTH

@@ -17,7 +17,7 @@ export const json: Codec = {
     try {
       if (allFitDoubles) {
         // This is several times as fast, but drops repeated keys: the value then has fewer keys
-        // than the text. `brief` says that the value is dropped before the next body is read.
+        // than the text.
         const value = parsePlainJson(text, 'brief')
         if (countJsonKeys(value) === keys) return value
       }

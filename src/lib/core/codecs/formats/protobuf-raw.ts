@@ -118,7 +118,6 @@ class RawDecoder {
   /** A message if the bytes can be read as one, otherwise text or base64. */
   private readBytes(depth: number): unknown {
     const {reader, probe} = this
-    // `enter` limits the reader to the bytes of the field, and `leave` continues after them.
     const outerEnd = reader.enter()
     const {position, end} = reader
     const isMessage = probe.isMessage(position, end, depth)

@@ -43,7 +43,6 @@ export const readClaims = (jwt: string): LoginClaims =>
 
 type UserAndPassword = {user: Setting; password: Setting}
 
-/** Chooses the credentials for a server. */
 export function chooseLogin(settings: Settings, server: Server): Login {
   // A server of `server exec` needs no login, and would refuse all but that of its system account.
   // So all other credentials are dropped, and are not even listed as unused.

@@ -77,8 +77,8 @@ export async function createSigner(
 }
 
 /**
- * Without a nonce from the server, the signature is empty. The authenticators of nats.js do the
- * same, but would make every command load nkeys.
+ * Without a nonce from the server, the signature is empty. This replaces the authenticators of
+ * nats.js, which would make every command load nkeys.
  */
 function signNonce(seed: string, nonce: string | undefined): {nkey: string; sig: string} {
   if (nonce === CHECK_ONLY) return {nkey: '', sig: ''}

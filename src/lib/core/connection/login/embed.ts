@@ -1,6 +1,7 @@
 // Passes secrets on to threads and programs that cannot read them again. To embed a secret is to
 // replace its location with a data: URL of its content. `LOCATIONS` are the settings that name a
-// location, and `TEXT_SECRETS` are the secret itself unless they look like one (`isReference`).
+// location, and `TEXT_SECRETS` are the secret itself unless they look like a location
+// (`isReference`).
 import {type Settings, textSettings} from '../settings/settings.ts'
 import {LOCATIONS} from './location.ts'
 import {

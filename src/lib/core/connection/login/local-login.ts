@@ -36,7 +36,7 @@ export function withLocalSystemLogin(settings: Settings): Settings | undefined {
 
 /**
  * Adds the login of `server run`, if all servers are of the same run. Returns undefined if the
- * settings have a login, or if the context NAME in use has a partner NAME-sys for that account.
+ * settings have a login, or if the context NAME in use has a partner NAME-sys.
  */
 export function withRunLogin(settings: Settings): Settings | undefined {
   // Behind a proxy, the loopback address is that of another machine.
@@ -54,7 +54,7 @@ export function withRunLogin(settings: Settings): Settings | undefined {
   }
 }
 
-// `nsc` is not in the list, because it has no flag or variable.
+// `nsc` is not in LOGIN_SETTINGS, because it has no flag or variable.
 const hasLogin = (settings: Settings): boolean =>
   LOGIN_SETTINGS.some((name) => settings[name]) ||
   settings.nsc !== undefined ||

@@ -1,7 +1,7 @@
-// The one reader of passwords, tokens, credentials and TLS files: all go through `openSecret`. A
-// "location" says where a secret is: a path, or a URL such as env://NAME. User, password and token
-// are the secret itself, unless they are a "reference": a location that is unlikely to be a
-// password, which excludes ordinary paths.
+// The one reader of passwords, tokens, credentials and TLS files. A "location" says where a secret
+// is: a path, or a URL such as env://NAME. User, password and token are the secret itself, unless
+// they are a "reference": a location that is unlikely to be a password, which excludes ordinary
+// paths.
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'

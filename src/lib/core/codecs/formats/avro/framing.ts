@@ -18,8 +18,8 @@ type Note = (text: string) => void
 type Attempt = {value?: unknown; error?: Error; notes: Set<string>}
 
 /**
- * Creates a function that reads a body with or without a frame. If both ways fail, its steps return
- * the attempt whose error is the more useful, or throw a better error.
+ * Creates a function that reads a body with or without a frame. If both ways fail, it throws the
+ * error that is more likely to name the cause.
  */
 export function createBodyReader(type: AvroType): Codec['decode'] {
   let fingerprint: Buffer | undefined

@@ -1,6 +1,6 @@
 // Decoding has two steps. `MessageReader` reads the bytes into `Values`, and this file converts
 // them to the JSON format of Protobuf, in which well-known types such as Timestamp have their own
-// `form`. A field without presence cannot tell its default value from being absent.
+// `form`. For a field "without presence", being absent and having the default value are the same.
 import {toInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
 import {setKey} from '#core/base/objects.ts'
@@ -89,8 +89,8 @@ export class BodyDecoder {
       const value = this.convertField(field, values, depth)
       setKey(result, field.jsonName, value)
 
-      // The name of the schema is not enumerable, so that the field is listed only once. It is left
-      // out if it is the JSON name of another field.
+      // The name in the schema (`order_id`) is not enumerable, so that the field is listed only
+      // once. It is left out if it is the JSON name of another field.
       const hasSecondName = this.mode === 'inspect' && field.name !== field.jsonName
       if (hasSecondName && type.byJsonName.get(field.name) === field) {
         Object.defineProperty(result, field.name, {value})

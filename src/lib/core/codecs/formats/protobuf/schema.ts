@@ -99,7 +99,7 @@ export class ProtoSchema {
   }
 }
 
-/** The types that the user probably means: not Google's, and of these not the imported ones. */
+/** The types that the user probably means: if possible, neither Google's nor imported ones. */
 const preferLikely = (types: Declaration[]): Declaration[] =>
   prefer(prefer(types, isOutsideGoogle), isInUsersFile)
 
@@ -109,7 +109,6 @@ function prefer(types: Declaration[], condition: (type: Declaration) => boolean)
   return preferred.length > 0 ? preferred : types
 }
 
-/** Whether --schema names the file of a type or its folder, so that it is not just an import. */
 const isInUsersFile = ({file}: Declaration): boolean => file.isNamedByUser
 
 /** Folders and descriptor sets often contain Google's types next to their own. */
