@@ -29,8 +29,8 @@ type FailedRun = {
  */
 export async function explainFailure(error: unknown, run: FailedRun): Promise<ErrorDescription> {
   const {connections, lostWildcardAdvice} = run
-  // This adds a hint to the error itself. It can send requests, which are wasted if nobody reads
-  // stderr, and which --minimal-requests (`isMinimal`) limits.
+  // This adds a hint to the error itself. Finding the hint can take requests, which are wasted if
+  // nobody reads stderr.
   if (connections?.isUsed && !isStderrDiscarded()) {
     const {explainApiError} = await import('#core/jetstream/hints/explain.ts')
     await explainApiError(error, run.command, connections.isMinimal)

@@ -18,7 +18,7 @@ export async function exportSettings(settings: Settings, saved?: SavedContext): 
   const overrides = findFlagsWithoutVariable(settings)
   if (Object.keys(overrides).length === 0) return {...variables, ...variablesToKeepContext(saved)}
 
-  // Without a context, the flags become one that has no file and exists only in the variables.
+  // If there is no saved context, the flags form a context that exists only in the variables.
   const {name = 'flags', path = '', context} = saved ?? {}
   const changed = {name, path, context: {...context, ...overrides}} as SavedContext
   return {...variables, ...variablesToKeepContext(changed)}
@@ -50,8 +50,8 @@ export function connectionVariables(settings: Settings): Variables {
   }
 
   // Pass on only the login that is used. As variables, the overruled ones would have the same
-  // precedence. A user without a password would be read as a token. A password goes with its user,
-  // and a seed with its JWT; if they have none, they are passed on as they are.
+  // precedence. A user without a password would be read as a token. A password is removed with its
+  // user, and a seed with its JWT. A password without a user and a seed without a JWT are kept.
   const {pair, key} = chooseLoginMethod(settings)
   if (!pair) variables.NATS_USER = undefined
   if (!pair && settings.user) variables.NATS_PASSWORD = undefined

@@ -147,14 +147,13 @@ export function isTooDeep(json: string): boolean {
   let depth = 0
   for (let i = 0; i < json.length; i++) {
     const code = json.charCodeAt(i)
-    // The brackets differ from the braces only in the bit 0x20, so one comparison finds either.
     if (code === QUOTE) {
       // Skips the string, whose brackets do not count.
       while (++i < json.length && json.charCodeAt(i) !== QUOTE) {
         if (json.charCodeAt(i) === BACKSLASH) i++
       }
     } else if ((code | 0x20) === 0x7b) {
-      // { or [
+      // { or [, which differ only in the bit 0x20
       if (++depth > MAX_DEPTH) return true
     } else if ((code | 0x20) === 0x7d) {
       // } or ]

@@ -117,7 +117,7 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
  * several commands. Within a document, they are separated by a comma.
  */
 const BETWEEN_OBJECTS = /\}(\s*\n)\{/g
-/** Starts a document. The tab tells it from a `---` of the user, which rarely has one. */
+/** Starts a document. The tab distinguishes it from a `---` that the user has written. */
 const INSERTED_SEPARATOR = '---\t'
 
 /** A no-break space in text copied from a web page: after a key, or as indentation. */

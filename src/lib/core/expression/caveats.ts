@@ -27,7 +27,7 @@ export function noteSpecialValue(context: CheckContext, field: Checked, other: C
   if (tree.type !== 'member' || context.lists.length > 0 || comparesWithSpecial) return
 
   const note = (text: string, isSpecial: (value: unknown) => boolean) => {
-    // If the text has the path a second time, it probably tests for the special value there.
+    // An expression that names the field twice probably tests for the special value already.
     const occurrences = context.source.split(path).length - 1
     if (occurrences > 1) return
     context.caveats.push({text, at: tree.at, special: {tree, isSpecial}})

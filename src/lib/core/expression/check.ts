@@ -208,7 +208,7 @@ function checkInList(context: CheckContext, tree: Binary, value: Checked, trees:
 
   const left = nilIfComparedWithNil(value, items)
   const pairs = items.map((item) => checkEquality(context, left, item))
-  // An item can make the value need a conversion, such as to nanoseconds. The first one is used.
+  // Each comparison may convert the value, such as to nanoseconds. The first conversion is used.
   const converted = pairs.map(([operand]) => operand).find((operand) => operand !== left) ?? left
   const list = toList(
     tree.right,
@@ -285,8 +285,8 @@ function checkCall(context: CheckContext, tree: Call): Checked {
   const type =
     typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
 
-  // A call with constants is evaluated now. This also reports a wrong constant, as in
-  // duration("1 hour"), before anything is read.
+  // A call with only constants is evaluated now, and is replaced by its result if that is a number.
+  // This also reports a wrong constant, as in duration("1 hour"), before anything is read.
   const hasOnlyConstants = args.length > 0 && args.every((arg) => arg.tree.type === 'value')
   if ('apply' in called && hasOnlyConstants) {
     const value = called.apply(...args.map(readConstant))

@@ -57,8 +57,8 @@ function hasEqualEntries(a: ObjectFields, b: ObjectFields): boolean {
 
 /**
  * Returns `number`, the numeric value of `operand`, for a comparison. If the operand has more
- * digits than a double, and the other one is a double with a fraction, it is rounded to a double
- * too.
+ * digits than a double, and the other operand is a double with a fraction, `number` is rounded to a
+ * double too.
  */
 function matchPrecision(number: Numeric, operand: unknown, otherOperand: unknown): Numeric {
   return operand instanceof ExactNumber &&
@@ -110,7 +110,7 @@ function compareTexts(a: string, b: string): number {
 function compareDotted(a: string, b: string): number {
   const left = a.replace('v', '').split('.')
   const right = b.replace('v', '').split('.')
-  // Only the parts that both have are compared. If these are equal, the shorter text comes first.
+  // If the parts that both have are equal, the text with fewer parts comes first.
   const differences = left.map((part, i) => Number(part) - Number(right[i] ?? part))
   return differences.find((difference) => difference !== 0) ?? left.length - right.length
 }

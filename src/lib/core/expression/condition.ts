@@ -82,8 +82,8 @@ export class Condition {
    */
   checkAgainstData(noun: string, hasMatches: boolean, reporter: Reporter): void {
     const doubts = this.observer.listDoubts(noun, false)
-    // It is normal that nothing has some key of a map, such as the metadata. But if a similar key
-    // exists and something is selected, the command would go on with a wrong selection.
+    // It is normal that nothing has some key of a map, such as the metadata. But a similar key
+    // suggests a typing error, so if anything is selected, the command must not go on with it.
     const mistake = doubts.find(({mapKey}) => !mapKey || (mapKey.hasSimilar && hasMatches))
     if (mistake) throw this.toError(mistake)
     for (const doubt of [...doubts, ...this.observer.caveats]) {

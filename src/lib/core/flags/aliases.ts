@@ -1,5 +1,6 @@
 // Hidden aliases: the names that users guess from fields and similar commands. Help does not show
-// them. The parser marks them, so that in `--password -y7x` the alias -y stays part of the value.
+// them. They are marked with `isHiddenAlias`, so that the parser reads `-y7x` in `--password -y7x`
+// as the value, and not as the alias -y.
 import {type FlagTable, flagTable} from '#core/base/flag-words.ts'
 import type {DeclaredFlags} from './facts.ts'
 
@@ -9,7 +10,7 @@ const OTHER_NAMES = {since: 'from', from: 'since', count: 'limit', limit: 'count
 /** Like `flagTable`, with the hidden aliases. A name that the command declares is never one. */
 export function flagTableWithAliases(flags: DeclaredFlags): FlagTable {
   const table = flagTable(flags)
-  /** Does nothing if `declared` is not in the table. It can be an alias that was added before. */
+  /** Does nothing unless the table has `declared`, which can also be an earlier alias. */
   const add = (alias: string, declared: string) => {
     const form = table.get(declared)
     if (form && !table.has(alias)) table.set(alias, {...form, isHiddenAlias: true})

@@ -18,7 +18,8 @@ type FlagRules = {
  * Prints the warnings about a command line. With NATS_COMPAT=go, it removes the flags that have no
  * effect from `line.flags`.
  *
- * @throws UsageError for flags that exclude each other, or otherwise have no effect
+ * @throws UsageError for flags that exclude each other; without NATS_COMPAT=go, also for flags that
+ *   have no effect
  */
 export async function checkFlags(
   line: ParsedLine,
@@ -37,7 +38,7 @@ export async function checkFlags(
     warnOfDifferences(command.goClient, line, reporter)
   }
   refuseContradictions(flags, ...command.contradictions)
-  // Commands with --decode print messages, and their --format is a template. Others have formats.
+  // Commands with --decode print messages. Their --format is a template, not the name of a format.
   if (flags.format === 'json' && command.flags?.decode) {
     reporter.inform(
       '--format takes a template, so this prints the word "json"; did you mean --json?',

@@ -18,8 +18,9 @@ export type FlagFacts = {
   /** For help: what applies without the switch. */
   fallback?: string
 
-  // The rest serves commands with `takesPrintedValues`, which accept what `info` and --json print.
-  /** A `duration` can then be given in nanoseconds, and a `number` with commas. */
+  // The following apply only with `takesPrintedValues`: such a command accepts values as `info` and
+  // --json print them.
+  /** A `duration` can be given in nanoseconds, and a `number` with commas. */
   quantity?: 'duration' | 'number'
   /** -1 means no limit, and can be written as `unlimited`. */
   canBeUnlimited?: boolean

@@ -1,4 +1,4 @@
-// The kinds of flags and arguments that commands declare. An export is one of three things:
+// The kinds of flags and arguments that commands declare. A flag is exported in one of three forms:
 // - a finished flag, which is used as it is: `force`, `header`, `readOnly`
 // - a function that creates one: `countFlag({summary})`, `durationLimit({summary})`, `textFlag(…)`
 // - a function that returns such a function: `numberFlag(…)({summary})`, `sizeLimit(-1)({summary})`
@@ -38,7 +38,7 @@ export const emptyMeansNotGiven = {emptyMeansNotGiven: true}
 /** Adds declarations that the types of oclif do not allow. */
 export const withFacts = <F extends object>(flag: F, facts: FlagFacts): F => ({...flag, ...facts})
 
-/** Names in help the environment variable that applies without the flag. It does not read it. */
+/** Adds to the help of a flag the variable that applies without it. The command must read it. */
 export const withVariable = <F extends {summary?: string}>(
   variable: string,
   flag: F,
@@ -220,7 +220,6 @@ export const force = withFacts(boolean({char: 'f', summary: 'Skip the confirmati
   neverTakesNextWord: true,
 })
 
-/** The flag --dry-run. */
 export const dryRunFlag = (summary: string) =>
   withFacts(boolean({summary}), {neverTakesNextWord: true})
 
@@ -230,7 +229,7 @@ export const dryRunFlag = (summary: string) =>
  */
 export const forceOverrideFlag = (summary: string) => boolean({char: 'f', summary})
 
-/** Declare this beside `forceOverrideFlag` if the command also prompts: it skips only that. */
+/** For a command with `forceOverrideFlag` that also prompts. --yes skips only the prompt. */
 export const yes = boolean({hidden: true, summary: 'Skip the confirmation, and nothing else'})
 
 /**
@@ -363,7 +362,7 @@ type LimitOptions = FlagFacts & {
   summary: string
   helpValue?: string
   aliases?: string[]
-  /** What help says that -1 means. Only without this can -1 be written as `unlimited`. */
+  /** The meaning of -1 in help, if that is not "no limit". `unlimited` is then not accepted. */
   meaning?: string
 }
 

@@ -33,7 +33,7 @@ export function toOclifInput(
     if (isSwitchedOn(tokens, name)) return [`--${name}`]
 
     const flag = declared[name] as Interfaces.BooleanFlag<unknown> & FlagFacts
-    // Commands expect `false` only from these switches. `--force=false` counts as not given.
+    // Only these switches can be `false`. For others, such as --force, `=false` means not given.
     const canBeFalse = flag.allowNo || flag.canBeOff || flag.default || flag.env
     if (!canBeFalse) return []
     flags[name] = {...flag, allowNo: true}

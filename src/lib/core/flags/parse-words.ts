@@ -55,8 +55,8 @@ export async function parseWords(
   const table = flagTableWithAliases(flags)
   const typedTokens = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
   let tokens = typedTokens
+  // The result has this list and not a copy, so it also gets the warnings that are added later.
   const warnings: Notice[] = []
-  // This list becomes part of the result, so later warnings reach it too.
   const reporter = forwardTo((notice) => warnings.push(notice))
 
   try {
@@ -131,7 +131,9 @@ function isHelpOff(token: Token): boolean {
   return help.kind === 'switch' && !help.isOn
 }
 
-/** @throws UsageError for an option without a value, or an unknown flag, which `toUsageError` names */
+/**
+ * @throws UsageError for an option without a value, or an unknown flag (`toUsageError` names it)
+ */
 function checkToken(token: Token, words: string[], flags: DeclaredFlags, table: FlagTable): void {
   if (token.kind === 'unknown') throw new UsageError('unknown flag')
   if (token.kind !== 'option') return

@@ -94,7 +94,7 @@ function isWrittenAsField(token: Token, flags: DeclaredFlags): boolean {
   )
 }
 
-/** Removes what differs between printed forms: `Work Queue` is `workqueue`, `S2 Compression` s2. */
+/** Unifies printed forms: `Work Queue` becomes `workqueue`, and `S2 Compression` becomes `s2`. */
 export const normalizeSpelling = (value: string): string =>
   value.toLowerCase().replaceAll(/[\s_-]|compression$/g, '')
 
@@ -136,15 +136,15 @@ function findNumberReplacement(
 }
 
 /**
- * Gives a unit to a duration from JSON, which is in nanoseconds. A number that is not round in this
- * unit may be in milliseconds, and is refused.
+ * Gives a unit to a duration from JSON, which is in nanoseconds. A number that is not whole seconds
+ * (whole minutes for a lifetime) may be meant as milliseconds, and is refused.
  */
 function readJsonDuration(
   written: string,
   {isLifetime}: DeclaredFlag,
   value: string,
 ): string | undefined {
-  // From a millisecond to the length of a 64-bit number. The flag reports other values itself.
+  // 7 digits are a millisecond, and 19 fill 64 bits. The flag parses all other values itself.
   if (!/^[1-9]\d{6,18}$/.test(value)) return undefined
 
   const number = BigInt(value)

@@ -47,8 +47,7 @@ export function suggestFlag(
 
   const ownFlags = listLongFlags(command.flags)
   const allFlags = [...ownFlags, ...listLongFlags(globals)]
-  // `-o json` and `--format yaml` of other programs. `hasWord` tests whether a list has a name, in
-  // any of its spellings.
+  // `-o json` and `--format yaml` of other programs.
   const asksForFormat = hasWord('o output format', name) && hasWord('json yaml raw csv name', value)
   if (asksForFormat) {
     const hint =
@@ -58,7 +57,8 @@ export function suggestFlag(
     if (hint) return hint
   }
 
-  // From the most certain guess to the least. Synonyms of global flags come late: they always fit.
+  // From the most certain guess to the least. Synonyms of global flags come late: every command has
+  // these flags, so they would hide a guess that is specific to this command.
   return (
     // The same name in another spelling: `--maxMsgs`.
     offer(allFlags.filter((flag) => isSameName(flag, name)).slice(0, 1)) ??

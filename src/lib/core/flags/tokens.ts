@@ -134,7 +134,7 @@ export function toTypedWords(tokens: Token[], words: string[]): string[] {
 
     const {written, value, at, end} = token
     if (value === undefined || (token.kind === 'switch' && hasStrayValue(token))) return written
-    // An option that follows other letters (`-as HOST`) must not repeat them.
+    // In `-as HOST`, the -a has its own token, so this option is written as `-s=HOST`.
     return words[at]?.startsWith(written) ? words.slice(at, end) : `${written}=${value}`
   })
 }

@@ -14,8 +14,8 @@ import {
 } from './chain.ts'
 
 /**
- * The server's certificate comes first. With `reachesTrusted`, the last is a trusted one. Without
- * it, the runtime has verified a chain, but only the presented certificates are known.
+ * The server's certificate comes first. If `reachesTrusted` is true, the last certificate is a
+ * trusted one. If not, the runtime has verified a chain, but only the presented part is known.
  */
 type Chain = {certificates: Certificate[]; reachesTrusted: boolean}
 

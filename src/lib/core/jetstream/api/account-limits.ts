@@ -19,7 +19,10 @@ export const findTierOrAccount = (
   {num_replicas: replicas}: ConfigForLimits,
 ) => account.tiers?.[`R${replicas || 1}`] ?? account
 
-/** Whether the account has tiers, but none for this stream. Servers report its own limits as 0. */
+/**
+ * Whether the account has tiers, but none for this stream. The limits of the account itself are
+ * then no substitute: servers report them as 0.
+ */
 export const lacksTier = (account: AccountInfo, config: ConfigForLimits): boolean =>
   Boolean(account.tiers) && findTierOrAccount(account, config) === account
 

@@ -74,7 +74,7 @@ export function withRequest<T>(error: T, request: FailedRequest): T {
 export const findFailedRequest = (error: CliError): FailedRequest | undefined =>
   failedRequests.get(error)
 
-/** Whether to repeat a request if no response arrives. A function is asked each time. */
+/** Whether to repeat an unanswered request. A function says whether the request was lost. */
 type CanRepeat = boolean | (() => Promise<boolean>)
 
 type ApiOptions = {
@@ -86,7 +86,7 @@ type ApiOptions = {
   signals?: AbortSignal[]
   permissions?: Permissions
   need?: Need
-  /** It only manages temporary consumers, so an error does not warn of a pending change. */
+  /** The API only changes temporary consumers, so its errors do not warn of a pending change. */
   hasOnlyInternalChanges?: boolean
   /** Is asked after each error 10008 (no leader). If it returns true, that error is thrown. */
   shouldStopRetrying?: (subject: string) => Promise<boolean>
@@ -145,7 +145,7 @@ export class JetStreamApi {
     return this.prefix !== '$JS.API'
   }
 
-  /** What the connected server says about itself, if it seems to be the one that answers the API. */
+  /** What the connected server says about itself, if it seems to answer the API. */
   get ownServer(): ServerInfo | undefined {
     const {info} = this.connection
     return !this.isForeign && info?.jetstream ? info : undefined
@@ -198,7 +198,7 @@ export class JetStreamApi {
     return undefinedIf(this.isDeniedOrNotImported)(work(this.asIfPermitted))
   }
 
-  /** The API of `ifPermitted`, for callers that handle a refusal. A lower need stays as it is. */
+  /** The API of `ifPermitted`, for callers that handle a refusal. Only `required` is lowered. */
   get asIfPermitted(): JetStreamApi {
     return this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
   }
@@ -260,7 +260,7 @@ export class JetStreamApi {
   }
 
   /**
-   * The error with which a request ends. For a change that may still be carried out, it says so.
+   * The error with which a request ends. It warns if the server may still carry out the change.
    *
    * @param earlier a temporary error, which says more than the timeout of the last attempt
    */

@@ -63,8 +63,8 @@ export async function consumerInfo(
 }
 
 /**
- * Whether a response may be from a server that is adding or removing its replica, which most
- * versions send too. It has no leader, counts of 0, and a configuration that can be outdated.
+ * In most versions, a server that is adding or removing its replica responds too. Its response is a
+ * placeholder: it has no leader, counts of 0, and a configuration that can be outdated.
  */
 function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
   const isEmpty = !info.num_pending && !info.delivered?.stream_seq
@@ -127,8 +127,8 @@ export async function listReachableConsumers(
 const findListedName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
 
 /**
- * The names of nameless consumers are in `missing`, but so are those of consumers whose server has
- * crashed. So they are only assigned, in their order, if there is one for each nameless consumer.
+ * `missing` has the names of the consumers that are listed without one, but also those of consumers
+ * whose server has crashed. So the names are assigned, in order, only if the numbers are equal.
  */
 function inferOfflineNames(infos: ConsumerInfo[], missing: string[]): Map<ConsumerInfo, string> {
   const listedNames = new Set(infos.map(findListedName))

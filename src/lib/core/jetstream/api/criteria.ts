@@ -1,6 +1,6 @@
 import type {Integer} from '#core/base/integers.ts'
 
-/** Whether an item matches. Undefined if that is not known: it is then left out, also inverted. */
+/** Whether an item matches. Undefined means unknown, and omits the item even with --invert. */
 type Test<T, V> = (item: T, value: V) => boolean | undefined
 
 /** The filters of a find command, which must all match. With `invert`, each filter is inverted. */

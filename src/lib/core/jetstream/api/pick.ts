@@ -25,8 +25,8 @@ export const pickFromAllFlag = Flags.boolean({
 
 /**
  * Options for commands that ask for confirmation. A name is looked up first, so that the user is
- * not asked about something that does not exist. --force asks nothing, and leaves that error to the
- * request for the change, unless this is a dry run.
+ * not asked about something that does not exist. With --force there is no prompt and, except in a
+ * dry run, no lookup: the request for the change reports an unknown name.
  */
 export const pickOptions = (flags: {
   all?: boolean

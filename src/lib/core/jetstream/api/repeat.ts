@@ -80,7 +80,8 @@ class RepeatedRequest {
   private scheduleRepeat(pause: number): void {
     const {generation, isRequestLost} = this
     this.cancelRepeat()
-    // Unlike a timer, this leaves out the time in which other data delays request or response.
+    // Unlike a timer, this does not count time in which the request or response waits behind other
+    // data.
     this.cancelRepeat = new ResponseWait(this.connection).after(pause, async () => {
       const nextCheck = performance.now() + REPEAT_MS
       const shouldRepeat = !isRequestLost || (await isRequestLost())

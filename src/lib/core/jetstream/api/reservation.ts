@@ -1,6 +1,6 @@
 // A stream with `max_bytes` reserves that size in the storage limit of its account, once for each
-// copy that counts. Servers from 2.10 until `countsOwnReplicas` count wrongly: they count the new
-// size of a stream only once, whatever its replicas are.
+// copy that counts. Servers since 2.10 that lack the behaviour `countsOwnReplicas` count the new
+// size of a stream only once, however many replicas it has.
 
 import {serverHas} from '#core/base/server-versions.ts'
 import {

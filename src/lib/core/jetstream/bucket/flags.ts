@@ -30,17 +30,14 @@ export const bucketFlags = {
     helpValue: 'TEXT',
     summary: "Description of the bucket; '' removes it",
   }),
-  // `isLifetime`: a long number without a unit is read as nanoseconds only if it is whole minutes.
   ttl: durationLimit({summary: 'Maximum age of values', isLifetime: true}),
   replicas: countFlag({summary: 'Number of replicas'}),
-  // -1 is the value that the API gets for "no limit".
   'max-bucket-size': sizeLimit(-1)({summary: 'Maximum size of the bucket'}),
   tags: repeatable('TAG', 'Placement: only on servers with this tag', {
     ...emptyMeansNotGiven,
     aliases: ['tag'],
   }),
   cluster: textOrNoneFlag('NAME', 'Placement: in this cluster'),
-  // `spellings` are further values that are accepted: --compress=s2 means --compress=true.
   compress: withFacts(Flags.boolean({allowNo: true, summary: 'Compress the data on disk'}), {
     spellings: {s2: 'true', none: 'false'},
   }),

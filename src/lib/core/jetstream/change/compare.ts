@@ -143,8 +143,8 @@ export async function compareConsumer(
       const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
       return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
     }
-    // The ack policy flow_control makes the server set flow_control and idle_heartbeat. max_batch
-    // also ends here: its default is a limit that users cannot see, so it counts as changed.
+    // The ack policy flow_control makes the server set flow_control and idle_heartbeat. With other
+    // policies, these and max_batch count as changed: users cannot see the default of max_batch.
     return config.ack_policy === 'flow_control'
   }
 
@@ -177,8 +177,8 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
 const CLOCK_TOLERANCE = 60_000
 
 /**
- * A time that is given as a duration is another one in each run. If the same duration gave the
- * existing consumer its time when it was created, this keeps that time, so that nothing differs.
+ * A time that is given as a duration from now differs in each run. If the existing consumer was
+ * created with the same duration, this keeps its time, so that no difference is reported.
  */
 export async function keepRelativeTimes(
   api: JetStreamApi,
@@ -222,7 +222,7 @@ export const suggestChange = (
 
 /**
  * Creating a consumer that exists replaces its whole configuration. This lists the replaced
- * settings for a warning. A terminal also asks, unless the user gave all of them (`isNamed`).
+ * settings for a warning. `isNamed` marks those that the user gave, which need no confirmation.
  */
 export function toReplacement(
   api: JetStreamApi,

@@ -82,8 +82,9 @@ export class AccountDefaults {
   }
 
   /**
-   * The proposed or default size, but at most half of the free storage. Upcoming streams get equal
-   * shares. Undefined if the stream needs no size limit.
+   * The proposed or default size, reduced to `stored` plus at most half of the storage that is free
+   * beyond that. Upcoming streams get equal shares. The result is never below `stored`, and is
+   * undefined if the stream needs no size limit.
    */
   private async chooseSize(account: AccountInfo, config: ConfigForLimits, stored: number) {
     const {limits} = findTierOrAccount(account, config)
@@ -103,7 +104,7 @@ export class AccountDefaults {
     const free = await this.readFree(account, config, stored + shareCount * Number(allowedSize))
     const share = (free - stored) / shareCount
     const fairSize = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
-    // Servers read 0 as no limit.
+    // If nothing is free, the size is not reduced to 0, which servers would read as no limit.
     return maxInteger(fairSize > 0 && fairSize < allowedSize ? fairSize : allowedSize, stored)
   }
 

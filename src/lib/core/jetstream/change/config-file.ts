@@ -63,7 +63,6 @@ export function applyFileToConfig<T extends Json>(
   const base: Json = isComplete ? {} : {...before}
   if (FILTERS.some((name) => file[name])) for (const name of FILTERS) delete base[name]
 
-  // The rest corrects single fields of this result.
   const config: Json = {...base, ...file}
   // The window must follow a new maximum age, as after --max-age. Only streams have these fields.
   if (!isComplete && 'max_age' in file && !('duplicate_window' in file)) {

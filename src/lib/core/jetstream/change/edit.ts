@@ -98,8 +98,8 @@ export async function changeConfig<T extends Json, Info>(
   const {title, before, fields, identity} = asset
   const saveOrReport = async (config: T): Promise<Info | undefined> => {
     const {info, differences, forecast, announcement} = await save(config)
-    // Only a change that was sent has an announcement. Otherwise, a forecast means a dry run with
-    // differences, and none that nothing differs.
+    // With an announcement, the change was sent. With only a forecast, this is a dry run with
+    // differences. With neither, nothing differs.
     if (announcement) return info
     if (!forecast) {
       const isSilent = flags['dry-run'] && followsGoClient()

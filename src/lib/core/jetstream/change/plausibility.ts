@@ -1,5 +1,5 @@
-// Settings that servers accept, but that can hardly be meant. `add`, `edit`, `copy`, `apply` and `lint`
-// warn about them.
+// Settings that servers accept, but that can hardly be meant. `add`, `edit`, `copy`, `apply` and
+// `lint` warn about them.
 import {findSimilarIgnoringCase} from '#core/base/flag-words.ts'
 import {isObject, type Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
@@ -32,7 +32,7 @@ export function findUnlikelyInStream(config: StreamConfig): UnlikelySetting[] {
       correction: toListFlag('--subjects', subjects.flatMap(guessSubjects)),
     }))
 
-  // Servers shorten the duplicate window to the maximum age. 0 avoids a second warning about it.
+  // Servers shorten the duplicate window to the maximum age, which then gets the only warning.
   const isDerived = config.duplicate_window === config.max_age
   const withoutDerived = isDerived ? {...config, duplicate_window: 0} : config
   return [...found, ...findUnlikelyDurations(withoutDerived, STREAM_FIELDS)]
@@ -43,7 +43,7 @@ export function findUnlikelyInConsumer(
   config: ConsumerConfig,
   stream?: StreamConfig,
 ): UnlikelySetting[] {
-  // Servers replace the ack wait with the first delay of a backoff. 0 avoids a second warning.
+  // Servers replace the ack wait with the first delay of a backoff, which gets the only warning.
   const withoutDerived = config.backoff?.length ? {...config, ack_wait: 0} : config
   return [
     ...findUnlikelyFilters(config, stream),

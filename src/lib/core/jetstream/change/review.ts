@@ -1,4 +1,4 @@
-// Warns about a change of a stream, bucket or consumer, and ends a dry run or asks for confirmation.
+// Warns about a change of a stream, bucket or consumer, and ends a dry run or asks to confirm.
 // A `Forecast` says what the server will delete because of the change. An `Announcement` is the
 // proof that the user was told, and no request that can delete something is sent without one.
 
@@ -16,7 +16,7 @@ import {DryRun} from './refusals/dry-run.ts'
 export type ChangeDialog = {
   show(text: Text, flags: LossFlags): void
   reporter: Reporter
-  /** Whether the output goes to a terminal, where the command says at its end what it has done. */
+  /** Whether a person reads the output in a terminal. The command then reports what it did. */
   isWatched(): boolean
   /** Reports the loss, asks where necessary, and ends a dry run by throwing Exit (10). */
   announceLoss(

@@ -1,4 +1,4 @@
-// Creates and edits consumers, in the steps that save-stream.ts describes, except the first.
+// Creates and edits consumers, in steps 2 to 5 of save-stream.ts: compare, check, review and send.
 //
 // The request that creates a consumer also replaces the configuration of an existing one. So `add`
 // looks for that consumer, and shows what it would replace. If it uses defaults that nobody chose
@@ -135,7 +135,7 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
   const asking = api.with({need: isEssential ? 'ifPermitted' : 'safetyCheck'})
   return ifFound(consumerInfo(asking, stream, name)).catch(async (error) => {
     if (isEssential && !api.isDeniedOrNotImported(error)) throw error
-    // With assumed defaults nothing may be replaced, so go on only if the server refuses that.
+    // Assumed defaults must replace nothing, so they need a server that refuses a replacement.
     if (!assumesDefaults) {
       api.reporter.inform(
         `Consumer ${stream} > ${name}: not checked whether this replaces its settings`,
@@ -146,8 +146,8 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
 }
 
 /**
- * Refuses to change an existing consumer. Fields whose values the server chooses do not count if it
- * will compare them itself, because it knows its own limits best.
+ * Refuses to change an existing consumer. If the server will compare the consumers too, the fields
+ * whose values it chooses are left to it, because only the server knows all its limits.
  */
 async function refuseIfDifferent(
   api: JetStreamApi,

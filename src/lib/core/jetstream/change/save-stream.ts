@@ -63,14 +63,13 @@ export async function addStream(
   const reportsIfNew = dialog.isWatched() || given.assumesDefaults
   const existing = await findExisting(api, given.config, isDry, reportsIfNew)
   // Usually the server compares an existing stream. But a dry run sends nothing, and clusters
-  // before
-  // 2.15 do not respond if a stream with sources is created again.
+  // before 2.15 do not respond if a stream with sources is created again.
   const skipsRequest = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
   if (skipsRequest) await compareWithoutRequest(api, given, existing, isDry)
 
   // Usually we try the creation, and choose a size or replicas after the server has refused it. But
-  // a dry run gets no refusal, and a size that is open and yet set is only our proposal, which the
-  // server would accept even if it took all the free storage.
+  // a dry run gets no refusal. And the server would accept a size that we have proposed (it is set,
+  // but `open`) even if that took all the free storage.
   const needsAccount = !existing && (isDry || (size > 0 && given.open?.includes('max_bytes')))
   const defaults = new AccountDefaults(isDry ? api.asOptional : api)
   const config = needsAccount ? await defaults.complete(given) : given.config
@@ -98,7 +97,7 @@ export async function addStream(
 
   const {info, isExisting} = await createStream(api, {...given, config}, announcement)
   const isNew = !existing && !isExisting
-  // A server without a cluster omits `cluster`, which has its name, in the response to a change.
+  // A single server sends its name in `cluster`, but omits that in the response to a change.
   return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
 }
 
@@ -148,7 +147,8 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
  * Gives a stream or bucket another configuration.
  *
  * @param flags.interactive whether an editor was open, so that `existing` is outdated
- * @throws as checkInterestMove, reviewEdit and updateStream; CliError (8) if another client undoes the change at once
+ * @throws as checkInterestMove, reviewEdit and updateStream; CliError (8) if another client undoes
+ *   the change at once
  */
 export async function editStream(
   dialog: ChangeDialog,
@@ -177,7 +177,6 @@ export async function editStream(
     return {info: existing, differences: []}
   }
 
-  // This throws if the move would probably delete unread messages.
   const moveWarnings = checkInterestMove(title, existing, {kind: 'edit', after})
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
   const [forecast, ...warnings] = await Promise.all([

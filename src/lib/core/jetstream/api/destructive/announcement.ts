@@ -1,4 +1,4 @@
-// Nothing is deleted without telling the user. A command describes its change in a `LossPlan`, with
+// A command must tell the user what it deletes. It describes its change in a `LossPlan`, with
 // a `Forecast` for each side effect. `Announcement.make` shows these, asks, and returns an
 // `Announcement` for the affected streams. Every request that can remove something demands one.
 
@@ -41,7 +41,7 @@ export type LossPlan = {
   forecasts?: Forecast[]
   /** Default: `Really EFFECT?` */
   question?: string
-  /** The kind of question. By default, there is an optional one only if a forecast has a loss. */
+  /** Without this, there is a question only if a forecast has a loss, and it is `optional`. */
   asks?: QuestionKind
   /** The flag that the prompt names as the way to skip it. Default: --force. */
   flag?: string

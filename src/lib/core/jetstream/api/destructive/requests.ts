@@ -1,6 +1,6 @@
 // All requests after which a server can remove something. No other file may contain their subjects.
 // Each function takes an `Announcement`, the proof that the user was told of the loss. Its `check`
-// throws if it was made for another stream. Otherwise, each one throws as JetStreamApi.request.
+// throws if it was made for another stream. All other errors are those of `JetStreamApi.request`.
 
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
