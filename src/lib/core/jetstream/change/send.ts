@@ -106,8 +106,9 @@ async function createWithCorrections(
   } catch (error) {
     const field = error instanceof ApiError ? OPEN_FIELD_BY_ERROR[error.errCode] : undefined
     const isCorrectable = field !== undefined && Boolean(wanted.open?.includes(field))
-    // No size or replicas may be chosen for a stream that exists. A window is corrected from the
-    // error alone, so the next attempt can find that stream.
+    // An existing stream must be found before another size or number of replicas is chosen. The
+    // duplicate window is corrected from the error alone, so there the search can wait for the next
+    // attempt.
     const existing = await findIdenticalStream(
       api,
       wanted,
@@ -120,8 +121,8 @@ async function createWithCorrections(
       ? await chooseCorrection(api, {...wanted, config}, error as ApiError)
       : {}
     if (isZero(corrected)) throw error
-    // Each field is corrected only once, which ends the recursion. The next attempt compares
-    // `wanted.config` with an existing stream, and sends it with `chosen`, so both get the values.
+    // A corrected field is no longer open, which ends the recursion. `wanted.config` gets the new
+    // values for the comparison with an existing stream, and `chosen` gets them for the request.
     const open = wanted.open?.filter((one) => !(one in corrected))
     const changed = {...wanted, config: {...wanted.config, ...corrected}, open}
     return createWithCorrections(api, changed, {...chosen, ...corrected}, announcement)
@@ -217,7 +218,6 @@ export async function updateStream(
   const needs = listRequiredFeatures(config, fields, before)
   await checkFeatures(api, needs)
   const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
-  // The check needs the announcement because it may probe the server with an unchanged update.
   const request = checkReplicaChange(api, before, config, announcement)
     .then(() => send(config))
     .catch((error) => {

@@ -77,7 +77,6 @@ export function listIgnoredValues(outcome: Outcome): Difference[] {
 export function warnOfIgnoredValues(title: string, outcome: Outcome, reporter: Reporter): void {
   const {sent, saved, fields} = outcome
   for (const difference of listIgnoredValues(outcome)) {
-    // This only formats the two values.
     const {name, old = 'none', new: value} = toReplacedSetting(difference, fields, saved, sent)
     reporter.warn(`${title}: the server ignores ${name} ${value}, and uses ${old}`)
   }
@@ -94,7 +93,6 @@ export function findDroppedFeaturesError(
   {saved, fields}: Outcome,
   exitCode: number = ExitCode.Partial,
 ): CliError | undefined {
-  // The features that the request used, and that the saved configuration does not use.
   const dropped = listDroppedFeatures(requiredFeatures, listRequiredFeatures(saved, fields))
   if (dropped.length === 0) return undefined
   return new CliError(`${result} the server ignored ${dropped.join(', ')}`, {

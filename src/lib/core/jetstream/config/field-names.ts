@@ -18,7 +18,7 @@ export function withFieldNames<F extends DeclaredFlags>(fields: Fields, flags: F
       }
 
       const declared = flags[flagName]
-      // A boolean field is no alias of a flag with a value, such as allow_msg_ttl of --marker-ttl.
+      // --marker-ttl also sets allow_msg_ttl. Such a boolean is no alias of a flag with a value.
       if (!declared || (kind === 'flag' && declared.type === 'option')) continue
       aliased[flagName] = {...declared, hiddenAliases: listFieldAliases(path), canBeOff: true}
     }

@@ -94,9 +94,9 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
 }
 
 /**
- * By field, for flags whose values have another form than the field. A function gets the value of
- * the flag and the configuration before the change; `never` lets it declare their types. If it
- * returns undefined, the value is converted like that of any other flag.
+ * Converters by field name, for flags whose values have another form than the field. Each gets the
+ * value of the flag and the configuration before the change; `never` lets it declare their types.
+ * If a converter returns undefined, the value is converted like that of any other flag.
  */
 export type Conversions = {[field: string]: (value: never, config: never) => unknown}
 

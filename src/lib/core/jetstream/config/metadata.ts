@@ -8,7 +8,7 @@ export const OLD_PREFIX_KEY = 'nats-cli-old-prefix'
 
 /**
  * Metadata keys that are state, not settings: edits keep them, and files and copies omit them. The
- * server writes those with `_nats.` (ADR-44). The last one is ours, but is treated like them.
+ * server writes those with `_nats.` (ADR-44). OLD_PREFIX_KEY is ours, but is treated like them.
  */
 const SERVER_KEYS = ['_nats.ver', '_nats.level', '_nats.req.level', OLD_PREFIX_KEY]
 
@@ -39,7 +39,7 @@ export function withoutServerMetadata<T extends Json>(config: T): T {
   return (Object.keys(own).length > 0 ? {...rest, metadata: own} : rest) as T
 }
 
-/** The configuration to send in an update. The server adds its keys again, but not OLD_PREFIX_KEY. */
+/** The configuration for an update. The server adds its own keys again, but not OLD_PREFIX_KEY. */
 export function toUpdatedConfig<T extends Json>(config: T): T {
   const {[OLD_PREFIX_KEY]: prefix} = serverMetadata(config)
   if (prefix === undefined) return withoutServerMetadata(config)

@@ -2,7 +2,7 @@
 //
 // Servers give a stream without a duplicate window a default one, but since 2.14 not if it has
 // sources. If such a stream also has subjects, duplicates that are published there would go
-// undetected. So this program sets the default window itself when the stream first gets subjects.
+// undetected. So this program sets the default window itself, where `needsDefaultWindow` says so.
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_INT64, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -201,7 +201,8 @@ export function defaultStreamConfig(name: string): StreamConfig {
 export function changeStream(before: StreamConfig, changes: Json): StreamConfig {
   const config = changeFields(before, changes) as StreamConfig
   const {duplicate_window: window, max_age: age} = config
-  // The window follows a new maximum age, unless it was changed too. Sealing removes that age.
+  // The window follows a new maximum age, unless the change also sets the window. A sealed stream
+  // loses its maximum age.
   if ('duplicate_window' in changes || !window || age === before.max_age || config.sealed) {
     return config
   }
@@ -241,9 +242,9 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
   }
 
   // A stream with sources keeps a window that is probably the default one, from this program or a
-  // server before 2.14. A shorter one counts only with subjects: this program then sets the window,
-  // and shortens it to the limit of the server. A `duplicate_window` of undefined asks for the
-  // server's choice, so the key must be absent.
+  // server before 2.14. With subjects, a shorter window can be the default too, because this
+  // program shortens it to the limit of the server. The window is kept only if `config` lacks the
+  // key: a `duplicate_window` of undefined asks for the server's choice.
   const {duplicate_window: oldWindow = 0} = before ?? {}
   const defaultWindow = defaultDuplicateWindow(config)
   const mayBeDefault =

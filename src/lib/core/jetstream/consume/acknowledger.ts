@@ -1,7 +1,7 @@
-// A message is acknowledged only once the reader of stdout has taken it, so that `| head -1` does
-// not consume the messages that it never reads. Messages that were written together form a block.
-// A block first waits until it counts as read. Its acknowledgements are then sent as one batch,
-// which is kept until the server has confirmed it.
+// The acknowledgement of a printed message waits for the reader of stdout, so that `| head -1` does
+// not consume the messages that it never reads. Messages that were written together form a block. A
+// block first waits until it counts as read, which can only be estimated. Its acknowledgements are
+// then sent as one batch, which is kept until the server has confirmed it.
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
@@ -91,7 +91,7 @@ export class Acknowledger {
    * they are read.
    */
   private blocksInPipe: {end: number; release: () => void}[] = []
-  /** One promise for each block that is not acknowledged yet, because it may not be read. */
+  /** One promise for each block that does not count as read yet, and so is not acknowledged. */
   private readonly unsent = new Set<Promise<void>>()
   private batchCount = 0
   private onConfirmed: () => void = () => {}

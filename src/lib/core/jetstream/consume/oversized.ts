@@ -26,7 +26,7 @@ export async function checkUnacknowledged(api: JetStreamApi, info: ConsumerInfo)
 
   try {
     const state = await stateFromLeader(api, stream)
-    // `readSlice` creates a temporary consumer, which can delete messages with other retentions.
+    // Reading needs a temporary consumer, which can delete messages unless the retention is limits.
     if (state.retention !== 'limits' || !mayCrossLeaf(api, state)) return
     const slice = {stream, state, subjects: listFilters(config), start: {sequence: start}, end}
     await readSlice(api, {...slice, headersOnly: true}, {message: checkSize}, {reporter: SILENT})

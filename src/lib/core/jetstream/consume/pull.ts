@@ -1,5 +1,4 @@
-// Receives from an existing pull consumer. Acknowledging is left to the receiver: one that prints
-// acknowledges a message once the reader of stdout has taken it (acknowledger.ts).
+// Receives from an existing pull consumer. Acknowledging is left to the receiver.
 // `receiveAll` sends a request, waits until `endRequest` is called, and handles the outcome. The
 // socket calls `message` for each frame, and `chunk` after all frames of one read: these end a
 // request that is filled or gets a status. A timer calls `checkProgress`, which ends a lost one.
@@ -270,8 +269,8 @@ export class Pull implements Listener {
     }
 
     if (this.chunkContent === 'nothing') this.chunkContent = 'status'
-    // With the batch size, a first message that is too large counts as a refusal. That is wrong as
-    // long as a larger request can follow.
+    // With the batch size, the status is a refusal if the first message is too large. So the size
+    // is omitted as long as a request with more bytes can follow.
     const status = readStatus(frame, this.canGrowWindow ? undefined : requests.batch)
     if (status?.meaning !== 'retry') this.outage.end()
     if (!status || status.meaning === 'alive') return
@@ -325,8 +324,8 @@ export class Pull implements Listener {
    * Called when a request has no responders. If the consumer cannot be looked up either, that may
    * be more than a missing leader.
    *
-   * @throws CliError (7) if an imported API is silent, as with a wrong prefix; NotFoundError instead
-   *   of waiting forever on a single server, where a consumer cannot lack a leader
+   * @throws CliError (7) if an imported API is silent, as with a wrong prefix; NotFoundError
+   *   instead of waiting forever on a single server, where a consumer cannot lack a leader
    */
   private async throwIfAbsent(): Promise<void> {
     const {api, lookUp, received, options} = this
@@ -363,7 +362,7 @@ export class Pull implements Listener {
     } else {
       const info = await this.lookUp.look()
       if (info === 'gone') throw this.noteDeleted()
-      // Without its info, it is empty if nothing has arrived at all, or since the last call.
+      // Without its info, the consumer is empty if no message came at all, or since the last call.
       if (info === 'denied') this.isFinished = received === 0 || received === receivedWhenEmpty
       else if (info !== 'silent') this.isFinished = isAtEnd(info, this.options.untilBlocked)
     }

@@ -1,5 +1,4 @@
-// Receives from an existing push consumer. Acknowledging is left to the receiver: one that prints
-// acknowledges a message once the reader of stdout has taken it (acknowledger.ts).
+// Receives from an existing push consumer. Acknowledging is left to the receiver.
 // The socket calls `message` for each frame, and `chunk` after all frames of one read. A frame is
 // either a message of the stream, or a status such as a heartbeat or flow control.
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
@@ -57,7 +56,7 @@ export class Push implements Listener {
     consumerSequence: 0,
     sequence: 0,
   }
-  /** Later frames are ignored. A receiver that asks to stop must also end `run`, by a signal. */
+  /** Once set, frames are ignored. That does not end `run`: the caller must abort a signal. */
   private isFinished = false
   /**
    * Whether answers to flow control acknowledge the messages (ADR-60). The server then never

@@ -1,5 +1,4 @@
-// `Advice` says what can end a problem, in `consumer watch`, `consumer info`, `lint` and
-// `server doctor`. This file also has the advice about consumers that redeliver or are blocked.
+// The type of all advice, and the advice about consumers that redeliver or are blocked.
 // test/commands/consumer/advice.long.test.ts follows each advised command with real workers.
 import {maxOfList} from '#core/base/integers.ts'
 import {shellLine} from '#core/base/text.ts'
@@ -111,7 +110,7 @@ export type LateAnswers = {
   slowest: number
   /** Whether `slowest` is only a lower bound, because its delivery was before the watch. */
   isMinimum: boolean
-  /** If the workers were busy with many messages: the most at once, and answers per ms. */
+  /** Only if the workers were busy: the most messages that they held, and their answers per ms. */
   load?: {held: number; rate: number}
 }
 
@@ -128,7 +127,8 @@ export function adviseOnLateAnswers(
   const timeForHeld = load ? load.held / load.rate : 0
   const flags = toWaitFlags(config, roundUp(2 * Math.max(slowest, timeForHeld)))
   const setting = config.backoff?.length ? 'backoff' : 'ack wait'
-  // What the workers finish during the slowest answer. If they hold over twice that, they buffer.
+  // `limit` is the number of messages that the workers finish in the time of the slowest answer. If
+  // they hold over twice as many, they buffer.
   const limit = load && Math.ceil(load.rate * slowest)
   const hasBuffers = limit && limit < load.held / 2
   if (hasBuffers) {

@@ -97,7 +97,7 @@ export function countRedeliveries(info: Deliveries): number {
   // first acknowledgement, the sequences can include messages that were never delivered.
   const isFiltered = Boolean(config.filter_subject || config.filter_subjects?.length)
   if (!isFiltered && floor?.consumer_seq && deliveriesSinceFloor === sequencesSinceFloor) return 0
-  // Each unacknowledged message had a first delivery, so only the others can be repetitions.
+  // One delivery of each unacknowledged message was its first. Only the rest can be repetitions.
   return Math.max(0, Math.min(reported, unacknowledged, deliveriesSinceFloor - unacknowledged))
 }
 

@@ -45,7 +45,8 @@ function isAhead({config, state}: StreamInfo, origin: StreamInfo): boolean {
   const isWaitingForStart = state.last_seq < (config.mirror?.opt_start_seq ?? 0)
   if (state.last_seq <= origin.state.last_seq || isWaitingForStart) return false
   // The mirror may have been read later than its origin, and have copied more meanwhile. That is
-  // ruled out if its last message is older than the origin, or well older than the origin's info.
+  // ruled out if its last message predates the creation of the origin, or was stored well before
+  // the origin was read.
   if (isBefore(state.last_ts, origin.created)) return true
   return (
     isTime(state.last_ts) && serverClock(origin) - Date.parse(state.last_ts) > MAX_READ_DELAY_MS

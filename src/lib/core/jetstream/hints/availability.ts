@@ -1,6 +1,5 @@
 // Explains a request that got no response, or found no leader. Short requests (probes) find the
 // first level that does not work: the meta leader of the cluster, the stream, or the consumer.
-// `api.isForeign` means that the API may be that of another domain or account.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {CHECK_HUB, type JetStreamApi, readDomain} from '../api/api.ts'
 import {ApiError, isNotFound, isOffline, isTemporary} from '../api/api-error.ts'

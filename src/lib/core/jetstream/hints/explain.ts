@@ -2,7 +2,8 @@
 // the error, so that further requests can look for the cause.
 // If the server has refused, the first hint wins: the one that the error already has, then
 // BENCH_HINTS, then HINT_FINDERS for a known request, or PUBLISH_HINTS without one.
-// If nothing has answered, the error has a general hint, which the cause replaces if it is found.
+// If nothing has answered or there is no leader (ClusterNotAvail), the error has a general hint,
+// which the cause replaces if it is found.
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
@@ -171,7 +172,6 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
 }
 
 async function explainRefusal(error: ApiError, failure: RequestFailure): Promise<void> {
-  // For a failed restore, this is the code of the cause, not that of the restore.
   const {causeCode: code} = error
   const {api, stream, consumer} = failure
   if (ABOUT_STREAM.includes(code) && stream) addDetail(error, withDomain(stream, api.prefix))

@@ -75,7 +75,6 @@ async function findBudget(
   // Only the payload of a restore has a state. A new stream has stored nothing.
   const {state} = existing && isOnline(existing) ? existing : (failure.payload as Backup)
   const stored = Number(state?.bytes ?? 0)
-  // Servers count replicas differently: `accepted` gives a size that this one certainly accepts.
   const free =
     version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
   const backupBytes =
@@ -162,7 +161,7 @@ function suggestSize(
   if (!hasLimit && largest >= smallest) {
     // Never suggest all of the free storage: other streams cannot use what this one reserves.
     const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
-    // If that is too small: twice the smallest, but at most halfway from there to the largest.
+    // If `modest` is too small, suggest twice `smallest`, but at most halfway to `largest`.
     const size = Math.floor(
       modest > smallest ? modest : Math.min(2 * smallest, (smallest + largest) / 2),
     )

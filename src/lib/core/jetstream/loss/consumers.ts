@@ -114,7 +114,7 @@ async function estimateUpdate(
     await estimateNewFilters(api, operation, stream),
     changesReplicas ? await estimateGivenUp(api, stream) : NO_LOSS,
   ]
-  // These two can be the same messages, so they are merged. The consumer itself is a further loss.
+  // Both `losses` can count the same messages. The deletion of the consumer comes on top of them.
   return addLosses([
     mergeLosses(losses, stream.state.messages),
     lossOfInactiveConsumers(isDeletedSooner ? 1 : 0, stream),

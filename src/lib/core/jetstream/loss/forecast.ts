@@ -42,8 +42,8 @@ export async function forecastLoss(
   const recheck = async () => {
     const checking = api.with({need: 'safetyCheck'})
     // A reset and a new stream have no earlier configuration to compare, and the server itself
-    // refuses a stream that was created meanwhile. Any other operation must read its configuration
-    // again, so only its estimate uses `checking`.
+    // refuses a stream that was created meanwhile. For any other operation, the configuration is
+    // read again with `api`, because that request must not be omitted.
     if (operation.action === 'reset' || isNewStream) {
       checkAsAnnounced(await estimate(checking), loss)
     } else await checkUnchanged(api, operation, loss, checking)

@@ -1,6 +1,6 @@
 // From 2.15.0 on, servers can delete unread messages when an interest stream gets a new replica:
-// - If at most half of the new servers have the stream, the new replicas start without the consumers,
-//   and skip the messages since the last Raft snapshot.
+// - If at most half of the new servers have the stream, the new replicas start without the
+//   consumers, and skip the messages since the last Raft snapshot.
 // - A leader that is leaving loses its consumers, and empties itself while it is being copied.
 
 import {CliError} from '#core/base/errors.ts'
@@ -33,7 +33,7 @@ type MovedStream = {
 /** `remove` takes a running server out of the cluster. */
 type Move = {kind: 'edit'; after: Settings} | {kind: 'evacuate'; server: string} | {kind: 'remove'}
 
-/** `certain` and `leader` lost messages in nearly every trial; `leader` is avoided by a step-down. */
+/** `certain` and `leader` lost messages in nearly every trial. A step-down avoids `leader`. */
 type Risk = 'possible' | 'certain' | 'leader'
 
 /** Whether a move can delete the unread messages of a stream; undefined if it cannot. */

@@ -26,7 +26,6 @@ const MAX_WAIT_MS = 1000
 /** The origins of a stream: the stream that it mirrors, and its sources. */
 export function listOrigins(config: StreamConfig | undefined): StreamSource[] {
   const {mirror, sources} = config ?? {}
-  // The filter drops a mirror that is absent, null or empty.
   return [mirror, ...(sources ?? [])].filter(isNamed)
 }
 
@@ -54,7 +53,7 @@ export async function estimateOriginLoss(
   info: StreamInfo | undefined,
 ): Promise<Loss> {
   const added = listAddedOrigins(after, before)
-  // What the opposite change would add is removed, unless it is added again with other settings.
+  // An origin whose settings change counts as added, but not as removed.
   const removed = listAddedOrigins(before, after).filter(
     (old) => !added.some((one) => isSameOrigin(one, old)),
   )

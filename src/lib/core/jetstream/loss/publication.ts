@@ -247,7 +247,7 @@ async function estimateSubjectLimit(
 
   const subjects = [...added.keys()]
   const counts = await countBySubject(api, stream, subjects)
-  // Without exact subjects and their counts, each new message can replace at most one old one.
+  // Without exact subjects and counts, there is only a bound: a new message replaces at most one.
   if (!counts || subjects.some(hasWildcard)) {
     const deleted = counts
       ? countReplaceable(config, counts, subjects, all.messages)

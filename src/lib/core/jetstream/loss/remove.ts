@@ -75,8 +75,8 @@ export async function removeStream(
   shown: StreamInfo | undefined,
   announcement: Announcement,
 ): Promise<StreamInfo | undefined> {
-  // What the user saw must be checked even with --minimal-requests. Otherwise the state is only
-  // reported.
+  // What the user saw must be checked even with --minimal-requests. Without `shown`, the state is
+  // only read to be reported.
   const {info} = await inspectForRemoval(api, name, shown ? 'ifPermitted' : 'optional')
   if (shown && info) checkAsShown(shown, info)
   await deleteStream(api, name, announcement)

@@ -64,8 +64,8 @@ function transformPattern(source: string[], destination: string[], subject: stri
       const rest = subject.slice(source.length - 1)
       result.push(...(rest.length > 0 ? rest : ['>']))
     } else if (position !== undefined) {
-      // A `*` of the source takes exactly one token, even where the subject has a `>` or ends with
-      // it.
+      // A `*` of the source takes exactly one token, also if the subject has its `>` at or before
+      // that position.
       const matched = subject[position] ?? '>'
       result.push(matched === '>' ? '*' : matched)
     } else if (ONE_TOKEN_FUNCTION.test(token)) {

@@ -167,7 +167,7 @@ export class InFlight<T extends Outgoing> {
     const {resentAcks, sequences} = this
     if (isResentOutOfOrder && seq > (sequences.get(stream)?.highest ?? seq)) this.reordered++
 
-    // The first one that is stored after this message, and all that follow it, are out of order.
+    // The first resent message that is stored after this one is out of order, as are all after it.
     const index = resentAcks.findIndex(
       ({ack, after}) => ack.stream === stream && after < seq && seq < ack.seq,
     )

@@ -32,7 +32,7 @@ type Survey = {
 /** A refusal does not name its domain, and can arrive before the local stream has stored. */
 const LOCAL_ACK_MS = 250
 
-/** Servers keep the subjects of keys within one domain, so the first response counts. */
+/** Servers do not pass the subjects of bucket keys to other domains: the first response counts. */
 const KEY_SUBJECT = /(^|\.)\$KV\./
 
 /**
@@ -131,7 +131,7 @@ export class IntendedStream {
       return acknowledgement
     }
 
-    // If the connected server is the intended one and has no domain, every error counts.
+    // If the intended domain is the local one and has no name, every error counts.
     const isOnlyDomain = this.isIntendedLocal && this.intendedDomain === ''
     return responses.find(
       (outcome) => outcome.kind !== 'stored' && (isOnlyDomain || isEmptyResponse(outcome)),

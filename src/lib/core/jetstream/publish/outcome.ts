@@ -58,7 +58,6 @@ export function readOutcome(
     if (error.errCode === IN_PROCESS) return {kind: 'pending'}
     if (typeof answer.stream === 'string') error.stream = answer.stream
     if (api && error.errCode === ErrorCode.StreamStoreFailed && error.stream !== undefined) {
-      // Attaches the API and the stream to the error, for `explainApiError`.
       withRequest(error, {api, change: {action: 'store', stream: error.stream}})
     }
     return {kind: isTemporary(error) ? 'unavailable' : 'refused', error}

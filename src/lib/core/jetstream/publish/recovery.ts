@@ -166,7 +166,8 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
   async function refuseUnsafe(): Promise<void> {
     const hasTime = isInTime()
-    // Messages with the same error are reported as one range. The time includes the recovery.
+    // All overdue messages get the same error, so that they are reported as one range. It is
+    // created anew, so that the time in its text includes the recovery.
     let timedOut: AckTimeoutError | undefined
     for (const message of inFlight) {
       if (message.unknownOutcome instanceof AckTimeoutError) {

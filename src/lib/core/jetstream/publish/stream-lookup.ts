@@ -18,8 +18,8 @@ const MAX_WAIT_MS = 1000
 /**
  * Finds the stream that stores a subject, after a message was not acknowledged.
  *
- * @param options.probablyExists whether a failed search says nothing. Otherwise the message had no
- *   responders, and a search that is refused or has none either is taken for "no stream".
+ * @param options.probablyExists if false, a search that is refused or has no responders counts as
+ *   "no stream". If true, the result of every failed search is unknown.
  * @returns an error if there is no such stream; undefined if that is unknown
  */
 export async function findStreamBySubject(

@@ -1,5 +1,5 @@
-// `publish --jetstream`, imports and uploads publish through this file: with thousands of messages
-// in flight, in order, and with retries only where they cannot store a duplicate.
+// Publishes to streams with thousands of messages in flight, in order, and with retries only where
+// they cannot store a duplicate.
 // A message whose attempt has failed or got no answer is held, and no new one is sent meanwhile.
 // Once all messages in flight are held, the recovery sends them again or refuses them.
 import {nuid} from '@nats-io/nats-core'
@@ -301,7 +301,6 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
         ? stream
         : (error ?? createSilentStreamError(this.api, item.subject))
     const reason = why ?? unknownOutcome ?? notStored
-    // Attaches the subject to the error, for the search for a hint.
     if (reason instanceof AckTimeoutError) withSubject(reason, this.api, item.subject)
     this.options.onRefused(item, reason)
   }
@@ -374,7 +373,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     }
 
     const isAllHeld = inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size
-    // A failure of `condition` ends a recovery at once. Those who wait on it get that error.
+    // After `condition` has failed, each recovery would end at once, and its end start the next.
     if (isAllHeld && !recovery.isRunning() && !this.condition.hasFailed) {
       const end = () => this.wake()
       recovery.run().then(end, end)

@@ -73,8 +73,8 @@ type Outcome =
 
 /**
  * Whether the wanted messages are counted separately, because a consumer without the filters counts
- * other subjects as pending. Counting each filter also lets the server refuse an invalid one.
- * Server 2.9 can do neither.
+ * other subjects as pending. Counting each filter also lets the server refuse an invalid one. The
+ * count needs `filter_subjects`, which server 2.9 ignores.
  */
 const needsOwnCount = ({api, state}: ReadSession, slice: Slice): boolean =>
   isFilteredByClient(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
@@ -85,7 +85,7 @@ export function isPendingCountReliable({api, state, position}: ReadSession, star
   return state !== undefined && streamServerHas(api, state, 'countsPendingFromMiddle')
 }
 
-/** Whether the state shows that a slice has more messages. It cannot if they are filtered. */
+/** Whether the state shows that a slice has more messages; false if the slice is filtered. */
 function hasUnreadMessages(
   {stream, state, position}: ReadSession,
   {subjects, start}: Slice,
@@ -129,7 +129,7 @@ export class Attempt implements OrderedReader {
    * count is reliable and comes from the leader.
    */
   private leftOnLeader = Infinity
-  /** The same for the wanted messages, with `needsOwnCount`. It only corrects their `pending`. */
+  /** With `needsOwnCount`: how many wanted messages are left. It only corrects their `pending`. */
   private leftMatching: number | undefined
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
@@ -351,7 +351,7 @@ export class Attempt implements OrderedReader {
     if (plan.trustsConsumer) {
       if (plan.leftUntilEnd <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
       // The consumer is idle, but has pending messages. Server 2.9 counts deleted ones, so only a
-      // get shows the end. It is tried if the reason for the trust is --minimal-requests.
+      // get shows the end. The get is tried only with --minimal-requests, until one is refused.
       if (!api.isMinimal || this.isGetDenied) return
     }
     if (this.leftOnLeader === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})

@@ -10,13 +10,13 @@ import {CONCURRENCY, MAX_REQUESTED_BYTES} from '#core/base/limits.ts'
 import type {Fetched, Getter} from './getter.ts'
 import {BASE64_GROWTH} from './stored-message.ts'
 
-/** Each batch has this many times the sections of the one before, because many readers stop early. */
+/** A batch has this many times the sections of the one before, because many readers stop early. */
 const SECTION_GROWTH = 4
 /** A section is as long as this many messages need, going by the batch before. */
 const SECTION_MESSAGES = 4
 /** A section with more messages ends its batch, because the other sections would wait for it. */
 const MAX_SECTION_MESSAGES = 16
-/** Up to this average distance between messages, few requests are wasted if each sequence gets one. */
+/** Up to this average distance of messages, a request for each sequence wastes few requests. */
 const MAX_DENSE_DISTANCE = 1.25
 /** The most bytes that a stream counts for a message besides its subject, headers and body. */
 const STORAGE_OVERHEAD = 34
@@ -81,7 +81,7 @@ class Cursor {
   private readonly stream: Range['stream']
   /** Messages that were read, but not taken yet. */
   private messages: Fetched[] = []
-  /** Sections of the next batch, if the limits allow that. It is rounded up. */
+  /** The number of sections for the next batch, if the limits allow it. It can be a fraction. */
   private wantedSections = SECTION_GROWTH
   /** Average distance between the sequences of the last batch. */
   private averageDistance = 1
@@ -163,7 +163,6 @@ class Cursor {
     // have many large messages.
     const unexplainedBytes = bytes - messages * (this.averageBytes + STORAGE_OVERHEAD)
     const isPredictable = messages > 0 && unexplainedBytes <= MAX_REQUESTED_BYTES
-    // The limit for small messages is the higher one.
     const maxRequests = share * (isPredictable ? CONCURRENCY.messages : CONCURRENCY.requests)
     const messageBytes = Math.max(this.averageBytes, messages > 0 ? bytes / messages : 0)
     const sectionsInMaxBytes = maxBytes / (SECTION_MESSAGES * messageBytes)

@@ -65,7 +65,6 @@ export async function waitForMove(
     }
   }
 
-  // After the timeout, `poll` returns the last state.
   const {servers, step} = await withStatusLine((show) =>
     poll(readState, {
       timeout,
@@ -98,7 +97,7 @@ async function readCluster(group: RaftGroup): Promise<ClusterInfo | null | undef
     if (!isNotFound(error)) return undefined
   }
 
-  // A server that has just given up its replica can report it as missing, so that is asked twice.
+  // A server that has just given up its replica can report the group as missing, so ask again.
   return group.cluster(RESPONSE_MS).catch((error) => {
     if (isNotFound(error)) throw new NotFoundError(`${group.title} was deleted`)
     return undefined

@@ -4,8 +4,7 @@ import type {StreamInfo} from '../../api/streams.ts'
 import {critical, type HealthProblem} from '../health.ts'
 import {hasPosition, INTERVAL_MS, measureAge, type StreamObservation, subtract} from './sample.ts'
 
-// Finds consumers whose position is beyond the end of their stream. An observation has the `info`
-// of the stream and of its consumers, and perhaps an `earlier` sample of both.
+// Finds consumers whose position is beyond the end of their stream.
 
 /** Until its first delivery, a consumer is just before its start sequence, however high. */
 const waitsForStart = ({config, delivered}: ConsumerInfo): boolean =>
@@ -23,8 +22,8 @@ export const mayBeAhead = ({info, consumers}: StreamObservation): boolean =>
 
 /** Finds the consumers that wait for a sequence beyond the end of their stream. */
 export function findAhead({info, consumers, earlier}: StreamObservation): HealthProblem[] {
-  // Rules out that the stream has grown since it was read: the consumer was already beyond this end
-  // in the earlier sample, or, without such a sample, neither has been active lately.
+  // Rules out that the stream has only grown since it was read. Either the consumer was beyond this
+  // end in the earlier sample too, or, without that sample, stream and consumer are both idle.
   const isConfirmed = ({name, delivered}: ConsumerInfo) => {
     const before = earlier?.consumers.find((other) => other.name === name)
     if (before) return measureLead(info, before) > 0

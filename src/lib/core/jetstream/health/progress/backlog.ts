@@ -26,7 +26,7 @@ type Age = {ms: number; precision: 'exactly' | 'about' | 'at least'}
 
 /** What a consumer has not processed. */
 export type Backlog = {
-  /** Those that were not delivered, and those that are not acknowledged. */
+  /** The messages that were not delivered, and those that are not acknowledged. */
   messages: number
   /** Undefined with only one sample. */
   rates?: Rates

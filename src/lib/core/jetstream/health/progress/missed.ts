@@ -143,7 +143,7 @@ function describeReachedLimit({info, consumer, size}: Gap): string | undefined {
       return `the stream is at its limit of ${counted(maxMessages, 'message')}`
     }
     // The free space is less than the last deleted message, whose size is not known. Near the
-    // limit, it may have been as large as the whole gap. Otherwise, an average size is assumed.
+    // limit, assume as many average messages as the gap has. Otherwise, assume one.
     if (hasNoRoom(info, isNearLimit(state.bytes, maxBytes) ? size : 1)) {
       return `the stream is at its limit of ${bytes(maxBytes)}`
     }
@@ -173,7 +173,7 @@ const mayHaveReachedMaxAge = (info: StreamInfo): boolean =>
   hasMaxAgePassed(info, info.created) ||
   Boolean(info.config.max_age && (info.config.mirror || hasOlderMessages(info)))
 
-/** Whether the messages of the gap would exceed a limit on size, or can have expired. */
+/** Whether the messages of the gap would exceed max_msgs or max_bytes, or can have expired. */
 function mayHaveReachedAnyLimit({info, size}: Gap): boolean {
   const {config, state} = info
   const {max_msgs: maxMessages = 0} = config

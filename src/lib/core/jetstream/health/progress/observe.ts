@@ -55,7 +55,6 @@ export async function observeStreams(
   if (!observations.some(needsSecondSample)) return observations
 
   await delay(INTERVAL_MS)
-  // Limits the requests at a time, and the total number of consumers that they list.
   const limitListing = createListingLimiter()
   return mapConcurrently(observations, CONCURRENCY.requests, async (earlier) => {
     if (!needsSecondSample(earlier)) return earlier
@@ -94,7 +93,7 @@ export function createObserver(api: JetStreamApi): (sample: Sample) => Promise<S
       history.findLast((other) => msSince(other) >= WINDOW_MS) ??
       history.find((other) => msSince(other) >= INTERVAL_MS)
 
-    // Samples before `earlier` are never used again, and a stream without a suspicion needs none.
+    // Samples before `earlier` are never used again, and a stream that looks healthy needs none.
     const kept = earlier ? history.slice(history.indexOf(earlier)) : history
     histories.set(name, needsSecondSample(sample) ? [...kept, sample] : [])
     return addDetails(api, {...sample, earlier}, limiters)

@@ -66,8 +66,8 @@ export function countStuck(observation: StreamObservation): number {
   if (consumers.length === 0 || isQuiet(observation)) return Math.max(0, countSurplus(observation))
   if (!earlier || !mayBeStuck(earlier)) return 0
 
-  // Without the messages that were added since the earlier sample, those remain that the stream had
-  // all the time. Subtracting the larger of the two backlogs keeps the result a lower bound.
+  // Count only the messages that the stream already had at the earlier sample. Subtracting the
+  // larger of the two backlogs keeps the result a lower bound.
   const added = subtract(info.state.last_seq, earlier.info.state.last_seq)
   const backlog = Math.max(countBacklogs(earlier), countBacklogs(observation))
   const minSurplus = Number(info.state.messages) - added - backlog
