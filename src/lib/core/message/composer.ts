@@ -1,9 +1,9 @@
 // A `Composer` creates the messages of `publish` and `request` from the command line, from stdin or
-// from records, and checks them before anything is sent. A record is a JSON object that describes a
+// from records, and checks each one before it is sent. A record is a JSON object that describes a
 // message, as `subscribe --json` prints it. With --decode, it also has the body as `decoded`.
 //
 // Callers use two steps. `readBodies` reads the input, and does all waiting and loading of code.
-// `createMessages` is then synchronous: it renders the templates, and checks and encodes each message.
+// `createMessages` is then synchronous: it renders, checks and encodes each message.
 
 import {isUtf8} from 'node:buffer'
 import {followsGoClient} from '#core/base/compat.ts'
@@ -72,7 +72,6 @@ export type DecodedCheck = (message: Message, decoded: unknown) => void
  */
 type BodySource = Buffer | string | undefined
 
-/** Creates the messages of a command line, which is checked before anything is sent. */
 export class Composer {
   readonly fromStdin: boolean
   /** False if stdin is divided into lines or records. */
@@ -139,9 +138,7 @@ export class Composer {
     }
   }
 
-  /**
-   * The Go client removes the CR of CRLF. Here a body keeps its bytes, unless that is asked for.
-   */
+  /** The Go client removes the CR of CRLF. Here, that happens only with NATS_COMPAT=go. */
   private async *lines(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Buffer[]> {
     const hasCr = (line: Buffer) => line[line.length - 1] === CR
     let hasWarned = false

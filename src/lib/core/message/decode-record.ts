@@ -12,7 +12,7 @@ import {decodeHeaders, type HeaderList, headerProblem, type Message} from './hea
 import {valuesByName} from './record.ts'
 
 export type RecordedMessage = Message & {
-  /** That of the record, if it has one. */
+  /** The time in the record, if it has one. */
   time?: unknown
   /** Whether the record has the field that --decode adds. */
   hasDecoded?: boolean
@@ -215,7 +215,8 @@ export function parseObject(json: string, hint: string): object {
 }
 
 /**
- * Reads the headers of a record. Without `headers` there are none, so a user can remove them.
+ * Reads the headers of a record. Without the field `headers` there are none, even if the record has
+ * a header block. So a user can remove them by deleting that field.
  *
  * @param headers values by name: each a string or a list
  * @param block the header block in base64. It is used only if it agrees with `headers`, which may

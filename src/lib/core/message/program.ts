@@ -109,7 +109,6 @@ export async function runProgram(
       options.signal?.addEventListener('abort', abandon, {once: true})
       child.on('close', async (code, exitSignal) => {
         options.signal?.removeEventListener('abort', abandon)
-        // If Ctrl+C has ended the program, our own SIGINT should be handled before this result.
         await waitForOwnSignal(code, exitSignal)
         end(describeFailure(code, exitSignal))
       })

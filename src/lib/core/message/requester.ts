@@ -16,9 +16,8 @@ import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
 /**
- * For all requests with an unknown number of replies, such as those to services or servers: stop
- * after a silence of this many times the round trip of the last reply, or `MIN_SILENCE_MS` if that
- * is longer.
+ * A request to an unknown number of services or servers stops after a silence of this many times
+ * the round trip of the last reply, or `MIN_SILENCE_MS` if that is longer.
  */
 export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
@@ -221,7 +220,6 @@ class PendingRequest {
   /** To be called after the request was sent. Queued replies come before a failure or a timeout. */
   async *readReplies(): AsyncGenerator<Reply> {
     const {timeout, waitsLikeGoClient} = this.options
-    // Unlike a timer, a `ResponseWait` does not count the time that our own data delays a reply.
     const cancelTimeout = new ResponseWait(this.nc).after(timeout, () =>
       this.expire('--timeout', formatWaitedTime(timeout, this.started)),
     )

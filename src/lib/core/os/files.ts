@@ -232,7 +232,7 @@ function readToEnd(fd: number, maxSize: number, name: string): Buffer {
   const sharedBuffer = Buffer.allocUnsafe(64 * 1024)
   for (let bytesRead = 0; ; ) {
     if (Math.max(size, bytesRead) > maxSize) throw tooLarge(name, maxSize)
-    // What the size promises is read into a buffer of its own, which is kept without a copy.
+    // The bytes up to the known size get a buffer of their own, which is kept as it is.
     const chunk = size > bytesRead ? Buffer.allocUnsafe(size - bytesRead) : sharedBuffer
     const length = readSync(fd, chunk)
     if (length === 0) return Buffer.concat(chunks, bytesRead)
@@ -246,7 +246,7 @@ function readToEnd(fd: number, maxSize: number, name: string): Buffer {
 /**
  * Returns a key under which to remember the content of what can be read only once: a pipe, a
  * device, or an open file of this process such as /dev/stdin, whose position macOS keeps. The key
- * of such a file changes when it is modified. Undefined for other files, and for folders.
+ * of an open file changes when it is modified. Undefined for other files, and for folders.
  */
 export function identifyReadOnceFile(path: string): string | undefined {
   const stats = statSync(path)

@@ -1,5 +1,6 @@
 // Downloads and reports replace a file that other programs may own, hold open or have mounted. The
-// new content is first written to a draft, so that a failure leaves the target as it was.
+// new content is first written to a draft, so that the target stays as it is until the content is
+// complete.
 
 import {
   accessSync,
@@ -68,9 +69,9 @@ function isWritable(path: string): boolean {
 }
 
 /**
- * Replaces a file with its complete draft, by renaming that. The mode stays, and the owner and group
- * if this user may set them. The content is copied only where a rename cannot work, and into an
- * empty file, which the caller may hold open.
+ * Replaces a file with its complete draft, by renaming the draft. The mode stays, and the owner and
+ * group if this user may set them. The content is copied only where a rename cannot work, and into
+ * an empty file, which the caller may hold open.
  *
  * @throws CliError that names the file with the content if copying fails
  */
@@ -128,7 +129,7 @@ function ignoreErrors(act: () => void): void {
   } catch {}
 }
 
-/** Copies the draft into the target, and removes it. After a failure, it gets a lasting name. */
+/** Copies the draft into the target, and removes the draft. If copying fails, the draft is kept. */
 function moveByCopying(draft: string, target: string): void {
   try {
     copyContent(draft, target)
@@ -194,7 +195,10 @@ export function writeReport(path: string, text: string | Uint8Array, mode: numbe
   }
 }
 
-/** `writeReport` for only this user. It creates missing folders, and reports a replaced file. */
+/**
+ * Like `writeReport`, but creates missing folders, and reports a replaced file. Only this user may
+ * read a new file. An existing one keeps its mode.
+ */
 export function writePrivateReport(path: string, text: string, reporter: Reporter): void {
   const reportReplaced = watchReplacement(path, reporter)
   makeFolder(dirname(path), 0o700)

@@ -1,6 +1,6 @@
-// Output to a pipe or socket never blocks the program, so that it can still handle signals and the
-// connection while the reader is slow. What the pipe does not take at once waits in a queue. A
-// queue has no limit of its own: a loop that prints must wait for `outputBusy`.
+// Except on Windows, output to a pipe or socket does not block the program, so that it can still
+// handle signals and the connection while the reader is slow. What the pipe does not take at once
+// waits in a queue. A queue has no limit of its own: a loop that prints must wait for `outputBusy`.
 import {untilAborted} from '#core/base/timer.ts'
 import {findPipe, PipeWriter} from './pipes.ts'
 
@@ -54,8 +54,8 @@ export class PipeQueue {
   }
 
   /**
-   * Resolves when a slow reader has caught up; undefined if there is no need to wait. The first
-   * read after too much has piled up creates the promise, for all output so far.
+   * Resolves when a slow reader has caught up; undefined if there is no need to wait. The promise
+   * is created when this getter first finds too many waiting bytes, and covers all output so far.
    */
   get busy(): Promise<void> | undefined {
     if (this.addedBytes - this.writtenBytes >= MAX_WAITING_BYTES) {

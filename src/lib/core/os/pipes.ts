@@ -1,8 +1,9 @@
 // Writes to pipes and sockets without blocking the program. The descriptor of stdout is shared with
 // other processes, and so is its blocking mode. There are three cases:
 // - A pipe on Linux is opened again, which gives a private, non-blocking descriptor.
-// - Otherwise, Node uses a socket of node:net for writes that have to wait.
-// - Otherwise, Bun (the runtime of the executable) and Windows write these in a thread.
+// - With a shared descriptor, writes that have to wait use a socket of node:net in Node, and a
+//   thread in Bun (the runtime of the executable).
+// - Windows is the exception: writes block there. A thread gets only the rest of a partial write.
 import {closeSync, fstatSync, write, writeSync} from 'node:fs'
 import type {Socket} from 'node:net'
 import {isWindows, reopenPipe} from './platform.ts'

@@ -126,7 +126,6 @@ export class Interruption {
    *   did not finish in time or received a second signal, or `fail` was called
    */
   listen(): Promise<never> {
-    // write.ts cannot import this file, and gets what it needs through this object.
     Object.assign(signalState, {interrupted: undefined, withDefaultSignals})
     // Each concurrent transfer listens to it. Node warns about more than ten listeners.
     setMaxListeners(0, this.controller.signal)

@@ -16,8 +16,8 @@ import {isErrorTerminal, isInputTerminal, isOutputTerminal} from './terminal.ts'
 
 /**
  * Opens a text in the user's editor, and passes the result to `parse`, and its value to `apply`. If
- * the editor or `parse` fails, the user can edit the text again. After an error, a text that was
- * changed is kept, and the error names its file.
+ * the editor or `parse` fails after the text was changed, the user can edit it again. After an
+ * error, a changed text is kept, and the error names its file.
  *
  * @param file the name of the temporary file, without a folder
  * @param what the object to change: `context "prod"`

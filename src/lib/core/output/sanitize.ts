@@ -26,7 +26,8 @@ export function sanitize(text: string): string {
 
 /**
  * Text with styles or a layout, which is rendered only when its screen is known. Only spans may
- * contain escape codes, so only this folder creates them, and it sanitizes the text in them.
+ * contain escape codes, so the code that creates a span must sanitize any text from outside the
+ * program.
  */
 export class Span {
   /** Renders the text, in pieces so that a long one need not be joined. */
@@ -53,8 +54,8 @@ export function* renderText(text: Text, screen: Screen): Iterable<string> {
 }
 
 /**
- * Everything written to stdout or stderr passes through here. On a terminal, bytes are treated as
- * text; otherwise they are unchanged.
+ * Renders output for stdout or stderr. On a terminal, bytes are treated as text; otherwise they are
+ * unchanged.
  */
 export function* renderBytes(chunk: Text | Uint8Array, screen: Screen): Iterable<Uint8Array> {
   if (chunk instanceof Uint8Array && !screen.terminal) {

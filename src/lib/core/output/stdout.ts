@@ -1,6 +1,5 @@
-// All text for stdout and stderr passes through here. Stdout is collected in batches. Stderr is
-// written at once, after the pending batch, so that the two keep their order. The variables of this
-// module belong to the running command, and each is declared beside the functions that use it.
+// Writes the text of a command. Stdout is collected in batches. Stderr is written at once, after
+// the pending batch, so that the two keep their order. `OutputStream` and prompts bypass the batch.
 import {deferredRejection, type ErrorDescription} from '#core/base/errors.ts'
 import {closeQueues, findQueue, waitForReaders} from '#core/os/pipe-queue.ts'
 import {isClosed, isWindows} from '#core/os/platform.ts'
@@ -63,8 +62,9 @@ export async function waitForAllOutput(): Promise<void> {
 }
 
 /**
- * Like `waitForAllOutput`, and then closes the queues of the pipes. It is for output of no command,
- * such as help: in `nats shell`, a queue must not outlast its line, whose sockets are closed.
+ * Like `waitForAllOutput`, and then closes the queues of the pipes. It is for output outside a
+ * command, such as help. In `nats shell`, a queue must not outlast its line, whose sockets are
+ * closed.
  */
 export async function endOutput(): Promise<void> {
   try {

@@ -67,8 +67,8 @@ export function preventTerminalReset(): void {
       openSync(inBackground ? '/dev/null' : '/dev/tty', 'r+')
     }
 
-    // After a prompt, Node also restores the earlier mode through the descriptor that it opened for
-    // it. That would stop a background job.
+    // Node opens another descriptor for a prompt, and also restores the earlier mode through that
+    // one. The system would stop a background job for this.
     if (inBackground) for (const fd of furtherFds) closeSync(fd)
   } catch {}
 }

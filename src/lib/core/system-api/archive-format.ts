@@ -39,7 +39,6 @@ export type Metadata = typeof METADATA_MODEL
 export function parseMetadata(text: string | undefined): Metadata {
   if (text !== undefined) return fitToModel(parseJson(text), METADATA_MODEL)
   return {
-    // The default of every field.
     ...fitToModel({}, METADATA_MODEL),
     complete: false,
     problems: [{problem: 'the collection was interrupted'}],

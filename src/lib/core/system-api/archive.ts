@@ -1,6 +1,6 @@
 // An archive is a ZIP file with the responses that `audit gather` has collected, one in each file.
 // The path of a file shows its server, its kind, and the account if the request named one. Opening
-// an archive only indexes these paths, and a question reads the files of its kind.
+// an archive indexes these paths and reads the metadata. A question reads the files of its kind.
 
 import {promisify} from 'node:util'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
@@ -174,7 +174,7 @@ export class Archive implements Servers {
     const names = isAboutAccount ? [] : await this.listSelectedExcept(accountedFor, select)
     if (expect === Infinity) return names.map((name) => this.explainAbsence(kind, name))
 
-    // Any servers would make up the expected number, so the missing ones have no names.
+    // Only a number of servers is expected, not certain ones, so these faults name no server.
     const length = Math.max(0, expect - delivered.size)
     return Array.from({length}, () => this.explainAbsence(kind, undefined))
   }

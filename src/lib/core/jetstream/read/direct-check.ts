@@ -31,19 +31,19 @@ export class DirectCheck {
     if ('last_by_subj' in query) return this.isSubjectEmpty(query.last_by_subj)
 
     const {seq, next_by_subj: subject} = query
-    // "Not found" was right when the state was read, which is recent enough.
+    // The stream itself had no such message when its state was read.
     if (seq > state.lastSequence) return true
     return subject ? this.hasNoMessageFrom(seq, subject, state) : this.isSequenceMissing(seq, state)
   }
 
-  /** It is certain if the stream itself responds that its next message has a higher sequence. */
+  /** True if the stream itself, not a mirror, shows that it has no message with this sequence. */
   private async isSequenceMissing(seq: Integer, state: StreamSummary): Promise<boolean> {
     const next = await this.getNeighbour({seq, next_by_subj: '>'})
     if (!next) return this.hasNoMessageFrom(seq, '>', state)
     return next.stream === this.source.stream && next.delivered.sequence > seq
   }
 
-  /** It is certain if the last message of the stream on the subject is before `seq`. */
+  /** True if the stream itself, not a mirror, shows that the subject is empty from `seq` on. */
   private async hasNoMessageFrom(
     seq: Integer,
     subject: string,

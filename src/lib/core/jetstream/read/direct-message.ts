@@ -91,7 +91,7 @@ function askDirect(api: JetStreamApi, stream: string, query: MessageQuery, canRe
     : api.requestRaw(subject, query, api.timeout, canRepeat)
 }
 
-/** Creates a frame, as if a subscription had received the message. `start` is that of the body. */
+/** Creates a frame, as if a subscription had received the message. The body begins at `start`. */
 export function createFrame(subject: string, headers: Buffer, body: Buffer): Frame {
   const frame = new Frame()
   frame.chunk = Buffer.concat([Buffer.from(subject), headers, body])

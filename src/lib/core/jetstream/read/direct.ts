@@ -85,7 +85,7 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
   await session.retry(() => session.checkAndRefreshState())
 }
 
-/** Replaces a start at the last or the next new message with its sequence. */
+/** Turns the starts `last` and `new` into a sequence, and returns other starts unchanged. */
 async function resolveStart(session: ReadSession, {start, subjects}: Slice): Promise<Start> {
   if (!('last' in start || 'new' in start)) return start
 
@@ -154,7 +154,7 @@ class Batch implements Listener {
   private readonly failure = deferredRejection()
   private resolve = () => {}
   private outcome: Outcome | undefined
-  /** Of the last message. Each response names the sequence before it, which shows a lost one. */
+  /** Each response must name this sequence as the one before it. Otherwise a message was lost. */
   private previousSequence: Integer = 0
   private responses = 0
   private readonly silence: ResponseWait

@@ -22,7 +22,7 @@ export class FlowControl {
   private readonly reader: PushReader
   private toAnswer: string | undefined
   private lastAnswered: string | undefined
-  /** Its answer is not permitted, or would make the server push more into a slow link. */
+  /** A question that stays open: its answer is not permitted, or would overload a slow link. */
   private withheld: string | undefined
 
   constructor(connection: NatsConnection, reader: PushReader) {
@@ -49,7 +49,7 @@ export class FlowControl {
     connection.publish(toAnswer)
   }
 
-  /** Ignores the refusals of other subjects than that of the last answer. */
+  /** Handles a refusal of the last answer, and ignores any other refusal. */
   noteRefusal(error: PermissionViolationError): void {
     if (error.subject !== this.lastAnswered) return
     this.withheld = error.subject

@@ -64,7 +64,7 @@ export async function getAvailableMessage(
     refusal = error as Error
   }
 
-  // The object tells a missing message from a missing permission.
+  // The message is wrapped in an object, because undefined stands for a missing permission here.
   const direct = await api.ifPermitted(async (api) => ({
     message: await getFromReplica(api, stream, query, state),
   }))
@@ -77,8 +77,8 @@ export async function getAvailableMessage(
 
 /**
  * Decides when a direct get replaces STREAM.MSG.GET. The error 10008 is the same without a meta
- * leader and while the stream elects its own leader, which is worth waiting for. Only if the stream
- * is seen with a leader, and the error comes again after that, is the meta leader missing.
+ * leader and while the stream elects its own leader, which is worth waiting for. So the meta leader
+ * counts as missing only if the error comes again after the stream was seen with a leader.
  */
 class DirectFallback {
   /** Whether the stream was seen with a leader, and allows direct gets. */

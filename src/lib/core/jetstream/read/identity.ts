@@ -140,8 +140,9 @@ const toLastMessage = (state: StreamSummary): SeenMessage => ({
 })
 
 /**
- * Another creation time alone proves nothing. If a stream is updated and server 2.10 restarts, that
- * reports the time of its previous start. So only a creation after the earlier state counts.
+ * Another creation time alone proves nothing. After an update of the stream and a restart, server
+ * 2.10 reports the time of its own previous start as the creation time. So only a creation after
+ * the earlier state counts.
  */
 const isRecreated = (before: StreamSummary, now: StreamSummary): boolean =>
   now.created !== before.created && Date.parse(now.created) >= before.time

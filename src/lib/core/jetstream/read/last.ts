@@ -33,8 +33,7 @@ export async function startOfLast(
     return searchWithGets(new Getter({api, stream, state}), subjects, wanted, state)
   }
 
-  // A getter is returned if a consumer could delete messages. Its warnings are not needed, because
-  // reading the messages afterwards prints them too.
+  // No warnings are needed here, because reading the messages afterwards prints the same ones.
   const getter = await chooseGetter({api, stream, state}, state.retention, SILENT)
   if (getter) return searchWithGets(getter, subjects, wanted, state)
   try {
@@ -56,7 +55,7 @@ export async function startOfLast(
 export const mayEndWithGap = (state: StreamSummary): boolean =>
   state.messages > 0 && !hasNoGaps(state)
 
-/** The sequence of the newest message on the subjects, found with gets; undefined if there is none. */
+/** The sequence of the newest message on the subjects, found with gets; undefined without one. */
 export async function getNewestSequence(
   getter: Getter,
   subjects: string[],
@@ -71,7 +70,7 @@ export async function getNewestSequence(
   return newest.map((message) => message?.delivered.sequence ?? 0).reduce(maxInteger) || undefined
 }
 
-/** The same with consumers. If there is no such message, this is the next sequence. */
+/** Like `getNewestSequence`, with consumers. Without such a message, returns the next sequence. */
 export async function searchNewestSequence(
   api: JetStreamApi,
   {stream, subjects}: Source,
@@ -86,9 +85,9 @@ type Source = {stream: string; subjects: string[]}
 
 /**
  * Whether the consumer gets no filters, and the client applies them instead. Server 2.9 ignores
- * several filters, and those before `matchesSeveralFilters` may omit messages. The latter match
- * separate literal subjects correctly, but can need milliseconds for each message. So only the keys
- * of a bucket are left to them, which have few revisions.
+ * several filters, and later servers without `matchesSeveralFilters` may omit messages. They do
+ * match separate literal subjects correctly, but can need milliseconds for each message. So they
+ * get such filters only for the keys of a bucket, which have few revisions.
  */
 export function isFilteredByClient(
   api: JetStreamApi,

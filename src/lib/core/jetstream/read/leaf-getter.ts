@@ -204,9 +204,9 @@ export class LeafGetter {
   }
 
   /**
-   * Corrects the message of a replica, which can be behind, without making the leader send it. The
-   * leader has deleted it if its subject is empty, or the stream starts after it. For the last
-   * message of a subject, newer ones are searched too.
+   * Checks the message of a replica, which can be behind, against the state of the leader. It
+   * counts as deleted if its subject has no messages, or the stream starts after it. A query by
+   * sequence then goes to the leader. For the last message of a subject, it looks for newer ones.
    */
   private async confirmWithLeader(query: MessageQuery, message: DirectMessage) {
     let newest = toStored(message)
@@ -216,8 +216,8 @@ export class LeafGetter {
     const isDeleted = counted && (counted.total === 0 || newest.seq < counted.info.state.first_seq)
     if (!('last_by_subj' in query)) return isDeleted ? this.askLeaderOnce(query) : newest
 
-    // Each step is a query by sequence, whose confirmation does not get here. If the user may not
-    // ask for the last sequence, there is only one step.
+    // The recursion ends, because each step is a query by sequence, which returns above. If the
+    // user may not ask for the last sequence, there is only one step.
     const searchEnd: Integer = counted?.info.state.last_seq ?? plus(newest.seq, 1)
     while (newest.seq < searchEnd) {
       const next = await this.fromLeader({
@@ -272,8 +272,9 @@ export class LeafGetter {
   }
 
   /**
-   * Returns undefined if a method fails, so that the next one is tried. It throws if that would
-   * close the connection again, and for a bug: only these errors are described with a stack.
+   * Returns undefined if a method fails, so that the next one is tried. It throws if another method
+   * would close the connection again. It also throws for a bug, which is the only kind of error
+   * that `describeError` gives a stack.
    */
   private async tryMethod<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
     try {

@@ -1,7 +1,7 @@
 // Chooses how a stream is read. A temporary consumer is the fastest method. Gets are used for work
-// queues, for interest streams, and for users who may not create a consumer.
-// A dead message is one that a consumer gave up on after its maximum number of deliveries. The
-// output calls it a failed message.
+// queues, for interest streams, if the retention policy is unknown, and if a consumer is refused. A
+// dead message is one that a consumer gave up on after its maximum number of deliveries. The output
+// calls it a failed message.
 
 import {CliError, ExitCode, PERMISSION_HINT} from '#core/base/errors.ts'
 import {getSeries, serverHas} from '#core/base/server-versions.ts'

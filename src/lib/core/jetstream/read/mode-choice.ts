@@ -10,9 +10,9 @@ import type {Slice} from './slice.ts'
  * Whether a push consumer may be replaced with a pull consumer because of a slow link or a
  * preference. Only `possible` allows that. The others say why not:
  * - `never`: an interest stream deletes messages between two consumers
- * - `taken`: it has happened, and is undone if pull requests turn out to be refused
- * - `pull denied`: it was undone
- * - `flow control denied`: it has happened, and pushing would not work either
+ * - `taken`: pulling has replaced pushing, until pull requests turn out to be refused
+ * - `pull denied`: pull requests were refused, so it has returned to pushing
+ * - `flow control denied`: pulling has replaced pushing, which this user may not use
  */
 type Fallback = 'never' | 'possible' | 'taken' | 'pull denied' | 'flow control denied'
 
@@ -20,9 +20,9 @@ type Fallback = 'never' | 'possible' | 'taken' | 'pull denied' | 'flow control d
 const withoutFlowControl = new WeakSet<NatsConnection>()
 
 /**
- * Whether the next consumer of a read pushes, or is pulled. Pushing is faster, and is used unless the
- * deliver subject does not reach us (the API of another account or domain), a push consumer fell
- * silent, the link is too slow for what it pushes, or the user may not answer flow control.
+ * Whether the next consumer of a read pushes, or is pulled. Pushing is faster, and is used unless
+ * the deliver subject does not reach us (the API of another account or domain), a push consumer
+ * fell silent, the link is too slow for what it pushes, or the user may not answer flow control.
  */
 export class ModeChoice {
   private readonly session: ReadSession
@@ -79,8 +79,8 @@ export class ModeChoice {
 
   /**
    * After missed heartbeats, the next consumer uses a mode that needs less from the network:
-   * - An import of the type `singleton` passes on only one response for each pull request.
-   * - If only push consumers are shared, pull requests are not refused, but get no response.
+   * - `single`, if an import passes on only one response for each pull request
+   * - `push`, if only push consumers are shared: pull requests then get not even a refusal
    */
   noteSilence(consumer: OrderedConsumer): void {
     if (this.isPush) this.noteSilentPush(consumer)
@@ -101,7 +101,7 @@ export class ModeChoice {
 
 /**
  * Whether the inbox is the one that an account exports to share a bucket in the way of the Go
- * client. Push consumers then reach us from that account, but pull requests may not be imported.
+ * client. Push consumers then reach us from that account, but pull requests can lack an import.
  */
 const hasSharedInbox = ({api, stream}: ReadSession): boolean =>
   inboxPrefix(api.connection) === `_INBOX.${stream}`

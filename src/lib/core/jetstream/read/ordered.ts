@@ -178,8 +178,8 @@ export class OrderedConsumer {
     this.creation = createConsumer(api, {...options, name, deliver})
     const consumer = await Promise.race([this.creation, this.inferredFromMessage])
 
-    // Messages that it has delivered already are not pending, but the reader still has to get them.
-    // So the count must not be 0 then.
+    // Messages that the consumer has already delivered are not pending, but the reader still has to
+    // get them. So the count of such a consumer must not be 0.
     this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
     this.batch = Math.min(options.batch, consumer.maxBatch)
     if (mode !== 'push') {

@@ -78,7 +78,7 @@ export class ChangeWriter {
       const color = operation === 'PUT' ? colors.green : colors.red
       const text = value ? `: ${Buffer.from(value)}` : ''
       const end = value?.at(-1) === NEWLINE ? '' : '\n'
-      // `output` removes escape codes on a terminal, so it cannot write colours.
+      // `output` sanitizes escape codes on a terminal, so it cannot write colours.
       write(styled`[${when}] ${color(operation)} ${place}${text}${end}`)
       return
     }

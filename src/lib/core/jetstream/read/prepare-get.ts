@@ -15,8 +15,8 @@ import type {MessageQuery} from './stored-message.ts'
  *   like `Getter.get`
  */
 export async function prepareGet(api: JetStreamApi, stream: string, query: MessageQuery) {
-  // Until the state arrives, it is not known whether the stream allows direct gets, and its users
-  // may lack the permission if it does not. Nor is it known whether a response can be too large.
+  // --minimal-requests waits for the state, because the users of a stream without direct gets may
+  // lack the permission for them. Through a leaf node, the state shows whether a response fits.
   const sendsInAdvance = !api.isMinimal && !mayDisconnectLeaf(api, query)
   const direct = sendsInAdvance ? sendDirect({api, stream}, query) : undefined
   // The errors of both gets are handled by the `Getter`, if it needs their responses at all.

@@ -1,5 +1,5 @@
 // `readSlice` is the entry for reading a stream. It opens a `ReadSession`, turns the start into a
-// sequence where a consumer cannot be trusted with it, and runs a method:
+// sequence if a consumer could begin at the wrong message, and runs a method:
 // - an ordered consumer (ADR-17), which is the fastest, and is pushed or pulled (`attempts.ts`)
 // - gets, where a consumer could delete messages or is not permitted (`method.ts`, `walk.ts`)
 // - batched direct gets (ADR-31), if the caller passes `readDirect`

@@ -1,7 +1,7 @@
 // A session has what outlasts a consumer, a connection and a slice: the position, the time of an
-// outage, and the identity of the stream. Its methods of reading share two things. They retry their
-// requests through it: an error at the beginning fails at once, and a later one is an outage, which
-// is waited out. And they ask it to check that the stream was not replaced by another one.
+// outage, and the identity of the stream. Each `ReadMethod` retries its requests through the
+// session, which waits out an outage unless the error is final. It also asks the session to check
+// that the stream was not replaced.
 
 import {describeError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -55,7 +55,7 @@ export class ReadSession {
    * new consumer needs a check of the stream. The methods of reading set it when they have started.
    */
   hasBegun: boolean
-  /** Whether it reads with gets, which do not fail if the stream is replaced between two of them. */
+  /** Whether it reads with gets, which do not fail if the stream is replaced between them. */
   usesGets = false
   /** Whether a replica is read because the stream had no leader at the last check. */
   isReadingWithoutLeader = false
@@ -210,8 +210,8 @@ export class ReadSession {
   /**
    * Resolves when the next attempt is due after a failed one.
    *
-   * @throws NotFoundError if the stream was deleted; the error if another attempt would not help; as
-   *   Outage.report
+   * @throws NotFoundError if the stream was deleted; the error if another attempt would not help;
+   *   as Outage.report
    */
   async waitToRetry(error: unknown): Promise<void> {
     const {api, stream, signal, outage} = this

@@ -1,7 +1,8 @@
 // Lists the subjects of a stream, also if the list is too large for a response. There are three
-// ways: the server's list if it is known to fit (`requestSubjectsIfSmall`), reading the headers of all
-// messages, and the server's list whatever its size (`requestAllSubjects`). The last one is safe
-// only if no leaf node is in between. The `listSubjects…` functions differ in when they give up.
+// ways: the server's list if it is known to fit (`requestSubjectsIfSmall`), reading the headers of
+// all messages, and the server's list whatever its size (`requestAllSubjects`). The last one is
+// safe only if no leaf node is in between. The `listSubjects…` functions differ in when they give
+// up.
 
 import type {Integer} from '#core/base/integers.ts'
 import {type Reporter, SILENT} from '#core/output/reporter.ts'

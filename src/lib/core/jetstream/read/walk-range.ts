@@ -1,5 +1,4 @@
-// A get has no start policy and does not say where the stream ends, so a walk has to find the first
-// and the last sequence of its slice itself.
+// Finds the first and the last sequence of a slice that is read with gets instead of a consumer.
 
 import {mapConcurrently} from '#core/base/concurrent.ts'
 import {type Integer, maxInteger, minus, plus} from '#core/base/integers.ts'

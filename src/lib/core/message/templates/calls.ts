@@ -50,7 +50,7 @@ export function compileCall(
   const functions: Vocabulary = vocabulary ?? (inReply ? {...builtins, ...replyBuiltins} : builtins)
   const found = Object.hasOwn(functions, name) ? functions[name] : undefined
   if (!found) {
-    // Such a word counts as Go's only with arguments. Alone, {{index}} is just an unknown name.
+    // Go would render {{index A B}}. Without arguments, {{index}} is just an unknown name.
     const isValidInGo = UNSUPPORTED.test(name) && args.length > 0
     throw toError(`there is no function "${name}"`, isValidInGo)
   }

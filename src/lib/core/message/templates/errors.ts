@@ -14,8 +14,7 @@ export class UnsupportedTemplateError extends UsageError {}
 /**
  * Creates an error whose hint lists the functions that the template can use.
  *
- * @param textName where the template is: `body` or `subject`, to which the word "template" is
- *   added, or with a vocabulary the flag, `--format`
+ * @param textName where the template is: `body`, `subject`, `header X` or `--format`
  */
 export function createTemplateError(
   problem: string,

@@ -1,7 +1,7 @@
-// Prints the results of `server doctor`, `audit analyze`, `lint` and `auth check`. A check finds a
-// `Problem` of an object. With the names of the check and the object, it is a `Finding`; without a
-// severity, a `Note`. Findings are first formatted as plain lines, in which `→ ` begins a piece of
-// advice, and ` # ` a remark on a command. `renderLine` then lays out each line for the screen.
+// Prints the results of `server doctor`, `lint` and `auth check`. A check finds a `Problem` of an
+// object. With the names of the check and the object, it is a `Finding`; without a severity, a
+// `Note`. Findings are first formatted as plain lines, in which `→ ` begins a piece of advice, and
+// ` # ` a remark on a command. `renderLine` then lays out each line for the screen.
 import {counted, formatNumber} from '../human.ts'
 import {paragraph} from '../paragraph.ts'
 import {join, styled, styles, type Text} from '../sanitize.ts'
@@ -196,7 +196,8 @@ function formatFindingLines(findings: Note[], advice?: string): string[] {
   })
   const [firstOmitted] = findings.slice(MAX_SHOWN)
 
-  // The omitted findings get one item. If the first of them has the last command, that follows it.
+  // The omitted findings get one item. If the first of them has the same command as the last one
+  // shown, that command is printed after this item.
   if (firstOmitted) {
     const lastCommand = items.at(-1)?.command
     items.push({

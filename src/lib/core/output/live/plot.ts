@@ -23,7 +23,7 @@ export function plot(values: number[], caption: string, {width, height}: PlotSiz
     ...values.slice(-points),
   ] as number[]
   const top = niceTop(maxOfList(series))
-  // The steps above the line of 0. That line and the caption take the other two rows.
+  // The number of rows above the line of 0. That line and the caption take the other two.
   const rows = Math.max(2, height - 2)
   const levels = series.map((value) => Math.round((value / top) * rows))
 

@@ -96,7 +96,7 @@ export class OutputStream {
   private appendText(text: string): void {
     // A UTF-16 unit has at most 3 bytes in UTF-8.
     const maxBytes = text.length * 3
-    // `flushWholeLines` can leave nearly ATOMIC_BYTES in the block, so only the rest is certain.
+    // `flushWholeLines` can leave nearly ATOMIC_BYTES in the block, so a longer text may not fit.
     if (maxBytes > BLOCK_BYTES - ATOMIC_BYTES) {
       const bytes = Buffer.from(text)
       this.appendBytes(bytes, 0, bytes.length, false)

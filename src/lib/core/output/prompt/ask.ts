@@ -141,7 +141,7 @@ export async function askChoice<T extends string>(
 /** The question, the line about the keys, and some space. */
 const ROWS_BESIDE_LIST = 4
 
-/** The names that contain the typed text. Enter selects the first, so an exact match comes first. */
+/** The names that contain the typed text. An exact match comes first, for Enter to select. */
 function listMatches(names: string[], typed: string): string[] {
   const wanted = typed.toLowerCase()
   const rank = (name: string) => {

@@ -6,7 +6,6 @@ import {type Frame, hasBytes} from '#core/wire/scanner.ts'
 
 const DOT = 46
 const ZERO = 48
-/** `$JS.ACK.` */
 const PREFIX = Buffer.from('$JS.ACK.')
 /** Tokens of `$JS.ACK.stream.consumer.delivered.streamSeq.consumerSeq.timestamp.pending`. */
 export const SHORT_TOKENS = 9
@@ -60,14 +59,14 @@ export class Delivery implements Delivered {
   get time(): number {
     const start = this.tokenStarts[this.timestampToken]!
     let microseconds = 0
-    // The time stamp has 19 digits, and a number is exact only to 16. So it ends before the dot and
-    // the last three digits.
+    // The time stamp has 19 digits, and a number is exact only to 16. So the loop leaves out the
+    // dot after the token (1), and the digits of the nanoseconds (3).
     const end = this.tokenStarts[this.timestampToken + 1]! - 1 - 3
     for (let i = start; i < end; i++) microseconds = microseconds * 10 + this.chunk[i]! - ZERO
     return microseconds / 1000
   }
 
-  /** What `time` lacks: 0 to 999. */
+  /** The nanoseconds that `time` lacks: 0 to 999. */
   get nanoseconds(): number {
     const end = this.tokenStarts[this.timestampToken + 1]! - 1
     return Number(this.chunk.toString('latin1', end - 3, end))

@@ -190,7 +190,7 @@ export class PullRequests {
 
   /** To be called when a request ends with a status. */
   noteEnd({code, missing, isTooLarge}: PullStatus): void {
-    // After other messages, just the rest of the request was too small. Otherwise the window is.
+    // If not even the first message of a request fits, the window is too small.
     if (isTooLarge && !this.hasReceivedMessage) {
       this.minWindow = Math.min(2 * this.window, MAX_WINDOW)
     }
