@@ -1,6 +1,5 @@
 // An archive does not have a stored response for every question. These functions build the missing
-// ones from other files. `fitToModel(value, model)` gives unchecked JSON the form of an example, so
-// the model `[{}]` reads a list of objects.
+// ones from other files.
 
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json, toJson, tryJson} from '#core/base/json.ts'
@@ -9,12 +8,11 @@ import {toFolderName} from './archive-format.ts'
 import {fitToModel} from './conform.ts'
 import {type EndpointKind, REQUEST_KINDS} from './servers.ts'
 
-/**
- * The location of an account's data in an archive: `capture/accounts/APP/servers/`,
- * `account_connections`.
- */
+/** Where an archive has the data of an account. */
 type AccountLocation = {
+  /** Such as `capture/accounts/APP/servers/`. */
   folder: string
+  /** Such as `account_connections`. */
   file: string
   /**
    * Converts such a file to the response of a server. Returns undefined if it has no data of the
@@ -84,11 +82,10 @@ const createDataConverter = (change: (data: Json) => Json | undefined) => (text:
 type ServerConnections = {server: ServerInfo; data: Json; connections: Map<Integer, Json>}
 
 /**
- * Completes the CONNZ responses of servers in archives of the Go client with the files of each
- * account: these name the account, and have connections that are missing in the first response.
- * Every server gets one response.
+ * Merges the CONNZ responses of each server into one. In archives of the Go client, connections do
+ * not name their account, and some are missing. The files of each account supply both.
  *
- * @param ofAccounts is called only if necessary
+ * @param ofAccounts is called only if a connection lacks its account, or no server has a response
  */
 export async function* mergeArchivedConnections(
   ofServers: AsyncIterable<string>,

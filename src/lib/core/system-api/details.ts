@@ -125,7 +125,7 @@ export class DetailReader {
     }
 
     const pageRequest = {...this.question.options, ...page}
-    // A page that fits is requested whole, and results in a response. Parts result in entries.
+    // A single part is the whole page, and gives a response. Several parts give a list of entries.
     const result = await (parts.length === 1
       ? ask(pageRequest)
       : this.readParts(parts, pageRequest, ask))

@@ -161,7 +161,7 @@ class Broadcast {
   private readonly nextPages = new Map<string, PageOptions>()
   /** Page and start time of each request except the PING, by its token. */
   private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
-  /** The servers that get a separate request. The first `separateSent` of them were sent one. */
+  /** The servers that get a separate request. The first `separateSent` of them have been asked. */
   private readonly separateQueue: ServerInfo[] = []
   private separateSent = 0
   private readonly faults: AnswerFault[] = []
@@ -316,7 +316,8 @@ class Broadcast {
     this.pingedServers.set(answer.server.id, answer.server)
     this.census.add(answer)
     if (this.requests.has(ALL_TOKEN)) return
-    // The count can fall after separate requests were sent, when a restarted server answers.
+    // The count can fall after separate requests were sent, when a restarted server answers. Some
+    // servers are then asked twice, and `takeAnswer` drops their second response.
     if (this.serverCount <= CONCURRENCY.servers) {
       this.askAll()
     } else if (isSelected(answer.server, this.question.select ?? {})) {

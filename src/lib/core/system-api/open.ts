@@ -7,8 +7,6 @@ import type {AskedAs, ServerSource, Servers} from './servers.ts'
  * All servers of the system, through a connection to the system account; or the servers in an
  * archive, or those at some monitoring ports.
  *
- * @param askedAs `system` for the view of the system account, `own` for that of the user's account,
- *   and `either` if the user's view is enough where servers offer one
  * @throws UsageError for --archive together with --monitor
  */
 export async function openServers(

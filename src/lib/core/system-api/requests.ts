@@ -127,7 +127,6 @@ export async function requestByName(
       getRequestSubject(question.kind),
       body,
       options,
-      // This is called for each response, until it chooses the one of the right server.
       (message, choose) => {
         const answer = readResponse(message)
         if (isFault(answer)) {

@@ -103,7 +103,7 @@ export class Client implements TransportOwner, ConnectionOwner {
 
   private chooseServer() {
     this.currentAttempt = this.dialer.next()
-    // nats.js only connects to the servers of its list. After the login, it adds the advertised ones.
+    // nats.js only connects to servers in its list, and adds the advertised ones after the login.
     this.connection.setServers([formatAddress(this.currentAttempt.route.server)])
     return {server: this.connection.getServers()[0]!, delay: this.currentAttempt.wait}
   }

@@ -2,7 +2,7 @@
 // here.
 //
 // The server reports a missing permission with an -ERR that names only the subject. If nats.js
-// finds a request or subscription with that subject, it fails that. Otherwise the next
+// finds a request or subscription with that subject, that one fails. Otherwise the next
 // `Connection.flush` throws the refusal, unless the subject was passed to `expectRefusal`.
 import {
   ClosedConnectionError,
@@ -265,7 +265,7 @@ export class Handler extends BaseHandler {
     transport.sendParts([Buffer.from(command as string), ...payloads])
   }
 
-  /** Counts a publication that is about to be sent. If a PING is due, it is sent first. */
+  /** Counts a publication that is about to be sent. A PING that is due is sent before it. */
   notePublication(bytes: number): void {
     if (this.link.isPingDue) this.ping()
     this.link.sentBytes += bytes

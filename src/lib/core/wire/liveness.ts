@@ -1,5 +1,5 @@
 // Decides when a PING is lost. Then the socket is closed, so that nats.js reconnects.
-// - The server is stuck if it sends nothing at all for the timeout.
+// - The server is stuck if it sends nothing for the timeout, unless a long upload explains that.
 // - If only our direction is blocked, messages still arrive. They excuse a late PONG for as long as
 //   they would occupy the slowest link (`MIN_RATE`). The rest of the wait is idle time, and too
 //   much of that means that the PING is lost.
@@ -9,7 +9,7 @@ import {isConnected} from './internals.ts'
 import {type Link, MIN_RATE, type Ping} from './link.ts'
 
 const INTERVAL_MS = 250
-/** A PING is lost after an idle time of this many times --timeout. */
+/** A PING is lost after this many times --timeout of idle time, plus the time for an upload. */
 const MAX_IDLE_TIMEOUTS = 6
 /** The limit on a link that is never idle. By default, servers wait as long for a PONG. */
 const MAX_DELAY_MS = 240_000
@@ -21,7 +21,8 @@ export class PongWatcher {
   private readonly interval: number
   private timer: NodeJS.Timeout | undefined
   /**
-   * The oldest unanswered PING, the milliseconds since it became that, and the idle ones of these.
+   * `waited` is the time (ms) since `ping` became the oldest unanswered one, and `idle` is the part
+   * of that time which received data does not excuse.
    */
   private oldest: {ping?: Ping; waited: number; idle: number} = {waited: 0, idle: 0}
   /**
@@ -53,8 +54,8 @@ export class PongWatcher {
 
     const newBytes = receivedBytes - this.previousCheck.receivedBytes
     const isSilent = this.link.checkIfSilent(oldestPing.sentAt)
-    // Two checks in a row: data may be waiting to be read, and requests report their timeouts first.
-    // If data has arrived between them, this program was busy, and the server was not silent.
+    // One silent check is not enough: data may be waiting to be read, and requests must report
+    // their timeouts first. If data has arrived between the two checks, this program was only busy.
     const isStuck = isSilent && this.previousCheck.isSilent && newBytes === 0
     this.previousCheck = {receivedBytes, isSilent}
 

@@ -1,7 +1,7 @@
 // Messages of high-volume subscriptions bypass nats.js. The tap passes them on as offsets into the
-// chunk that was read, which is reused for the next read. So listeners process them synchronously,
-// and what they need, such as schemas and filters (`this.codecs`), is opened before the first one.
-// If the reader of stdout is slow, commands stop reading the socket with `pauseReading`.
+// chunk that was read, which is reused for the next read. So a listener must process each message
+// synchronously, and load what it needs, such as schemas and filters, before it subscribes. If the
+// reader of stdout is slow, commands stop reading the socket with `pauseReading`.
 import type {NatsConnection, ProtocolHandler, Subscription} from '@nats-io/nats-core/internal'
 import {checkedInfo, notTheProtocol} from './fault.ts'
 import {getProtocolHandler, getTransport} from './internals.ts'

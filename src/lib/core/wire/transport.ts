@@ -1,9 +1,9 @@
 // Opens the sockets of one attempt, up to the INFO of the server; nats.js then does the login. For
-// plain TCP, the executable uses Bun's own socket, which starts faster. nats.js calls `connect`,
-// `send`, `close`, `closed`, `disconnect` and `discard`, but gets the received data from the owner.
+// plain TCP, the executable uses Bun's own socket, which starts faster. nats.js sends through the
+// transport, but the received data goes to the owner, which passes it on.
 //
-// `disconnect` only destroys the stream. When a stream has closed, for whatever reason, or at
-// `close`, `closeAndReport` settles what waits for it. After `discard`, the owner hears nothing.
+// `disconnect` only destroys the stream. When the stream has closed for any reason, or at `close`,
+// `closeAndReport` tells the owner and nats.js. After `discard`, neither of them is told.
 import type {OnReadOpts, Socket} from 'node:net'
 import type {Duplex} from 'node:stream'
 import type {DetailedPeerCertificate} from 'node:tls'
@@ -165,7 +165,10 @@ export class Transport implements NatsTransport {
     stream.uncork()
   }
 
-  /** When this resolves, nats.js reports a disconnect and reconnects. A refused login is neither. */
+  /**
+   * When this resolves, nats.js reports a disconnect and reconnects. So it never resolves for an
+   * attempt whose login has failed.
+   */
   closed(): Promise<Error | undefined> {
     return this.whenEstablished.then(() => this.whenClosed)
   }

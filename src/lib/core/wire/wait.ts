@@ -49,7 +49,7 @@ export class ResponseWait {
     this.extendedAt = undefined
   }
 
-  /** Whether the server has had `ms` milliseconds. To be called regularly, because it sends PINGs. */
+  /** Whether the server has had `ms` milliseconds. Call it regularly, because it sends PINGs. */
   exceeds(ms: number): boolean {
     if (this.checkIfOver(ms)) return true
     this.explainExtension(ms)
@@ -149,7 +149,7 @@ export class ResponseWait {
 const findPingDelay = (ms: number): number => Math.min(ms / 4, MAX_PING_DELAY_MS)
 
 /**
- * Waits for work that has a longer limit of its own, and gives the reason if it outlasts `--timeout`.
+ * Waits for work that has a longer limit of its own, and prints `reason` if it outlasts --timeout.
  *
  * @param start the `performance.now()` at which the wait began
  */

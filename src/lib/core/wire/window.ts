@@ -1,6 +1,7 @@
 // A window is the number of bytes that a transfer may have in flight. Too few leave the link idle,
 // and too many delay everything else on the connection. So the size follows the rate that the link
 // has carried recently. Transfers get it as `sendWindow` and `receiveWindow` of their `Link`.
+
 /**
  * How long the data of a window takes on the link, besides round trips. Servers disconnect a client
  * whose data they cannot write within 10 s, and several transfers may share a connection. This is

@@ -68,7 +68,6 @@ export class MonitoringPort {
       const isOlderServer = /^2\.\d\./.test(this.server.ver)
       if (kind === 'HEALTHZ' && !isOlderServer) page.data.status_code = page.status
 
-      // A page is not used if it is empty, or if the list must be requested again as a whole.
       const {isUsed, next, problem} = planNextPage(question, page.data, pageOptions)
       if (isUsed) yield this.toAnswer(page)
       if (problem) throw new AddressError(problem)

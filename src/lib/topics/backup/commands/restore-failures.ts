@@ -9,9 +9,9 @@ type PrintFailure = (failure: FailedStream, error: unknown) => Promise<void>
 
 /** The streams of an account that could not be planned, restored or confirmed. */
 export class RestoreFailures {
-  /** In the order of the failures. Until a stream is restored, `stream` is the name of its folder. */
+  /** In order. `stream` is the name of the folder, except for a failure after the restore. */
   readonly list: FailedStream[] = []
-  /** The names of these streams; that of the folder if it is unreadable. */
+  /** The names of the failed streams. For an unreadable backup, it has the name of the folder. */
   private readonly streamNames = new Set<string>()
   private readonly directory: string
   private readonly print: PrintFailure
@@ -30,8 +30,8 @@ export class RestoreFailures {
   }
 
   /**
-   * A stream that is restored before its source would copy all of that again, so it is left out. A
-   * mirror cannot copy a message twice, and is not checked.
+   * A stream that is restored without its source would later copy all messages of the source again,
+   * so it is left out. A mirror cannot copy a message twice, and is not checked.
    *
    * @throws CliError if one of its sources is not restored
    */

@@ -1,6 +1,6 @@
 // This folder has one object for each kind of benchmark, and index.ts lists them. The object has
-// the flags of the kind, and loads its setup and workload. Other code reads its fields. Only a few
-// hints and defaults elsewhere use the name of a kind.
+// the flags of the kind, and loads its setup and workload. Most other code reads its fields instead
+// of testing the name of the kind.
 
 import type {Interfaces} from '@oclif/core'
 import type {BenchOptions} from '../plan/flags.ts'
@@ -60,8 +60,8 @@ export type BenchmarkKind<Has extends SettingName = never> = {
   /** The clients. Their number is `--clients`. */
   clients: Clients
   /**
-   * Clients that receive the messages. Their number is `--subscribers`. If a kind has them, only
-   * they are measured.
+   * Clients that receive the messages. Their number is `--subscribers`. If a kind has them, the
+   * totals of a run are theirs, and the publishers are reported separately.
    */
   subscribers?: Clients
   /** Describes how a run is timed: `from … to …` */

@@ -43,7 +43,7 @@ export const latency: BenchmarkKind<'subject'> = {
   }),
   // A request without a reply is an error.
   measuresLoss: ({way}) => way !== 'request',
-  // A mark in the body has the number of a message. For a request, its reply subject has that.
+  // The number of a message is in a mark in its body, or for a request in its reply subject.
   minSize: ({request}) => (request ? 0 : MARK_BYTES),
   workload: async (options) => (await import('../workload/latency.ts')).measureLatency(options),
 }

@@ -1,5 +1,6 @@
-// Decides whether the backlog of a run with a rate has grown. It has if messages that were due late in
-// the run waited longer than early ones. Slow responses alone prove nothing: they occur at any rate.
+// Decides whether the backlog of a run with a rate has grown. It has if messages that were due late
+// in the run waited longer than early ones. Slow responses alone prove nothing: they occur at any
+// rate.
 import {maxOfList} from '#core/base/integers.ts'
 import {INTERVAL_MS, type LatencyIntervals, listSamples} from './latency-timeline.ts'
 
@@ -63,8 +64,9 @@ export function hasBacklogGrown(
 }
 
 /**
- * A service that answers the newest request first is quick for most, and leaves its backlog until the
- * run has ended. Then messages from the first half waited much longer than any of the last ones.
+ * A service that answers the newest request first is quick for most, and leaves its backlog until
+ * the run has ended. Then messages from the first half waited much longer than any of the last
+ * ones.
  */
 function hasStarved(samples: Sample[], total: number): boolean {
   const start = samples[0]!.due

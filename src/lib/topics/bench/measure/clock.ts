@@ -102,8 +102,8 @@ export async function waitExactly(ms: number, signal: AbortSignal): Promise<void
 }
 
 /**
- * Waits with a timer, which can be late, for at least a millisecond. Like the other waits here, it
- * resolves early if the signal is aborted, and never rejects.
+ * Waits for `ms`, and at least a millisecond, with a timer that can be late. Like the other waits
+ * here, it resolves early if the signal is aborted, and never rejects.
  */
 export const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
   delay(Math.max(ms, 1), signal).catch(() => {})
@@ -131,7 +131,6 @@ export class Pace {
 
   /**
    * @param rate messages a second
-   *
    * @param phase the fraction of an interval before the first message, above 0 and up to 1
    */
   constructor(start: number, rate: number, phase: number, signal: AbortSignal) {
@@ -162,8 +161,8 @@ export class Pace {
 
   /**
    * Waits for the next message of a client that waits for each answer. Such a client cannot make up
-   * for a late timer with a burst, so it busy-waits at high rates. That needs a free core, because a
-   * loaded system suspends a busy process for milliseconds.
+   * for a late timer with a burst, so it busy-waits at high rates. That needs a free core, because
+   * a loaded system suspends a busy process for milliseconds.
    */
   waitWithoutBursts(index: number): Promise<void> {
     if (this.interval >= MIN_TIMER_INTERVAL_MS) return this.waitWithTimer(index)

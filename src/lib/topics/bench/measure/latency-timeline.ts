@@ -15,7 +15,7 @@ export type LatencyIntervals = {interval: number; histograms: Histogram[]}
 /** Microseconds, by when the messages were answered; null for an interval without any. */
 export type LatencyTimeline = {interval_ms: number; p50: (number | null)[]; p99: (number | null)[]}
 
-/** Collects latencies without reading the clock for each. A timer has them put into intervals. */
+/** Collects latencies without reading the clock for each. A timer calls `assignToIntervals`. */
 export class LatencyRecorder {
   /** The latencies that are in no interval yet, by bucket. */
   private readonly unassigned = new Float64Array(BUCKETS)

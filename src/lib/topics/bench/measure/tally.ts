@@ -99,7 +99,7 @@ export type ClientReport = GroupMember &
     quickest_answer?: number
   }
 
-/** Scheduled messages that were never sent, and the milliseconds that they had waited at the end. */
+/** Scheduled messages that were never sent, and how long (ms) they had waited at the end. */
 export type Unsent = {count: number; longest: number; shortest: number}
 
 /** An unfinished message counts less than 1. */
@@ -248,11 +248,11 @@ export class Latencies {
     numberOfSignificantValueDigits: 3,
   })
   /**
-   * Pairs of a value and its count: messages that are answered together have the same latency. Adding
-   * many to the histogram at once is faster than one between two round trips.
+   * Pairs of a latency and its count: messages that are answered together have the same latency.
+   * Adding many pairs to the histogram at once is faster than adding one after each round trip.
    */
   private readonly recent = new Float64Array(128)
-  private used = 0
+  private recentLength = 0
   /** Calculates the mean and the standard deviation faster than the histogram. */
   private readonly spread = new Spread()
 
@@ -262,22 +262,22 @@ export class Latencies {
   timeline: LatencyRecorder | undefined
 
   record(milliseconds: number, times = 1): void {
-    const {recent, used} = this
-    if (used > 0 && recent[used - 2] === milliseconds) {
-      recent[used - 1]! += times
+    const {recent, recentLength} = this
+    if (recentLength > 0 && recent[recentLength - 2] === milliseconds) {
+      recent[recentLength - 1]! += times
       return
     }
-    recent[this.used++] = milliseconds
-    recent[this.used++] = times
-    if (this.used === recent.length) this.flush()
+    recent[this.recentLength++] = milliseconds
+    recent[this.recentLength++] = times
+    if (this.recentLength === recent.length) this.flush()
   }
 
   /** Adds the recent values to the histogram. `record` and `summary` do that if necessary. */
   flush(): void {
-    for (let i = 0; i < this.used; i += 2) {
+    for (let i = 0; i < this.recentLength; i += 2) {
       this.storeInHistogram(this.recent[i]!, this.recent[i + 1]!)
     }
-    this.used = 0
+    this.recentLength = 0
   }
 
   private storeInHistogram(milliseconds: number, times: number): void {

@@ -108,7 +108,7 @@ export type BucketPlan = {
   maxBytes?: number
   history?: number
   purge?: boolean
-  // These are the flags that the user typed, even with their default values.
+  // A flag that the user has typed is listed even if it has its default value.
   /** The settings that are not defaults. They also apply to the bucket of an earlier benchmark. */
   given?: ('storage' | 'replicas' | 'maxbytes' | 'history')[]
   /** Bytes of a chunk of an object. */
@@ -125,7 +125,7 @@ export type GroupMember = {client: number; role: ClientRole}
 
 /**
  * The messages of one client in a run: `count` of them, from number `first` of the benchmark.
- * `count` is Infinity if only the time or an interrupt ends the run. `rate` is that of this client.
+ * `count` is Infinity if it is not known in advance. `rate` is that of this client.
  */
 export type Share = {
   first: number
@@ -140,7 +140,7 @@ export type RunTime = {start: number; duration?: number}
 
 /**
  * Bytes of the stamp at the start of each body of `pubsub` and `js pubsub`: run, publisher, number
- * and time of the message. workload/messages.ts writes and reads stamps and marks.
+ * and time of the message.
  */
 export const STAMP_BYTES = 28
 

@@ -3,8 +3,8 @@ import type {Settings} from '#core/connection/settings/settings.ts'
 import {formatAddress, formatUrl, hostAndPort, type Server} from '#core/wire/server.ts'
 
 /**
- * The order in which a client tries the servers: its own, then the others. The clients of a server
- * that is down take turns with the others.
+ * The order in which a client tries the servers: its own, then the others. If a server is down, its
+ * clients are spread evenly over the others.
  *
  * @param client from 0
  */

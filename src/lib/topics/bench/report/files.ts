@@ -203,8 +203,9 @@ const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
 /**
  * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
  * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
- * `publishers` precedes it. `Lost` is not a column of the Go client. Further faults follow it, only if
- * there are any. Scripts for the Go client add up all rows, so they get no totals and no text.
+ * `publishers` precedes it. `Lost` is not a column of the Go client, and columns for other faults
+ * follow it only if there are any. Scripts for the Go client add up all rows, so with
+ * NATS_COMPAT=go there are no totals, and an unmeasured loss is an empty cell.
  */
 export function toCsv(results: BenchmarkResult[]): string {
   const runs = results.flatMap((result) => result.runs)

@@ -27,8 +27,8 @@ export function checkStreamConflicts(stages: PlanStage[]): void {
 function isConflict(earlier: PlanJob, later: PlanJob): boolean {
   if (describeTarget(earlier) !== describeTarget(later)) return false
 
-  // These are the settings with which the earlier job creates the stream. Without a storage, the
-  // job creates none, which includes all jobs that use no stream.
+  // The earlier job creates the stream with these settings. A job without a storage creates no
+  // stream, and may not use one at all.
   const {stream, bucket} = earlier.plan
   const storage = stream?.storage ?? bucket?.storage
   const persist_mode = stream?.persistAsync ? 'async' : undefined

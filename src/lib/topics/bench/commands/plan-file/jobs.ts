@@ -101,7 +101,6 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
 
   // A missing subject does not end this, so that the other faults of the job are reported too.
   if (!isValid) return undefined
-  // This turns a UsageError of `createPlan` into a fault at the field that the error names.
   return catchFieldErrors(document, fields, at, () => ({
     plan: createPlan(kind, options, readPayload(options)?.length),
     words: toAgentWords(kind, given),

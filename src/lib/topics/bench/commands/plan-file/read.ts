@@ -209,7 +209,7 @@ async function expandSweeps(
       fields.delete('name')
 
       const benchmark = await planJob(document, fields, draft.at)
-      // This is also true for a job without any assertions.
+      // This is also true if neither the job nor the defaults have assertions.
       const hasDefaultAssertions = fields.get('assert')?.keyAt === defaults.get('assert')?.keyAt
       if (benchmark) jobs.push({name: names[i]!, hasDefaultAssertions, ...benchmark})
     }
@@ -238,7 +238,8 @@ function runUntilSearchEnds(jobs: PlanJob[]): PlanJob[] {
     if (job.plan.findRate || job.words.some((word) => word.startsWith('--msgs='))) return job
     const words = job.words.filter((word) => !/^--(duration|repeat)=/.test(word))
     const plan = {...job.plan, messages: undefined, duration: undefined, repeat: 1}
-    // Agents create their plan from the words, and would use the default number of messages.
+    // Agents create their plan from the words. Without a duration, they would stop after the
+    // default number of messages.
     return {...job, plan, words: ['--duration=24h', ...words]}
   })
 }

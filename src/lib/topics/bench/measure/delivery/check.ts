@@ -56,7 +56,8 @@ const sumBy = <T>(items: T[], count: (item: T) => number): number =>
 /**
  * Compares what the publishers got acknowledged with what the subscribers received. A message is
  * lost if a drained subscriber did not get it, or the stream no longer has it. A subscriber is
- * drained if the server had nothing more to deliver. What the others lack is only `undelivered`.
+ * drained if the server had nothing more to deliver. A message that only undrained subscribers lack
+ * is `undelivered`.
  *
  * @param plannedClients including those of lost agents
  * @param stored what the stream has at the end; `unknown` if it could not be read
@@ -103,7 +104,7 @@ export function checkDelivery(
   }
 
   return {
-    // Each subscriber receives the same copies.
+    // Each subscriber receives the same duplicates, so their counts are not added up.
     totals: {lost, duplicates: maxOfList(reports.map(({duplicates}) => duplicates)), delivery},
     lostByClient: new Map(drained.map((one) => [one.client, countMissing(publishers, [one])])),
   }

@@ -1,6 +1,5 @@
 // The jobs of a plan have different figures, so an assertion is only checked for the jobs that have
-// its figure. If no job has it, the assertion is checked anyway, and fails instead of being
-// ignored.
+// its figure. If no job of a file has it, the assertion fails instead of being ignored.
 
 import {type Assertion, checkAssertionsOf, planHasFigure} from '../../result/assertions.ts'
 import type {ResultGroup} from './compare.ts'
@@ -13,8 +12,8 @@ const readStage = ({result: {name = ''}}: FileResult): string =>
 /** Whether `job` may lack the figure of an assertion, because `other` has it. */
 function isCoveredBy(other: FileResult, job: FileResult, assertion: Assertion): boolean {
   if (other.file !== job.file || !planHasFigure(assertion, other.result.plan)) return false
-  // Each stage needs its own job with `find-rate`.
   if (assertion.name !== 'highest_rate') return true
+  // A job with `find-rate` covers only the jobs of its own stage.
   return readStage(job) !== '' && readStage(job) === readStage(other)
 }
 

@@ -1,7 +1,6 @@
 // Compares saved results. `groupResults` decides which belong together, and each result of a group
-// is compared with its first one. The rest of this file turns groups into warnings, JSON and
-// tables.
-// A result of --find-rate (a search) has a highest rate, but only one run, so it has its own rules.
+// is compared with its first one. A result of --find-rate (a search) has a highest rate, but only
+// one run, so it has its own rules.
 
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'

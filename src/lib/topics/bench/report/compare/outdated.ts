@@ -26,7 +26,7 @@ const SYNCHRONOUS_KINDS: BenchmarkResult['plan']['kind'][] = [
   'kv put',
 ]
 
-/** Whether a benchmark waits for its schedule with a timer, but not before RATE_TIMER_SINCE. */
+/** Whether a benchmark uses a timer for its schedule, and busy-waited before RATE_TIMER_SINCE. */
 function hasChangedToTimer(plan: BenchmarkResult['plan']): boolean {
   const {kind, rate, findRate, clients, batch} = plan
   if (kind === 'latency') return true

@@ -34,7 +34,7 @@ const MAX_TIP_VALUES = 12
 const TIP_AREAS = 80
 /** The axis of rates ends at least this much above the highest one. */
 const HEADROOM = 1.02
-/** The points of a latency curve for each further nine of the percentile. */
+/** The points of a latency curve from 90% to 99%, from 99% to 99.9%, and so on. */
 const POINTS_PER_NINE = 24
 
 /** A line with what its tips need. `valueAt` is undefined where the line has no value. */
@@ -152,7 +152,7 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
 }
 
 /**
- * The mean rate of each interval, at its end; and of the first interval also at its start. The
+ * A point with the mean rate at the end of each interval, and one at the start of the first. The
  * timeline has the running total of messages.
  */
 export function listRates({timeline, seconds}: Run): Point[] {

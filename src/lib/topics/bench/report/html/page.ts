@@ -163,7 +163,7 @@ const percentileLegend = (shown: ShownResult[], more?: Markup) =>
 /**
  * Runs, clients and environment of a result.
  *
- * @param sharedSettings the settings of all results, if there are several; the details are folded then
+ * @param sharedSettings only for a page with several results, on which the details are folded
  */
 function detailCards({result, label}: ShownResult, sharedSettings?: Settings): Markup {
   const clients = clientTable(result)
