@@ -26,7 +26,7 @@ export const jsPubFast: BenchmarkKind<'subject' | 'stream'> = {
       return {
         messages: perAnswer * (plan.outstandingAcks ?? 1),
         messagesPerAnswer: perAnswer,
-        flagsToRaise: flagsToRaise,
+        flagsToRaise,
       }
     },
   },
