@@ -106,7 +106,7 @@ export type Compare = (first: BenchmarkResult, other: BenchmarkResult) => string
 type Column = [head: string, cell: (results: SweepRow['results']) => string]
 
 /**
- * The rows of one file are not compared: they differ on purpose.
+ * Only the same row of different files is compared. The rows of one file differ on purpose.
  *
  * @param compared the names of the files, if there are several
  */
@@ -147,7 +147,7 @@ function listComparedColumns(files: string[], compare: Compare, figures: FigureN
     const rate: Column = [file, (results) => markDoubt(results[i]) + formatRate(results[i])]
     return i === 0 ? [rate] : [rate, ['Ratio', ratio]]
   })
-  // These columns have a value for each file, so P99 is the only latency that gets one.
+  // These cells are wide, with a value for each file, so P50 is left out.
   const others = figures
     .filter((name) => name !== 'p50')
     .map(

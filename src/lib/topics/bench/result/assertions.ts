@@ -45,9 +45,7 @@ const GRAMMAR_HINT =
 const scaled = (value: Integer | undefined, factor = 1): number | undefined =>
   value === undefined || value < 0 ? undefined : Number(value) * factor
 
-/**
- * Reads the value of an assertion in the unit of its figure. `parseMilliseconds` returns milliseconds.
- */
+/** Reads the value of an assertion in the unit of its figure: microseconds for a latency. */
 const READERS: Record<FigureUnit, {wanted: string; read: (text: string) => number | undefined}> = {
   rate: {wanted: 'a rate, for example 10k or 1e6', read: parseDecimal},
   count: {wanted: 'a count, for example 0 or 10k', read: parseDecimal},

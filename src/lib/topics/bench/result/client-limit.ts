@@ -1,6 +1,6 @@
 // Decides whether a run has fallen behind its --rate, and whether the benchmark's own clients are
-// the cause, and not the servers. They are if their thread is CPU-bound, or if their windows are
-// full.
+// the cause, and not the servers. The clients are the cause if their thread is CPU-bound, or if
+// their windows are full.
 // A window is the number of messages that a client may have unanswered. The rate of a client times
 // its round trip is the number that it needs to have in flight (Little's law).
 
@@ -26,7 +26,7 @@ const WINDOW_SHARE = 0.75
 const COLD_START_MS = 40
 /** The slowest of many random response times is about this many times their mean. */
 const SLOWEST_RESPONSE = 6
-/** With fewer messages, a run whose backlog has not grown never counts as behind. */
+/** With fewer messages, reaching less than half of the rate can be chance. */
 const MIN_SAMPLES = 20
 
 /** Counts each message once, although every subscriber receives it. */
@@ -61,7 +61,7 @@ function endsLate(run: Run, seconds: number, rate: number): boolean {
   const scheduledSeconds = (countDistinctMessages(run) + run.errors + 1) / rate
   // The shortest latency, in microseconds, because the others grow if the run falls behind.
   const answerSeconds = (run.latency?.min ?? 0) / 1e6
-  // The full allowance would hide that a very short run is late.
+  // A very short run is allowed less than MAX_JITTER_S, which would hide that it is late.
   const jitterSeconds = Math.min(LATE_TIMER_S + scheduledSeconds, MAX_JITTER_S)
   return seconds > scheduledSeconds / TARGET_SHARE + answerSeconds + jitterSeconds
 }
@@ -112,12 +112,12 @@ function areWindowsFull(
 ): boolean {
   if (members.length === 0) return false
 
-  // With large messages, the time can also go into a full link.
+  // A client with large messages may be waiting for a full link, and not for its window.
   const waitsForEachAnswer = window.messages === 1 && plan.size <= SMALL_BYTES
-  // The backlog of a single such client can only wait in that client, behind its window.
+  // If the only client sends one message at a time, a backlog can only wait behind its window.
   if (waitsForEachAnswer && plan.clients === 1 && run.backlog_grew) return true
 
-  // If response times vary, such a client is limited by their mean, and not by the quickest one.
+  // A client that waits for each answer is limited by the mean response time, not the shortest.
   const minRoundTripMs = waitsForEachAnswer ? responseTime : 0
   const full = members.filter((client) => {
     const roundTripMs = Math.max(estimateRoundTrip(plan, client, window), minRoundTripMs)
@@ -128,8 +128,8 @@ function areWindowsFull(
 }
 
 /**
- * The milliseconds in which a client could get an answer if no queue was in the way. More messages
- * in flight would only make a queue longer, so its time must not count.
+ * The milliseconds in which a client could get an answer if no queue was in the way. The time in a
+ * queue must not count, because more messages in flight would only make that queue longer.
  */
 function estimateRoundTrip(
   plan: BenchmarkPlan,
@@ -146,11 +146,11 @@ function estimateRoundTrip(
   if (bytesPerAnswer > SMALL_BYTES) return rtt
   // A single message waits for no other.
   if (clients * window.messages === 1) return minLatencyMs
-  // Unlike a latency, this counts from when the message was sent, and not from when it was due.
+  // The quickest answer counts from when its message was sent, and a latency from when it was due.
   if (quickestAnswerMs !== undefined) return quickestAnswerMs
 
-  // The first messages meet no queue. But if the windows are full early in the cold start, these
-  // are the slow ones, so the shortest latency can include up to COLD_START_MS.
+  // Only the messages before the windows are full meet no queue. If all of them are sent early in
+  // the cold start, even the shortest latency can include up to COLD_START_MS.
   const msToFillWindows = (1000 * window.messages * clients) / rate
   const fillsWhileCold = msToFillWindows < COLD_START_MS / 2
   return fillsWhileCold ? Math.max(rtt, minLatencyMs - COLD_START_MS) : minLatencyMs

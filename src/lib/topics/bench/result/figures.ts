@@ -1,7 +1,8 @@
 // A figure is a number that can be shown, compared and asserted, such as `rate` or `p99`. FIGURES
 // defines how each is read from one run, and `summarizeFigure` combines the runs of a result.
 // A result lacks a figure if its kind never has one (`appliesTo`), or if its runs have no value
-// (`read`). Only `lost` is 0 when it was not measured, which `isUnmeasuredLoss` detects.
+// (`read`). But runs have a 0 for `lost` and `duplicates` even if no client has counted them.
+// `summarizeFigure` detects that only for `lost`.
 
 import {bytes, formatNumber} from '#core/output/human.ts'
 import {getMeasuredClients} from '../kinds/client-shares.ts'

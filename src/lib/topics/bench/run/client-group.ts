@@ -32,9 +32,7 @@ export type GroupOptions = {
   plan: BenchmarkPlan
   /** The file of --payload. */
   payload?: Uint8Array
-  /**
-   * The ID of the benchmark. With it, clients tell their messages from those of other benchmarks.
-   */
+  /** Identifies the benchmark, so that clients recognize its messages among those of others. */
   id: string
   /** What the set-up has found out about the stream or bucket. */
   facts: WorkloadFacts
@@ -233,7 +231,10 @@ export class LocalGroup implements ClientGroup {
     return {clients, load, latencies, server: this.server}
   }
 
-  /** Records the latencies of the measured clients by time. Returns the function that ends this. */
+  /**
+   * Records the latencies of the measured clients for each interval of the run. Returns a function
+   * that ends the recording, and returns the intervals.
+   */
   private recordLatencies(start: number): () => LatencyIntervals {
     const recorder = new LatencyRecorder()
     const {role} = getMeasuredClients(this.options.plan.kind)
@@ -275,8 +276,7 @@ export class LocalGroup implements ClientGroup {
     try {
       // The run may have been cancelled before its start.
       if (!cancelled.aborted) await Promise.race([workload.work(run), client.failed])
-      // After a failure of the client, `work` can still be running, so the run is only removed
-      // here.
+      // After a failure, `client.run` stays set, because `work` may still be using it.
       client.run = undefined
       checkConnected(client, run)
     } catch (error) {

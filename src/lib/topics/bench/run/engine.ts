@@ -60,7 +60,7 @@ const CHECK_INTERVAL_MS = 50
 const REPAIR_INTERVAL_MS = 250
 /** How long the result of a stopped benchmark waits for the server, whatever --timeout is. */
 const STOPPED_WAIT_MS = 5000
-/** The same for the request that reads the backlog of its consumer. */
+/** How long a stopped benchmark waits for the server to report the backlog of its consumer. */
 const STOPPED_BACKLOG_WAIT_MS = 1000
 /**
  * A subscriber waits this many times longer for its first message: the publisher is started

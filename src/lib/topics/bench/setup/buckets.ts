@@ -154,7 +154,7 @@ export const setUpGettingObjects = (context: SetupContext<'bucket'>): Promise<Wo
 /**
  * Finds the bucket.
  *
- * @param wildcard wildcard subject of all names
+ * @param wildcard matches the subjects of all keys or objects
  * @param subjectOf returns the subject of one name
  */
 async function setUpGetting(

@@ -81,7 +81,8 @@ export async function setUpOwnConsumer(
 
 /**
  * Lets a later run begin with the same backlog as the first: it skips as many old messages as
- * publishers have added since. Other kinds of retention remove what was processed.
+ * publishers have added since. Work queues and interest streams remove what was processed, so
+ * nothing is skipped there.
  */
 function chooseStartOfLaterRun(atSetup: StreamInfo, {config, state}: StreamInfo): ConsumerConfig {
   const added = minus(state.last_seq, atSetup.state.last_seq)
@@ -127,8 +128,7 @@ async function isInUse(
 
   const inbox = config.metadata?.[OWNER_INBOX_KEY]
   if (!inbox) return false
-  // Anybody can put a subject into the metadata, so send no request unless it is an inbox like
-  // ours.
+  // Anybody can put a subject into the metadata, so only an inbox with our prefix gets a request.
   if (!inbox.startsWith(`${inboxPrefix(connection)}.`)) return true
 
   try {
@@ -179,8 +179,7 @@ export function createConsumerConfig({
   const {acks = 'explicit', filter = []} = consumer
   // Messages that are lost with a connection must be delivered again before the run counts as idle.
   const redeliverAfter = Math.min(MAX_ACK_WAIT_MS, Math.max(MIN_ACK_WAIT_MS, idleTimeout / 3))
-  // A client only takes what it finishes in half of the ack wait, and that must be a message or
-  // more.
+  // A client takes only what it finishes in half of the ack wait, so one --sleep must fit in there.
   const ackWait = Math.floor(Math.max(redeliverAfter, 2 * sleep))
   return {
     deliver_policy: 'all',

@@ -1,6 +1,7 @@
 // This folder prepares streams, buckets and consumers, once before the clients of a benchmark
-// start. The `setUp…` functions return the facts that the clients need. For --dry-run, others look
-// for the same errors without changing anything. This file is for publishing to a stream.
+// start. The `setUp…` functions return the facts that the clients need. For --dry-run, functions
+// such as `checkPublishing` look for the same errors without changing anything. This file is for
+// publishing to a stream.
 
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
@@ -142,8 +143,8 @@ function newConfig(
   existing: StreamConfig | undefined,
 ): NewConfig {
   const {name, storage, replicas, maxBytes, dedupWindow, persistAsync} = plan.stream
-  // An update cannot turn asynchronous persistence off. It only ends if another setting makes it
-  // necessary to create the stream again.
+  // An update cannot turn asynchronous persistence off. So the stream keeps it, unless another
+  // setting makes it necessary to create the stream again.
   const staysAsync = existing?.persist_mode === 'async' && !findFixedSetting(plan, existing)
   const isAsync = persistAsync || staysAsync
   const supports = (feature: Requirement) => listMissingFeatures(version, [feature]).length === 0

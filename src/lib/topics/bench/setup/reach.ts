@@ -89,8 +89,9 @@ export function probeByRequest({connection, timeout}: JetStreamApi): Probe {
     try {
       const answer = await connection.request(subject, '', {headers: conditions, timeout})
       const {error} = parsePlainJson(answer.string()) as {error?: {err_code?: number}}
-      // Every stream refuses this request. So an answer without an error, or one that is no JSON,
-      // comes from another subscriber. Any error but the wrong stream comes from the right one.
+      // Every stream refuses this request, so an answer without an error, or without JSON, comes
+      // from another subscriber. Other streams report StreamNotMatch, and the expected one any
+      // other error.
       if (!error) return 'none'
       return error.err_code === ErrorCode.StreamNotMatch ? 'other' : 'same'
     } catch (error) {

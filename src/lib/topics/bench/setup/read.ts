@@ -1,5 +1,3 @@
-// The setup of the benchmarks that read a stream.
-
 import {CliError, NotFoundError} from '#core/base/errors.ts'
 import {didYouMean} from '#core/base/flag-words.ts'
 import {toRequirement} from '#core/base/server-versions.ts'
@@ -182,7 +180,7 @@ export async function setUpConsumer(
 
 /**
  * Measures by how many milliseconds the clock of the stream's leader is ahead of `clock()`. As in
- * NTP, the quickest of some round trips counts. The error is at most half of it.
+ * NTP, the quickest of some round trips counts. The error is at most half of that round trip.
  *
  * @returns undefined if the server does not report its time
  */

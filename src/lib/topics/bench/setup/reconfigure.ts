@@ -18,8 +18,8 @@ import type {SetupContext} from '../workload/workload.ts'
 import {findFixedSetting, isCreatedByBenchmark} from './own-stream.ts'
 
 /**
- * Marks the default size and replicas as open, so that they give way to the limits of the account.
- * The plan does not say whether a value was typed, so one that equals the default counts as that.
+ * Marks the default size and replicas as open: they may be changed to fit the limits of the
+ * account. The plan does not say whether a value was typed, so a typed default is open too.
  */
 export function withOpenFields(
   config: StreamConfig,

@@ -1,8 +1,8 @@
 // A run ends only when its queued data has crossed the link, the connection to the server. So a
 // client queues only as much as the link can transfer before the time is up: its window. That needs
-// an estimate of the bandwidth. At first, a client assumes its part of 1 Mbit/s, or what --rate
-// needs, up to 100 Mbit/s. Within a few round trips, the measured bandwidth raises the first guess
-// and replaces the second. On a link that is slower than assumed, a run ends late.
+// an estimate of the bandwidth. A client assumes its part of 1 Mbit/s until it has measured more.
+// For the first few round trips, it also assumes what --rate needs, up to 100 Mbit/s. On a link
+// that is slower than assumed, a run ends late.
 
 import {getLink} from '#core/wire/link.ts'
 import {clock} from '../measure/clock.ts'

@@ -167,7 +167,7 @@ export function putObjects(options: WorkloadOptions<'bucket'>): Workload {
           announcement,
           signal: cancelled,
           progress: (stored) => tally.showPartialProgress(stored / size),
-          // An upload gives a notice when it starts over, which counts as a retry.
+          // Each notice counts as a retry, because an upload gives one when it starts over.
           reporter: forwardTo((notice) => {
             tally.retries++
             reporter.report(notice)

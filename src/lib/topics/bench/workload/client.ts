@@ -239,9 +239,8 @@ export class BenchClient {
 
   /**
    * Resolves when `run.allReceived` is resolved, or the run is over. If the time is up, it also
-   * waits for one more message or a PONG. The measured time ends with the last message, so it
-   * includes the time in which a server was hanging, but not that in which it had nothing to
-   * deliver.
+   * waits for one more message or a PONG. The measured time ends with the last message. So the time
+   * in which a server was hanging counts, and the time in which it had nothing to deliver does not.
    */
   async waitForEndOfReceiving(run: ClientRun): Promise<void> {
     await Promise.race([run.allReceived, whenAborted(run.signal)])

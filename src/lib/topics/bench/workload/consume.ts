@@ -275,8 +275,8 @@ class Puller implements Workload, Receiver<void> {
   }
 
   /**
-   * Lets the server deliver a message again, perhaps to another client. After its last delivery, the
-   * server would give up on it instead, before the backlog is counted.
+   * Lets the server deliver a message again, perhaps to another client. After its last delivery,
+   * the server would give up on it instead, before the backlog is counted.
    */
   private reject(reply: string, deliveries: number): void {
     const {client, facts} = this.options

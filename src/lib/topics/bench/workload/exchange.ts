@@ -2,7 +2,7 @@
 // `inFlight` until it is answered, or fails after `getMaxWait`. Meanwhile it is sent again:
 //
 // - after a reconnect;
-// - shortly after a temporary failure, until which it is also in `awaitingRetry`;
+// - shortly after a temporary failure; until then it is also in `awaitingRetry`;
 // - when its answer is later than --timeout. A late request to a service moves to `setAside`
 //   instead, where it leaves room for the next one, and its answer still counts.
 
@@ -52,8 +52,8 @@ export type BenchExchangeOptions = {
   /** Maximum number of unanswered messages. */
   window: number
   /**
-   * Whether a service answers. It must exist at the first message, and gets no message again because
-   * it is late: that would double its work.
+   * Whether a service answers. It must exist at the first message, and gets no message again
+   * because it is late: that would double its work.
    */
   isService?: boolean
   /**
@@ -219,10 +219,9 @@ export class Exchange implements Receiver<void> {
 
   private async waitForLastAnswers({tally}: ClientRun): Promise<void> {
     const {inFlight, setAside} = this
-    // A service that has answered, and then answers no client, has lost the late requests. The
-    // silence must be longer than a late answer may take, and than twice the longest pause so far.
-    // That pause counts only up to half of --idle-timeout, after which the engine would end the
-    // run.
+    // A service that has answered, and then answers no client, has lost the late requests. Its
+    // silence must exceed both `setAsideAfter` and twice its longest pause so far. The latter is
+    // limited to half of --idle-timeout, so that the engine does not end the run first.
     const areSetAsideLost = () => {
       const {time, longestPause} = this.answersOfAll
       const usualPause = Math.min(2 * longestPause, this.plan.idleTimeout / 2)
@@ -376,7 +375,7 @@ export class Exchange implements Receiver<void> {
     const sent = inFlight.lastSent(index)
     const sentByPerformanceClock = performance.now() - (now - sent)
     if (now - sent < this.setAsideAfter) return
-    // A later PING must have been answered. If none was sent yet, this sends one.
+    // Only the PONG of a PING that was sent after the request shows that the connection is alive.
     if (!getLink(client.connection).checkIfCaughtUp(sentByPerformanceClock)) return
 
     const begun = inFlight.getLatencyStart(index)

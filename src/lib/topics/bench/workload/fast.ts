@@ -82,7 +82,10 @@ class Batch {
   readonly finishedBefore: number
   /** Messages that remain for this batch. */
   readonly count: number
-  /** Writes that are not completely stored: `sent` after each, and when its latency started. */
+  /**
+   * Writes that are not completely stored. `upTo` is `sent` after the write, and `since` is when
+   * its latency started.
+   */
   readonly writes: {upTo: number; since: number; block: Buffer}[] = []
 
   /** Messages of this batch that are written, and those that the stream has acknowledged. */
@@ -111,8 +114,8 @@ class Batch {
   }
 
   /**
-   * Applies an answer of the stream. A report of a gap is ignored: the batch then ends, and the next
-   * answer contains the number of stored messages.
+   * Applies an answer of the stream. A report of a gap is ignored: the batch then ends, and the
+   * next answer contains the number of stored messages.
    */
   applyAnswer(answer: Json): void {
     if (isObject(answer.error)) {
@@ -241,7 +244,7 @@ class FastPublisher {
       const mayBeOnLink = batch.sent - Math.max(batch.stored, atServer)
       const fitting = countSendable(client, this.frames.size, mayBeOnLink)
       if (fitting < 1) {
-        // The link is full. The wait for it is progress, not a late acknowledgement or an idle run.
+        // The link is full. Waiting for it must not count as a late acknowledgement or an idle run.
         await run.waitUnlessAbandoned(client.connection.flush())
         atServer = batch.sent
         batch.answeredAt = clock()

@@ -92,8 +92,8 @@ export function getOneByOne({plan, client, facts}: WorkloadOptions<'stream'>): W
     }
     if (hasGaps && !isEndless) return new Error('the stream has no more messages')
 
-    // With gaps, an endless run has reached the end of the stream, and starts again. Without, the
-    // message was deleted after the setup, so the stream has gaps from now on.
+    // With gaps, an endless run has reached the end of the stream, and starts again. Without gaps,
+    // the message was deleted after the setup, so the stream has gaps from now on.
     if (hasGaps) nextSequence = first
     hasGaps = true
     return 'again'

@@ -6,7 +6,7 @@
  * answer to its previous message could still arrive, so that such an answer matches no message.
  */
 export class InFlightMessages {
-  /** All messages before this index are answered. */
+  /** No message before this index is in flight any more. */
   oldest = 0
   /** The next message to send. */
   next = 0
@@ -84,8 +84,8 @@ export class InFlightMessages {
     return this.lastSendTimes[index & this.mask]!
   }
 
-  setLastSent(index: number, now: number): void {
-    this.lastSendTimes[index & this.mask] = now
+  setLastSent(index: number, time: number): void {
+    this.lastSendTimes[index & this.mask] = time
   }
 
   remove(index: number, isAnswered = true): void {

@@ -167,7 +167,7 @@ class BatchAttempt {
     return {outcome: await this.decision, count: this.count}
   }
 
-  /** Takes the answer to the commit, or to the first message, which is at best `accepted`. */
+  /** Takes the answer to the commit or the first message. `accepted` lets the batch continue. */
   takeAnswer(frame: Frame): void {
     const answer = readOutcome(frame)
     if (answer.kind === 'stored') {

@@ -15,7 +15,6 @@ export function publishToStream(options: WorkloadOptions, window: number): Workl
   const framed = exchange.prepareMessages(createTemplate(client, plan, getBody(options)))
   const judge = (frame: Frame) =>
     judgeAck(frame, framed.bytes, () => client.currentRun.tally.duplicates++)
-  // The exchange sends, waits and retries. It only needs the messages, and what each answer means.
   return {work: (run) => exchange.run(run, {...framed, judge})}
 }
 
@@ -41,7 +40,6 @@ export function judgeAck(frame: Frame, bytes: number, onDuplicate = () => {}): R
   }
 
   const outcome = readOutcome(frame)
-  // `pending` means that the stream is still storing an earlier message with the same ID.
   if (outcome.kind === 'unavailable' || outcome.kind === 'pending') return 'again'
   return outcome.kind === 'refused' ? outcome.error : bytes
 }

@@ -183,8 +183,7 @@ export class StreamSubscriber implements Workload, Receiver<void> {
     if (!run || chunkTime === 0) return
 
     const {started, ended} = run.tally
-    // `count` has set `ended` to the time of this chunk if that had a new message, which ends a
-    // pause.
+    // Only a new message ends a pause. If this chunk had one, `count` has set `ended` to its time.
     if (ended === chunkTime) this.recorder.pauses.record(ended - started)
     this.acks.send()
     this.inbox.noteActivity()

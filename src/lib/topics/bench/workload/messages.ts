@@ -50,7 +50,7 @@ export const readPublisher = (chunk: Buffer, start: number) => chunk.readUInt32L
 export const readIndex = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 8)
 export const readTime = (chunk: Buffer, start: number) => chunk.readDoubleLE(start + 16)
 
-/** `NATS` in ASCII. It makes it less likely that the body of a stranger is taken for a stamp. */
+/** `NATS` in ASCII. It makes it less likely that an unrelated body is taken for a stamp. */
 const STAMP_MAGIC = 0x4e415453
 
 /**

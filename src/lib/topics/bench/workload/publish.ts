@@ -132,8 +132,8 @@ export class GroupPublisher implements Workload {
     group.size += count * frames.size
     tally.sent = sent + count
 
-    // Do not leave a group open during a wait that would delay its PING: until the next message is
-    // due, or for a --sleep that takes it beyond GROUP_MS.
+    // A wait must not delay the PING. So the group ends after each block if there is a rate, and
+    // before a --sleep that would keep it open for GROUP_MS or longer.
     const nextWrite = now + (this.pauseMs ?? 0)
     if (pace || isFull(group, groupBytes, nextWrite)) this.endGroup(run)
     return count

@@ -299,7 +299,7 @@ export function resultTable(shown: ShownResult[]): Markup {
 export function runTable(result: BenchmarkResult): Markup {
   const columns = selectColumns(result.runs, COLUMNS)
   const median = medianRun(result)?.index
-  // A row is the summary of a result: of one with only that run, or of the whole one.
+  // The row of a run is the summary of a result that has only this run.
   const cells = (one: BenchmarkResult) =>
     columns.map((name) => formatCell(name, summarizeFigure(one, name)?.value))
   const labelRun = (i: number) => `${i + 1}${i === median ? ' (median rate)' : ''}`

@@ -25,7 +25,7 @@ type AcceptedAgent = {id: string; host: string; environment: Environment}
 
 type AgentGroupOptions = {connection: NatsConnection; events: AgentEvents; signal: AbortSignal}
 
-/** The answers and events that `RemoteGroup.handle` knows. */
+/** The answers and events that `receive` passes on to `RemoteGroup.handle`. */
 const HANDLED_BY_REMOTE_GROUP = [
   'ready',
   'armed',
@@ -39,11 +39,11 @@ const HANDLED_BY_REMOTE_GROUP = [
 
 export class AgentGroup extends RemoteGroup<ToAgent> implements ClientGroup {
   readonly agent: AgentFacts
-  /** The time that an order needs at most: twice the slowest round trip, to have a margin. */
+  /** The milliseconds that an order needs at most: twice the slowest round trip, as a margin. */
   lead = 0
   private readonly onLost: AgentEvents['lost']
   private readonly channel: Channel
-  /** The messages of each client, which the engine watches. The agent's reports fill them. */
+  /** The messages of each client, which the engine watches. `progress` and `report` set them. */
   private readonly counters: Float64Array
   /** How far the coordinator's monotonic clock is ahead of the agent's, in milliseconds. */
   private shift = 0

@@ -61,7 +61,6 @@ export class Agent {
 
     const state = (): AgentState => ({
       host,
-      // This is constant, for coordinators of version 0.1.0. Later ones read `job_protocol`.
       protocol: 1,
       job_protocol: PROTOCOL,
       coordinator: this.coordinatorId,

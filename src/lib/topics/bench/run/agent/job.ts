@@ -3,7 +3,8 @@
 //   arm       prepare a run, and answer `armed`
 //   run       do the run, and answer `report`; `conclude` and `stop` can arrive meanwhile
 //   close     end the job, and answer `closed`
-// `arm` and `run` repeat for each run. An order that is invalid or out of turn ends the job.
+// `arm` and `run` repeat for each run, and `clock` asks for the agent's time. An invalid order ends
+// the job, and so does a `gather`, `arm` or `run` at the wrong time.
 
 import {deferred, type NatsConnection} from '@nats-io/nats-core'
 import {describeError} from '#core/base/errors.ts'

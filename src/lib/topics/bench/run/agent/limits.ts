@@ -80,7 +80,7 @@ function listUsedSubjects(plan: BenchmarkPlan): string[] {
   if (subject === undefined && stream) return []
   // A kind that does not name the subjects of its bucket might use any.
   if (subject === undefined) return [kinds[kind].storedSubjects?.(plan) ?? '>']
-  // `bench latency` adds a token for each client, and --multisubject adds one.
+  // `bench latency` appends the number of the client, and --multisubject appends one more token.
   if (way === 'publish') return [`${subject}.>`]
   return [subjectCount === undefined ? subject : `${subject}.*`]
 }

@@ -22,8 +22,8 @@ const RESERVE_FACTOR = 1.1
 const RESERVE_BYTES_PER_MESSAGE = 256
 
 /**
- * Warns if the runs of a plan will overfill their stream or bucket. If that is only because the
- * account has allowed less than the default size, it fails instead, and deletes an unused stream.
+ * Warns if the runs of a plan will overfill their stream or bucket. If the account has allowed it
+ * less than the default size, the benchmark fails instead, and an unused stream is deleted.
  *
  * @param info the stream before --purge
  * @throws CliError (Partial) in that case
@@ -127,7 +127,7 @@ function countMessages({messages, duration, rate, repeat, warmup = 0}: Benchmark
 function estimateBytes(plan: BenchmarkPlan, {config, state}: StreamInfo) {
   const {stream, bucket, subject, subjects} = plan
   const {perRun, total} = countMessages(plan)
-  // The plan of a key-value bucket always has a history.
+  // The plan of `kv put` always has a history, and that of `object put` has none.
   const isObject = bucket !== undefined && bucket.history === undefined
 
   // Each run writes the same keys, objects or subjects, and the stream may keep only the latest.

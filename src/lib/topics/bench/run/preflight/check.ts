@@ -29,7 +29,7 @@ export async function checkBenchmarks(api: JetStreamApi, plans: BenchmarkPlan[])
     if (name === undefined || seen.has(name)) continue
 
     seen.add(name)
-    // This sends requests to JetStream, which benchmarks without a stream must not need.
+    // Begun only for the first stream, because other benchmarks must work without JetStream.
     dryRun ??= await DryRun.begin(api)
     // `info` is undefined if the stream does not exist, and `found` if it could not be looked up.
     const read = ifFound(streamInfo(api, name)).then((info) => ({info}))

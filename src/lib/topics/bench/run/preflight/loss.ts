@@ -106,7 +106,7 @@ export async function forecastBenchmarks(
   }
 
   return {
-    lossPlan: lossPlan,
+    lossPlan,
     hasForeignLoss: losses.some(({loss}) => isLoss(loss)),
     warnings: writes.map(({warning}) => warning),
     ownPurges: ownPurges.map(
@@ -148,7 +148,7 @@ function listUnintendedWrites(
     )
   const others = [...names, ...createdEarlier].filter((name) => name !== plan.stream?.name)
   return others.map((name) => {
-    // If only the name of the stream is known, that decides.
+    // Without its configuration, a stream is only known to be an own one by its default name.
     const isForeign =
       !createdEarlier.includes(name) && !isOwnStream(routes?.stream(name)?.config ?? {name})
     const warning = isForeign
@@ -217,8 +217,8 @@ async function forecastWork(
 }
 
 function findPublishedSubjects({subject, subjects, way}: BenchmarkPlan): string {
-  // `bench latency` adds a token for each client, unless it sends requests. --multisubject adds
-  // one.
+  // `bench latency` appends the number of the client, unless it sends requests. --multisubject
+  // appends one more token.
   const hasClientToken = way === 'publish' || way === 'deliver'
   return [subject, hasClientToken && '*', subjects !== undefined && '*'].filter(Boolean).join('.')
 }

@@ -1,6 +1,6 @@
 // The search of --find-rate. It runs steps, each at one rate, which pass or fail (judge.ts).
-// 1. Raise: start at 100 messages per second, or 6.25 for requests (steps.ts), and multiply the
-//    rate by four until a step fails. If the first rate fails, descend instead until one passes.
+// 1. Raise: start at `first`, by default 100 messages per second, and multiply the rate by four
+//    until a step fails. If the first rate fails, descend instead until one passes.
 // 2. Narrow: try rates between the highest that has passed (`lower`) and the lowest that has failed
 //    (`upper`), until these are within 5%.
 // 3. Retry: a pause can fail any step, so `upper` must fail again after another step has passed.

@@ -1,6 +1,6 @@
 // Runs the steps of --find-rate, each as an ordinary benchmark with its own rate and duration.
-// `searchRate` chooses the steps. Before each one, the benchmark's own stream is purged, and what a
-// failed step has left in queues is waited for.
+// `searchRate` chooses the steps. Before each one, a stream that a benchmark has created is purged.
+// After a failed step, the next one waits until the queues of the system are empty.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {minOfList} from '#core/base/integers.ts'
@@ -47,7 +47,7 @@ const FATAL_EXIT_CODES: number[] = [
 /** How long the backlog of a step may take to be worked off, at least. */
 const MIN_DRAIN_MS = 60_000
 const RETRY_MS = 250
-/** A sixteenth of the usual first rate, at which a slow service would get minutes of work. */
+/** The usual first rate would give a slow service minutes of work, so this is a sixteenth of it. */
 const FIRST_REQUEST_RATE = 6.25
 
 /**
@@ -130,15 +130,14 @@ class StepRunner {
     const {plan} = task
     const previous = steps.at(-1)
     if (previous?.passed === false) {
-      // If the step has failed with errors, it only counts against its rate now that `drain` has
-      // shown that the service is alive.
+      // Errors count against a rate only after `drain` has shown that the service is alive.
       await this.drain(rate)
       this.passedResults.delete(previous.wanted_rate)
     }
 
     // Long enough for a message of each client.
     const durationMs = Math.max(plan.duration! * length, Math.ceil((1000 * plan.clients) / rate))
-    const freeBytes = await this.purgeOwnStream()
+    const freeBytes = await this.purgeIfCreatedByBenchmark()
     const warmupMessages = (rate * (plan.warmup ?? 0)) / 1000
     const fittingMessages = freeBytes / (plan.size + OVERHEAD_BYTES) - warmupMessages
     const isShortened = fittingMessages < (rate * durationMs) / 1000
@@ -146,8 +145,8 @@ class StepRunner {
     if (isShortened) words.push(`--msgs=${Math.max(plan.clients, Math.floor(fittingMessages))}`)
 
     const {result, failure} = await this.runWithFlags(words, env)
-    // The order matters: in the first step, there is no result yet, so `findRate` throws this
-    // error. The errors after the next line end the search with a result.
+    // This is thrown before `latestResult` is set, so that in the first step `findRate` throws it
+    // too. Once there is a result, `findRate` returns errors together with it.
     if (failure && FATAL_EXIT_CODES.includes(failure.exitCode) && this.passedResults.size === 0) {
       throw failure
     }
@@ -184,7 +183,7 @@ class StepRunner {
   ) {
     const {plan: searchPlan, payload, words: given} = this.task
     const flagsEnd = given.indexOf('--')
-    // Only the first step follows --purge. Later ones purge only a stream that a benchmark created.
+    // --purge applies only to the first step. Later ones purge only what a benchmark has created.
     const isRepeatedPurge = (word: string) => this.hasResult && /^--purge/.test(word)
     const isKept = (word: string) => !replacedFlags.test(word) && !isRepeatedPurge(word)
 
@@ -217,7 +216,7 @@ class StepRunner {
     const words = [`--throughput=${Math.max(rate, 10 * plan.clients)}`, `--msgs=${plan.clients}`]
     const env = {...this.env, observer: undefined}
     for (;;) {
-      await this.purgeOwnStream()
+      await this.purgeIfCreatedByBenchmark()
       const {result, failure} = await this.runWithFlags(
         words,
         env,
@@ -237,12 +236,10 @@ class StepRunner {
   }
 
   /**
-   * Purges the stream if a benchmark has created it.
-   *
-   * @returns the bytes that a step may then store; Infinity without such a stream, or without a
-   *   limit
+   * @returns the bytes that a step may then store; Infinity if the stream has no byte limit, or no
+   *   benchmark has created it
    */
-  private async purgeOwnStream(): Promise<number> {
+  private async purgeIfCreatedByBenchmark(): Promise<number> {
     const {api, announcement} = this.env
     const name = findStreamName(this.task.plan)
     const info = name ? await ifFound(streamInfo(api, name)) : undefined
