@@ -69,7 +69,7 @@ export default class Latency extends BenchCommand {
       throughput: rate,
       msgs,
       assert: flags.assert,
-      // This only tells the kind that there is a second server. `prepareEnvironment` connects to it.
+      // This only selects the benchmark with two servers. `prepareEnvironment` connects.
       'server-b': url,
       histogram: histogram && toHistogramPath(histogram),
     })
@@ -77,11 +77,11 @@ export default class Latency extends BenchCommand {
 
   /** Called by `bench`. Adds the receiving connection to the environment of the benchmark. */
   protected override async prepareEnvironment(): Promise<EngineEnvironment> {
-    const host = await super.prepareEnvironment()
+    const environment = await super.prepareEnvironment()
     const connection = await this.connections.open(this.receivingSettings)
     return {
-      ...host,
-      settings: keepConnectedServer(host.settings, host.connection),
+      ...environment,
+      settings: keepConnectedServer(environment.settings, environment.connection),
       receiving: {connection, settings: keepConnectedServer(this.receivingSettings, connection)},
     }
   }

@@ -71,7 +71,6 @@ export default class BenchCompare extends NatsCommand {
     )
     const warnings = [...listUnmatched(groups, files), ...groupWarnings]
     for (const warning of warnings) this.inform(warning)
-    // Prints on stdout, or on stderr if the report is written to stdout.
     this.logBeside(reports, () => renderComparison(files))
     const checksWithText = checkAllResults(groups, assertions)
     const checksForJson = checksWithText.map(({text: _, ...finding}) => finding)

@@ -75,7 +75,6 @@ export default class BenchRun extends BenchCommand {
 
     const {runStages} = await import('#topics/bench/commands/plan-file/run.ts')
     const environment = await this.prepareEnvironment(flags)
-    // Shows what the jobs will delete, and asks if necessary. Requests that delete need the result.
     const announcement = await this.announcePlans(jobPlans, flags)
     const observer = await this.showProgress()
 

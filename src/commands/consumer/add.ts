@@ -136,7 +136,6 @@ export default class ConsumerAdd extends NatsCommand {
     if (equivalentCommandLine) this.notice(equivalentCommandLine)
 
     const outcome = describeAdded(`Consumer ${stream} > ${info.name}`, added)
-    // `conclude` prints the outcome as the last line, but only if a user watches in a terminal.
     const endsWithOutcome = this.changes.conclude(outcome)
     // Outside of a terminal, the outcome is reported only after prompts or an update.
     if (!endsWithOutcome && (equivalentCommandLine || isChanged)) this.notice(outcome)

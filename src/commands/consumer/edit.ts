@@ -77,8 +77,8 @@ export default class ConsumerEdit extends NatsCommand {
       identity: CONSUMER_IDENTITY,
       about: aboutField,
     }
-    // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
-    // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
+    // `edited` has the changes of the file or the editor, if any. `info` is undefined if nothing
+    // differs, and a dry run with differences throws.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildConsumer(this.reporter, edited, flags)
       checkConfig(config, CONSUMER_FIELDS, before)

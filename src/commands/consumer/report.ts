@@ -91,7 +91,6 @@ async function createReport(
   flags: FlagValues<typeof ConsumerReport.flags>,
 ) {
   const {all, raw, unhealthy} = flags
-  // The requests run concurrently. If both fail, the error is that of the first.
   const [found, singleStream] = await allInOrder([
     findConsumers(api, stream, {all, unhealthy}),
     stream === undefined ? undefined : streamInfo(api, stream),

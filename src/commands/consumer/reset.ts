@@ -67,8 +67,6 @@ export default class ConsumerReset extends NatsCommand {
     if (flags['dry-run']) await checkReset(api, reset, this.reporter)
     const forecasts = [await forecastLoss(api, title, reset)]
     if (nextSequence) await this.warnOfSkipped(api, title, stream, nextSequence)
-    // Warns of the messages that the server will delete, and asks. With --dry-run, it ends the
-    // command. The request needs the announcement as proof of this step.
     const announcement = await this.changes.confirmLoss(
       {effect: `reset the ${title}`, forecasts},
       flags,

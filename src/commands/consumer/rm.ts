@@ -80,7 +80,7 @@ export default class ConsumerRm extends BulkCommand {
     const forecasts = [forecastDeletedConsumers(stream, parent, 1)]
     const status = infoOrOffline === 'offline' ? ' (offline, position unknown)' : ''
     const effect = `delete Consumer ${stream} > ${consumer}${status}`
-    // `isKnownToExist` sends no request: it tells whether the server has answered the one above.
+    // `isKnownToExist` relies on the request of `readConsumer`, and sends none of its own.
     const change = {effect, forecasts, isChange: isKnownToExist(api, stream, consumer)}
     return this.changeOne(change, this.createRemovalStep(api, stream, consumer, shown), flags)
   }

@@ -51,8 +51,8 @@ export default class KvDel extends NatsCommand {
     }
 
     const key = checkKey(args.key, PATTERN_HINT)
-    // With --revision, the error says that a key is missing. Revision 0 expects a missing key, so
-    // there is no such error.
+    // With --revision, the conflict error already says that a key is missing, so the notice is
+    // omitted. Revision 0 expects a missing key, and causes no such error.
     const reporter = flags.revision ? SILENT : this.reporter
     const options = {isDryRun: flags['dry-run'], reporter}
     const {bucket, mayHaveValue, isStateKnown} = await inspectKey(

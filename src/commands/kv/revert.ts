@@ -51,7 +51,6 @@ ${TTL_NOTE}`
 
     if (!flags.force) {
       const shown = toTextOrBase64(decodeEntry(old, decoder).value)
-      // Unlike `log`, this also reaches a user who has redirected all output, with the question.
       this.changes.showOnStdout(`Revision: ${args.revision}\n\n${shown}\n`)
     }
 
@@ -64,7 +63,7 @@ ${TTL_NOTE}`
 
     const rows: HistoryRow[] = []
     if (!this.jsonOutput) {
-      // The history is read up to the last revision at the time when the bucket was opened.
+      // A history ends where the bucket was opened, so the first `Bucket` lacks the new revision.
       const reopened = await Bucket.open(bucket.api, bucket.name)
       const add = (entry: Entry) =>
         rows.push(historyRow(entry, decoder && decodeEntry(entry, decoder)))

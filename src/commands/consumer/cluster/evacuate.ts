@@ -51,8 +51,6 @@ export default class ConsumerClusterEvacuate extends NatsCommand {
 
     const effect = `evacuate "${peer}" from Consumer ${stream} > ${consumer}`
     const forecasts = [await forecastMove(api, stream, parentStream)]
-    // Warns of the messages that the move can delete, and asks. With --dry-run, it ends the command
-    // with `result` as the JSON output. The request needs the announcement as proof of this step.
     const announcement = await this.changes.confirmLoss(
       {effect, forecasts, result: evacuation},
       flags,

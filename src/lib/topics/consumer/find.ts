@@ -1,6 +1,6 @@
-// Each flag adds one test to a `Criteria`, which skips flags that are not given, and inverts each
-// test for --invert unless it is given an inverted test too. There are two sets of tests, because
-// the state of an offline consumer is unknown: it is found only if `byState` has no test.
+// Each flag that is given adds a test to a `Criteria`. --invert negates each test, or uses the
+// third argument of `add` instead. There are two sets of tests, because the state of an offline
+// consumer is unknown: it is found only if `byState` has no test.
 import {Condition} from '#core/expression/condition.ts'
 import {NOW} from '#core/expression/now.ts'
 import {loadServerFields} from '#core/expression/server-types.ts'
@@ -118,8 +118,8 @@ export function consumerFilter(
         `--idle leaves out ${counted(candidates.length - selected.length, 'consumer')} whose last delivery is unknown, as after a restart of the server`,
       )
     }
-    // An expression with a misspelt field would just match nothing. So its fields are compared
-    // with those of all consumers, which can warn or throw.
+    // An expression with a misspelt field would just match nothing. So its fields are compared with
+    // those of all online consumers, and a field that none has causes a warning or an error.
     for (const info of infos.filter(isOnline)) condition?.observer.observe(toScope(info))
     condition?.checkAgainstData('consumer', selected.length > 0, reporter)
     return selected

@@ -33,7 +33,6 @@ export async function editContext(name: string, reporter: Reporter) {
     return {changes: Object.fromEntries(changed.map((key) => [key, context[key]])), leftOut}
   }
 
-  // If `parseChanges` throws, the user can edit the text again. Otherwise the callback saves.
   return editText(original, parseChanges, async ({changes, leftOut}) => {
     refuseSchemaChanges(changes)
     const isChanged = Object.keys(changes).length > 0

@@ -20,10 +20,10 @@ export function embedFiles(context: Context): Context {
     if (found.state === 'ERROR' && !isPipe(value)) {
       throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
     }
-    // Only `OK` and `ERROR` are files. Otherwise the secret is embedded, or comes from nsc or op.
+    // The other states are not files: the secret is embedded already, or comes from nsc or op.
     if (found.state !== 'OK' && found.state !== 'ERROR') continue
 
-    // A JWT or seed is saved as it is, and masked in errors. Other files become data: URLs.
+    // A JWT or seed is saved as it is. Other files become data: URLs.
     const isInline = acceptsInlineSecret(key)
     const text = readLocation(value, `--embed: ${key}`, isInline)
     embedded[key] = isInline ? text.trim() : toDataUrl(text)

@@ -21,7 +21,7 @@ type Kind = keyof typeof FIELDS | typeof IN_URL
 
 /**
  * For each kind, the kinds that it gets in the way of: a connection would use it instead of them,
- * or together with them. A token gets in the way of nothing, because it is sent in addition.
+ * or send both and so change the login. A token has no entry, because it excludes no other login.
  */
 const CONFLICTS: {[kind in Kind]?: Kind[]} = {
   'the user and password': [IN_URL, 'the credentials', 'the nkey', 'the JWT'],

@@ -53,7 +53,7 @@ export function checkReference(key: ReferenceKey, value: string): ReferenceState
   if (!reason) return {state: 'OK'}
 
   const shown = shownLocation(value, acceptsInlineSecret(key))
-  // A location is masked if it looks like a secret, which is then the better explanation.
+  // A value that looks like a secret is masked, and was probably not meant as a path.
   return {state: 'ERROR', reason: shown === MASK ? NOT_A_FILE : `${shown}: ${reason}`}
 }
 

@@ -49,7 +49,7 @@ const toTotals = (countsOfKeys: Integer[]) => ({
 async function planPurges(bucket: Bucket, {age, reporter}: CompactOptions) {
   refuseMirror(bucket, 'compact')
   const {api, stream, name} = bucket
-  // `end` is the last sequence of the stream, and 0 if nothing was ever stored.
+  // `end` is 0 if nothing was ever stored, and `pending` if the user may not read the state.
   const {state, end} = await withBucketNotFound(KV, name, currentEnd(api, stream, reporter))
 
   const cutoffTime = serverClock(state) - age

@@ -49,7 +49,6 @@ async function writeEntries(bucket: Bucket, options: ExportOptions, fd: number):
     count++
   }
 
-  // The receiver calls `message`, and pauses the reading while the output is busy.
   await writeMessages<unknown>(output, message, (receiver) =>
     history ? readRevisions(bucket, keys, receiver, options) : scanKeys(bucket, receiver, options),
   )

@@ -89,7 +89,7 @@ export class BucketImport {
   private readonly pendingKeys = new Set<string>()
   /** Aborted by `fail`. */
   private readonly stop = new AbortController()
-  /** Knows no key without `skipExisting`, because only conflicts make it list the keys. */
+  /** Stays empty without `skipExisting`, because only conflicts make it list the keys. */
   private readonly existing: ExistingKeys
   /** With `skipExisting`, these keys do not count as existing until another client changes them. */
   private readonly ownRevisions = new OwnRevisions()
@@ -97,7 +97,7 @@ export class BucketImport {
   private line = 0
   /** The last line that was sent or skipped. */
   private lastDoneLine = 0
-  /** The first line that has to be repeated, and the reason. That is not always a CliError. */
+  /** The first line that has to be repeated. Despite its type, `error` can be any exception. */
   private failure: {line: number; error: CliError} | undefined
 
   constructor(bucket: Bucket, options: ImportOptions) {
@@ -156,7 +156,7 @@ export class BucketImport {
     for await (const lines of readLineBatches(this.bucket, input, fromLine, reporter)) {
       for (const bytes of lines) {
         const entry = this.readNextLine(bytes)
-        // Wait only if necessary, because messages that are sent without a pause leave in one write.
+        // Wait only if necessary: messages that are sent without a pause leave in one write.
         if (entry && pendingKeys.has(entry.key)) {
           await waiters.until(() => !pendingKeys.has(entry.key) || ended.aborted)
         }

@@ -33,7 +33,6 @@ export const isLiteral = (value: string | undefined): value is string =>
  * @throws CliError if the input is larger than the server accepts
  */
 export async function readValue(bucket: Bucket, args: Arguments, reporter: Reporter) {
-  // For a value such as `@order.json`, this advises to pass the file on stdin.
   warnOfFileBody(args.value, 'stdin', reporter)
   if (isLiteral(args.value)) return Buffer.from(args.value)
 

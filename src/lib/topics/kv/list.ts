@@ -1,5 +1,4 @@
-// The output of `kv ls`, and of `kv get` with a pattern. `writeMessages` makes a receiver of a
-// `message` function, and pauses the scan while the reader of stdout is busy.
+// The output of `kv ls`, and of `kv get` with a pattern.
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {NotFoundError} from '#core/base/errors.ts'
 import {toJson} from '#core/base/json.ts'

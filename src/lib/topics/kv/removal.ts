@@ -60,7 +60,7 @@ export function describeKey({name, info}: Bucket, key: string): string {
 }
 
 async function countRevisions(api: JetStreamApi, name: string, key: string): Promise<CountedKey> {
-  // One request opens the bucket and counts the key, if that has the subject of an ordinary bucket.
+  // One request opens the bucket and counts the key, assuming the subjects of an ordinary bucket.
   const assumed = Bucket.assume(api, name)
   const request = api.ifPermitted((api) =>
     infoWithSubject(api, assumed.stream, assumed.subject(key)),

@@ -75,8 +75,8 @@ export async function createExpiringValue(
 }
 
 /**
- * Sets a value that expires. The server then removes only this revision, so the key must not have an
- * older value that lasts longer.
+ * Sets a value that expires. The server then removes only this revision, so the key must not have
+ * an older value that lasts longer.
  *
  * @throws CliError if it has one; as putValue
  */
@@ -106,7 +106,7 @@ export async function putExpiringValue(
     return revision
   }
 
-  // The write expects the newest revision that was inspected, and all is repeated after a conflict.
+  // The write expects the newest inspected revision. After a conflict, the history is read again.
   for (let attempt = 1; ; attempt++) {
     const bucket = attempt === 1 ? opened : await Bucket.open(api, name)
     const {newest, returning, markers} = await inspectHistory(bucket, key, lifetime, reporter)

@@ -183,8 +183,6 @@ async function write(
   }
 
   try {
-    // A replicated stream also reports a conflict while another write is under way. So this reads
-    // the key after a conflict, and publishes again as long as it has the expected revision.
     return (await compareAndSet(expected, publish, refreshNewest)).seq
   } catch (error) {
     if (error instanceof ApiError && error.errCode === ErrorCode.MessageTTLDisabled) {
@@ -192,8 +190,9 @@ async function write(
     }
     if (!isWrongSequence(error)) throw error
 
-    // The error names the entry that has caused the conflict. Usually, `compareAndSet` has just
-    // read that. If it has found nothing or the expected revision, the entry may be stored by now.
+    // The error names the entry that has caused the conflict, which `compareAndSet` has usually
+    // just read. If that read found nothing or the expected revision, the entry may be stored by
+    // now.
     if (!newest || newest.revision === expected) await refreshNewest()
     throw createWrongRevisionError(bucket, key, newest, expected)
   }

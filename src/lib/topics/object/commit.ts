@@ -61,7 +61,6 @@ export async function commit(
   let unknownOutcome: UnknownOutcomeError | undefined
   for (let attempt = 1; ; attempt++) {
     try {
-      // This publishes again after a conflict, as long as the revision is still the expected one.
       const {seq} = await compareAndSet(expected, publish, readRevision)
       return {subject, meta, revision: seq, time: new Date().toISOString()}
     } catch (error) {

@@ -168,8 +168,8 @@ export class PullInbox {
   }
 
   /**
-   * Returns whether the requests are lost, because not even heartbeats arrive. If so, it also has
-   * the connection checked.
+   * Returns whether the requests are lost, because not even heartbeats arrive. If so, it also
+   * starts a check of the connection, and may switch to requests for single messages.
    */
   checkIfLost(): boolean {
     const {client} = this.options

@@ -17,7 +17,9 @@ export function request(options: WorkloadOptions, window = 1): Workload {
   return {work: (run) => exchange.run(run, dialogue)}
 }
 
-/** A reply can be the error of a service (ADR-32). */
+/**
+ * Returns `bytes` for a success, `again` without responders, or the error of a service (ADR-32).
+ */
 function judgeReply(frame: Frame, bytes: number): ReplyVerdict {
   if (frame.headersStart === frame.start) return bytes
   if (isNoResponders(frame)) return 'again'

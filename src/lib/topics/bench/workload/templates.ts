@@ -20,11 +20,11 @@ export type Layout = {
 }
 
 /**
- * A message, and functions that set the bytes in which its copies differ. Each of `vary` is called
- * once with the layout. It returns the function `(block, at, index)` that is called for each copy:
- * that changes message number `index` of the benchmark, which begins at offset `at` of `block`.
+ * A message, and functions that set the bytes in which its copies differ. Each function in `vary`
+ * is called once with the layout, and returns a `Vary`. `Vary(block, at, index)` is called for each
+ * copy, and changes message number `index` of the benchmark, which begins at `at` in `block`.
  */
-export type FrameTemplate = {message: FrameMessage; vary: ((at: Layout) => Vary)[]}
+export type FrameTemplate = {message: FrameMessage; vary: ((offsets: Layout) => Vary)[]}
 
 /**
  * The template of the messages of a plan, whose subjects and message IDs can differ.
@@ -42,9 +42,9 @@ export function createTemplate(
     parseHeaders([...(plan.headers ?? []), ...(ids ? [ids.header] : []), ...headers]),
   )
   const message = {subject, headers: headerBlock, data}
-  // The body comes first, because stamps overwrite a part of it.
+  // The body comes first, because a workload can overwrite a part of it with a stamp.
   const vary: FrameTemplate['vary'] = plan.randomPayload ? [varyBody(data.length)] : []
-  if (ids && headerBlock) vary.push((at) => ids.vary(at.headers, headerBlock))
+  if (ids && headerBlock) vary.push((offsets) => ids.vary(offsets.headers, headerBlock))
   if (subjects === undefined) return {message, vary}
 
   const order = subjectOrder(subjects, randomSubjects)

@@ -30,7 +30,7 @@ export type WorkloadFacts = {
   gaps?: boolean
   /** Whether the stream allows direct gets (ADR-31). */
   direct?: boolean
-  /** The number of keys or objects; 0 if they were not counted. */
+  /** How many keys or objects `0`, `1`, … exist without a gap; 0 if they were not counted. */
   values?: number
   consumer?: ConsumerConfig
   /** The time of the stream's leader minus `clock()`, in milliseconds. Server 2.9 has no time. */

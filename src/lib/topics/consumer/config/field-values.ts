@@ -46,8 +46,9 @@ const isWrittenAs = (token: Token, flag: string): boolean =>
   token.kind === 'option' && normalizeSpelling(token.written) === normalizeSpelling(flag)
 
 /**
- * --deliver-policy, --opt-start-seq and --opt-start-time are all aliases of --deliver, which derives
- * the policy from a sequence or a time. So beside one of those, the matching policy is dropped.
+ * --deliver-policy, --opt-start-seq and --opt-start-time are all aliases of --deliver, which
+ * derives the policy from a sequence or a time. So beside a sequence or a time, the token with the
+ * matching policy is dropped.
  */
 export const translateStart: Translate = (token, allTokens) => {
   const {written, value} = token

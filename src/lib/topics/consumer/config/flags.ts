@@ -166,7 +166,8 @@ export const consumerFlags = {
 const allowEmpty = <F extends object>(flag: F): F => ({...flag, ...emptyMeansNotGiven})
 
 // For these three flags, "none" is a valid setting of a new consumer. An empty value selects it,
-// and skips the prompt. In `edit` and `copy`, a flag that is not given keeps the old setting.
+// and skips the prompt. That would not work in `edit` and `copy`, where a flag that counts as not
+// given keeps the old setting.
 const newConsumerFlags = {
   ...consumerFlags,
   'deliver-group': allowEmpty(consumerFlags['deliver-group']),

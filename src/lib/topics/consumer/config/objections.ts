@@ -19,8 +19,8 @@ import type {ConsumerOptions} from './flags.ts'
 import {dropBackoffFlags, dropModeFlags} from './redundant.ts'
 
 /**
- * Refusals that may only be caused by the default of an option that has not been asked for yet.
- * Such an objection is held back until the question about that option is answered.
+ * Refusals that can come from the default of an option that has not been asked for yet. Their
+ * objections are held back until the question about that option is answered.
  */
 const DECIDING_OPTIONS: {[errCode: number]: keyof ConsumerOptions} = {
   [ErrorCode.ConsumerHBRequiresPush]: 'target',

@@ -8,7 +8,7 @@ const MAX_REMEMBERED_DELIVERIES = 100_000
 
 /** Counts the answers that end a delivery. */
 export class AnswerCounts {
-  /** Of each type: all answers, and those after the ack wait. */
+  /** The number of answers of each type, and in `late` of those after the ack wait. */
   readonly all = {ack: 0, nak: 0, term: 0}
   readonly late = {ack: 0, nak: 0, term: 0}
   /** The stream sequences of the latest messages that were rejected. */

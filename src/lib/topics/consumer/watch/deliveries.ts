@@ -27,7 +27,7 @@ type OpenDelivery = {
   /** Its ack wait began between these two times. An unknown bound is -Infinity or Infinity. */
   earliestStart: number
   latestStart: number
-  /** Of its message, if the snapshots or a progress report show it. */
+  /** The sequence of its message in the stream, if the snapshots or a progress report show it. */
   streamSequence?: Integer
   /** 1 for the first delivery of a message. Known only after a progress report. */
   attempt?: number

@@ -123,8 +123,9 @@ function formatCommand(words: string[], connectionFlags: string[]): string {
 const EXPLANATIONS: Record<Cause, (seen: Observation) => {evidence: string; advice: Advice}> = {
   late({info, answers, load}) {
     const {after: slowest, wait, isFromBefore: isMinimum} = answers.slowest!
-    // The workers are at the limit of their speed only if late answers and redeliveries make up a
-    // quarter of all answers. Then the advice needs their `rate`, in answers per millisecond.
+    // The workers count as being at the limit of their speed if they held many messages, and late
+    // answers and redeliveries make up at least a quarter of all answers. Then the advice needs
+    // their `rate`, in answers per millisecond.
     const isBusy =
       load.peak >= MANY_HELD &&
       4 * (total(answers.late) + answers.redelivered) >= total(answers.all)

@@ -157,8 +157,8 @@ export class ConsumerWatcher implements Recipient {
   private add(answer: Answer): void {
     const {isRepeated, late} = this.deliveries.addAnswer(answer, performance.now())
     this.hasSeenAnswer = true
-    // `isRepeated` knows only the tracked deliveries, but covers all types of answers. A second
-    // acknowledgement is also noticed for other deliveries.
+    // Each delivery counts once. `isRepeated` finds any second answer, but only to a tracked
+    // delivery. `isSecondAck` finds only acknowledgements, but for any recent delivery.
     const isSecondAck = this.answers.noteAckAndCheckRepeat(answer)
     if (!isSecondAck && !isRepeated) this.answers.add(answer, late)
     this.options.printer.answer(answer, late)
@@ -177,7 +177,7 @@ export class ConsumerWatcher implements Recipient {
     return this.options.output.end()
   }
 
-  /** @param onFirstSnapshot from then on, deliveries are watched from their start */
+  /** @param onFirstSnapshot called when the watch begins: later deliveries are fully tracked */
   private async takeSnapshots(stop: AbortSignal, onFirstSnapshot: () => void): Promise<void> {
     await this.takeSnapshot(stop)
     onFirstSnapshot()

@@ -3,8 +3,8 @@ import type {HeaderList} from '#core/message/headers.ts'
 
 /**
  * Headers that a server would obey again: it would delete other messages or the copy, count or
- * schedule something, or refuse the copy. `withoutFirstWriteHeaders` knows those of expectations, batches
- * and traces.
+ * schedule something, or refuse the copy. `withoutFirstWriteHeaders` removes the headers of
+ * expectations, batches and traces.
  */
 const INSTRUCTION = /^Nats-(Rollup|TTL|Incr|Schedule(-.*)?|Marker-Reason|Required-Api-Level)$/i
 

@@ -75,7 +75,7 @@ export class Copier {
   }
 
   /**
-   * Takes the newest entry of a key for the copy of this original, if it has the same content and a
+   * Treats the newest entry of a key as the copy of this original, if it has the same content and a
    * mark may not have fitted. Where a mark fits, an entry without one is from an application.
    */
   readonly recognizeUnmarkedCopy = (original: Entry): void => {
@@ -107,7 +107,7 @@ export class Copier {
     return {headers: headers ?? required, isConditional: headers !== undefined}
   }
 
-  /** False for an expired entry, and for a marker in a bucket without a history. */
+  /** False for an expired entry, and for a delete or purge marker in a bucket without a history. */
   isWorthCopying(entry: Entry): boolean {
     const hasHistory = Number(this.bucket.info!.config.max_msgs_per_subject) !== 1
     if (!hasHistory && entry.operation !== 'PUT') return false

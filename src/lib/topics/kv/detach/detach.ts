@@ -41,7 +41,7 @@ const describeTtlChange = (name: string) =>
  * Inspects a mirror before it is detached.
  *
  * @param config its next configuration
- * @returns the old prefix, and which keys expire; undefined if they have the right names already
+ * @returns the old prefix, and which keys expire; undefined if no key needs a new name
  * @throws CliError if the copies cannot fit beside the originals
  */
 export async function prepareRenaming(
@@ -108,7 +108,7 @@ function checkRoom(name: string, before: StreamInfo, after: StreamConfig, sizes:
  * Renames the keys of a former mirror whose metadata has the old prefix. It can be stopped at any
  * step, and run again.
  *
- * @param announced what `prepareRenaming` has found; undefined if an earlier run has detached it
+ * @param announced what `prepareRenaming` has found; undefined when continuing an earlier run
  * @returns the numbers of stored entries and of removed messages
  */
 export async function renameKeys(
