@@ -81,7 +81,7 @@ A schedule needs a subject of its own: it replaces the messages there, and a lat
       reporter: this.reporter,
       emit: this.jsonOutput ? (record: PublishRecord) => this.emit(record) : undefined,
     }
-    // But an endless run then stops, because nothing else would end it.
+    // An endless run stops when the reader of stdout exits, because nothing else would end it.
     const signal =
       flags.count === Infinity ? this.changes.untilClosed(this.interrupt) : this.interrupt
     await publishToStream(api, composer, flags, {output, signal})

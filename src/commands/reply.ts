@@ -91,7 +91,6 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
       encoder.encode(Buffer.from(fixedBody), args.subject, parseHeaders(flags.header))
     }
 
-    // Aborted by a signal, or when the reader of stdout exits.
     const interruptedOrClosed = this.changes.untilClosed(this.interrupt)
     const nc = await this.connect()
     if (args.body === undefined && flags.command === undefined && !flags.echo) {
@@ -112,7 +111,6 @@ Members of the same queue group share the requests. If ${BACKLOG_LIMIT} wait for
         this.notice(`Listening on "${args.subject}"${flags.queue && ` in group "${flags.queue}"`}`),
       onRequest: (request, number) => this.show(request, number),
       reporter: this.reporter,
-      // Called when no more requests are taken, before the pending ones are answered.
       onEnd: () => this.notice('Draining...'),
     })
     if (!hasAnsweredAll) await printHint(describeDraining(flags['drain-timeout']))

@@ -74,7 +74,6 @@ The exit code is 7 without responders, 6 without a reply within --timeout, and 9
       wait: flags.wait,
       // The longest wait between two replies.
       gap: flags['reply-timeout'] ?? (expectsSeveral ? NEXT_REPLY_MS : undefined),
-      // In the Go client, --timeout ends at the first reply, and the round trip time extends `gap`.
       waitsLikeGoClient: expectsSeveral && followsGoClient(),
     }).catch((error) => throwWithStreamHint(error, args.subject, () => this.jetstream()))
   }

@@ -41,8 +41,8 @@ export default class ObjectInfo extends NatsCommand {
       interval: 100,
       until: (info) => !isLeaderless(info),
     })
-    // `findOrphanedChunks` also returns all objects. With `asOptional`, --minimal-requests omits
-    // its requests, which then throw like refused ones.
+    // `findOrphanedChunks` also returns all objects. With --minimal-requests, the requests of
+    // `asOptional` are not sent, and throw as if they were refused.
     const readObjects = async () => {
       requireLeader(info)
       return findOrphanedChunks(api.asOptional, bucket, this.reporter)

@@ -114,7 +114,6 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
         signal,
         reporter,
         onDone: report,
-        // Another client has made the same change since the plan was made.
         onDoneAlready: () => plan.unchanged++,
       })
 

@@ -46,7 +46,6 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
   async run() {
     const {args, flags} = await this.parse(StreamCat)
     const {follow, limit = Infinity} = flags
-    // The form of the output, and the decoder and filter of --decode and --expression.
     const printing = await this.codecs.printing(flags, 'stored')
     const {filter, decoder} = printing
     const interrupt = follow ? this.interrupt : undefined

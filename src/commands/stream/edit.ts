@@ -81,8 +81,8 @@ export default class StreamEdit extends NatsCommand {
       identity: STREAM_IDENTITY,
       about: aboutField,
     }
-    // `changeConfig` applies the file or the editor, if any, and the callback adds the flags and
-    // saves the result. It returns undefined if nothing differs, and throws in a dry run otherwise.
+    // `edited` has the changes of the file or the editor, if any, to which the flags are added.
+    // `info` is undefined if nothing differs. A dry run with differences ends here.
     const info = await changeConfig(this.changes, api, asset, options, (edited) => {
       const config = buildStream(edited, flags)
       checkConfig(config, STREAM_FIELDS, before)

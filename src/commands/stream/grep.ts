@@ -122,7 +122,6 @@ The exit code is 1 if nothing matches.`
       writer.write(stored, extraJson)
     })
 
-    // A decoder lets the matcher search the decoded body.
     const searchMessage = (message: Message) => decoder?.finds(message, matcher) ?? matcher(message)
     let matchCount = 0
     /** Returns true to stop reading: after the last match and the messages that follow it. */

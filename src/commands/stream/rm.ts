@@ -54,8 +54,7 @@ export default class StreamRm extends BulkCommand {
       const streams = await selectStreams(api, words, {all: flags.all, reporter: this.reporter})
       const steps = streams.map((info) => {
         const {name} = info.config
-        // `removeStream` reads the stream again before it deletes it. After a question, it also
-        // checks that the stream is still the one that was shown.
+        // Only after a question must the stream still be the one that was shown.
         return this.createRemovalStep(name, info, (announcement) =>
           removeStream(api, name, flags.force ? undefined : info, announcement),
         )
@@ -86,7 +85,6 @@ export default class StreamRm extends BulkCommand {
       return info
     }
 
-    // `isKnownToExist` sends no request: it tells whether the server has shown the stream above.
     return this.changeOne(
       {effect, streams: [stream], forecasts, isChange: isKnownToExist(api, stream)},
       this.createRemovalStep(stream, info, remove),

@@ -91,7 +91,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       await writePage(writer, page, flags.translate)
       const last = page.at(-1)
       if (!last || !isFull) break
-      // The flag is only for the error without a terminal, which `isPaged` rules out.
+      // `--raw` is only named in the error without a terminal, which `isPaged` rules out.
       if (isPaged && !(await askYes('Next Page?', '--raw', true))) return
       from = {sequence: plus(last.sequence, 1)}
     }
@@ -121,7 +121,6 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       return isFull()
     }
 
-    // The part of the stream to read; undefined if the range has no messages.
     const slice = await resolveSlice(api, stream, range, this.reporter)
     if (slice) await readSlice(api, slice, {message: onMessage}, {reporter: this.reporter})
     return {page, isFull: isFull()}

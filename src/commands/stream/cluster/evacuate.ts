@@ -44,8 +44,7 @@ export default class StreamClusterEvacuate extends NatsCommand {
     const replacement = describeReplacement(info)
     this.notice(`This needs ${replacement}`)
     const forecasts = [await forecastMove(api, stream, info)]
-    // Warns of the messages that the move can delete, and asks. With --dry-run, it ends the command
-    // with `result` as the JSON output. The request needs the announcement as proof of this step.
+    // A dry run ends here, with `result` as its JSON output.
     const announcement = await this.changes.confirmLoss(
       {effect: `evacuate "${peer}" from Stream ${stream}`, forecasts, result: evacuation},
       flags,

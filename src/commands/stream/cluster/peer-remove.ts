@@ -71,7 +71,7 @@ export default class StreamClusterPeerRemove extends NatsCommand {
       result,
     }
 
-    // Warns of the loss, and asks, but only in a terminal. With --dry-run, it ends the command.
+    // A dry run ends here.
     const announcement = await this.changes.announceLoss(plan, questionFlags)
 
     this.notice(`Removing peer "${peer}"`)

@@ -53,7 +53,6 @@ export async function readContents(
   }
 
   const slice = {stream: toStreamName(OBJECT, bucket), subjects: [metaSubjects(bucket)]}
-  // Tells `readNewest` for which subjects it needs no get.
   const isKnown = (subject: string) => found.has(subject)
   await withBucketNotFound(OBJECT, bucket, readNewest(api, slice, {message}, isKnown, {reporter}))
   const all = [...found.values()]
@@ -68,7 +67,7 @@ export async function readContents(
 
 /**
  * For a list that decides what is deleted: the leader must be asked, even with --minimal-requests.
- * That setting is part of `Permissions`, and new ones do not have it.
+ * That flag is stored in `Permissions`, so a new instance turns it off.
  */
 export const withoutMinimalRequests = (api: JetStreamApi): JetStreamApi =>
   api.isMinimal ? api.with({permissions: new Permissions()}) : api

@@ -30,12 +30,12 @@ export function compileExcludes(patterns: string[], dir: string): IsExcluded {
     refuseFolderPrefix(pattern, dir)
     return compilePattern(pattern)
   })
-  // `fileKey` ignores case and the form of accents on systems whose file names do.
+  // Names are compared as the file system does, which may ignore case.
   return (name) => expressions.some((expression) => expression.test(fileKey(name)))
 }
 
 function compilePattern(pattern: string): RegExp {
-  // With a slash before its end, a pattern matches from the folder on, and otherwise at any depth.
+  // `/a` and `a/b` match from the synchronized folder on. `a` and `a/` match at any depth.
   const isAnchored = /\/[^/]/.test(pattern)
   const start = isAnchored ? '^' : '(?:^|/)'
   // A match ends with a whole name, and also covers all that is below it. With a slash at its end,

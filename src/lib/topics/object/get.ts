@@ -1,6 +1,6 @@
-// A download is written to a temporary file, which replaces the target once it is verified. That is
-// a draft, which is removed after a failure, or with --continue a part, which is kept for the next
-// download. Pipes and devices cannot be replaced, so they are written directly.
+// A download is written to a temporary file, which replaces the target once it is verified.
+// Normally that file is a draft, and is removed after a failure. With --continue it is a part, and
+// is kept for the next download. Pipes and devices cannot be replaced, and are written directly.
 import {createHash} from 'node:crypto'
 import {constants, rmSync, type Stats, writeSync} from 'node:fs'
 import {type FileHandle, open, realpath, utimes} from 'node:fs/promises'
@@ -97,7 +97,7 @@ export async function getFile(
 ): Promise<StoredMeta> {
   const {path, stats} = target
   const {ignoreDigest} = options
-  // Only the null device of Windows has no status although it exists.
+  // A target without `stats` is a new file, unless it is the null device of Windows.
   const isReplaceable = stats ? stats.isFile() : path !== findNullDevice('NUL')
   let stored = found
 

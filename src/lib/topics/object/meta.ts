@@ -114,7 +114,7 @@ export function readMeta(body: Uint8Array, bucket: string): ObjectMeta | undefin
   const value = tryJson(Buffer.from(body).toString())
   if (!isObject(value) || typeof value.name !== 'string') return undefined
 
-  // `bucket` is among the defaults only for its position, if the stored metadata lacks it.
+  // `bucket` is among the defaults only to be the first field if the stored metadata lacks it.
   const defaults = Object.entries({bucket, nuid: '', size: 0, chunks: 0})
   const meta = toObject([...defaults, ...listNonNull(value)])
   meta.bucket = bucket
@@ -210,7 +210,8 @@ export async function getMetaBySubject(
 
 /**
  * Like `findStored`, for commands that send many requests: it tries only the usual subject, and
- * does not request the state of the stream. Without that, a `Getter` asks the leader.
+ * does not request the state of the stream. A `Getter` without that state asks the leader first,
+ * except with --minimal-requests.
  */
 export async function findStoredAtLeader(
   api: JetStreamApi,

@@ -22,9 +22,9 @@ export async function createComposer(
     framing: flags.ndjson ? 'ndjson' : (flags['send-on'] as 'newline' | 'eof'),
     // --pace needs the time of each record.
     timed: flags.pace !== undefined,
-    // `encoder` refuses --schema without --encode, but records need it for the check below.
+    // `codecs.encoder` refuses --schema without --encode, but the check of records needs --schema.
     encoder: flags.ndjson && !flags.encode ? undefined : await codecs.encoder(flags),
-    // Called for the first record with `decoded`, unless there is an encoder. The text is a hint.
+    // Called for the first record with `decoded`, unless there is an encoder.
     openDecodedCheck: async () => {
       const {openDecodedCheck} = await import('#core/codecs/edited.ts')
       return openDecodedCheck(

@@ -1,8 +1,8 @@
 // A schedule is a message that makes the server publish later. Storing it deletes all earlier
 // messages of its subject (ADR-51). To prevent a loss, a schedule is first sent with a header that
-// expects an empty subject. Otherwise the server refuses it, and names the last sequence of the
-// subject: this is a conflict. If that message may be replaced, the schedule is sent again, and
-// expects this sequence.
+// expects an empty subject. If the subject has messages, the server refuses the schedule, and names
+// the sequence of the last one: this is a conflict. If that message may be replaced, the schedule
+// is sent again, and expects this sequence.
 import {deferred} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, toInteger} from '#core/base/integers.ts'

@@ -203,7 +203,7 @@ class StoreRun {
     ended: AbortSignal,
   ): Promise<void> {
     const {composer, flags, publisher, progress, schedules} = this
-    // A few copies of one body are sent one by one, so none of them is stored after a refusal.
+    // A few copies of one body are sent one by one, so that none is in flight at a refusal.
     const waitsForEachAnswer = hasPauses(flags) || (composer.hasOneBody && !this.isBulk)
 
     for (const message of messages) {
@@ -228,7 +228,7 @@ class StoreRun {
     if (this.schedules) await untilAborted(this.schedules.waitFor(subject), this.signal)
   }
 
-  /** Repeats a schedule whose subject has a message, unless the guard refuses to replace that. */
+  /** Repeats a schedule after a conflict, unless the guard protects the subject's last message. */
   private async sendAgain(schedule: NumberedOutgoing, conflict: ApiError): Promise<void> {
     try {
       await this.schedules!.prepareRetry(schedule, conflict)

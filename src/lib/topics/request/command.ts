@@ -315,7 +315,7 @@ async function chooseReplySchemas(flags: RequestFlags): Promise<string[] | undef
   const {isSpecific, parseSchemaFlag} = await import('#core/codecs/schema-flag.ts')
   // A schema that names a subject or a header selects its messages itself, and is not in a pair.
   const [first, second] = schema.filter((text) => !isSpecific(parseSchemaFlag(text)))
-  // Neither are one Avro and one Protobuf schema, because the format tells them apart.
+  // One Avro and one Protobuf schema are no pair either, because the format tells them apart.
   const isAvro = (text: string) => /\.(avsc|json)(:|$)/i.test(text)
   const isPair = first !== undefined && second !== undefined && isAvro(first) === isAvro(second)
   return isPair ? schema.toSpliced(schema.indexOf(first), 1) : schema

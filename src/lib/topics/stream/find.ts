@@ -141,8 +141,8 @@ function buildCriteria(options: FindStreamOptions) {
   )
   const consumers = Number(options.consumers ?? -1)
   byState.addAtMost(consumers < 0 ? undefined : consumers, ({state}) => state.consumer_count)
-  // Keep this after all other tests in `byState`. Those find unused streams, but MQTT clients need
-  // theirs even if they are empty.
+  // Keep this after all other tests in `byState`. Those tests find unused streams, but the streams
+  // of MQTT are needed even if they are empty.
   const findsUnused = !byState.isEmpty && !options.invert
   byState.add(findsUnused, ({config}) => !isMqttStream(config.name))
   criteria.addAtMost(options.replicas || undefined, ({config}) => config.num_replicas ?? 1)

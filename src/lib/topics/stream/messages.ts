@@ -99,7 +99,6 @@ export class MessageWriter {
     const {form, format, decoder} = this.printing
     decoder?.apply(message)
 
-    // `format` is the template of --format. Without one, `form` is text, raw or JSON.
     if (format) {
       this.output.write(format.render({stream: this.stream, ...stored}))
     } else if (form === 'text') {

@@ -1,6 +1,7 @@
 // A backup exists only once it is completed, so its messages are acknowledged only then. It ends in
 // one of three ways. `end` completes it and acknowledges. `salvage` completes it after a failure,
-// and acknowledges nothing. It is discarded if writing fails, or if there is nothing to salvage.
+// and acknowledges nothing. `discardBackup` removes it if writing fails, or if there is nothing to
+// salvage.
 import type {Integer} from '#core/base/integers.ts'
 import {readWallClock} from '#core/base/wall-clock.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'

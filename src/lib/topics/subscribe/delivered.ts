@@ -108,8 +108,8 @@ class Printer implements Receiver {
   ) {
     const {acknowledge, printing} = options
     this.writer = openWriter(printing, output)
-    // A pull consumer sends only the requested number of messages. Those of a push consumer are
-    // acknowledged only if the reader of stdout stays, which `prepare` makes it possible to notice.
+    // A pull consumer sends only the requested messages, so they are acknowledged once written.
+    // Those of a push consumer are not acknowledged if the reader of stdout exits and leaves them.
     this.acknowledger =
       acknowledge &&
       new Acknowledger(connection, {kind: acknowledge, isRequested: !isPush(info.config)})

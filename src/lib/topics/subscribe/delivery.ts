@@ -99,7 +99,7 @@ export async function openPipeline(
  * 3. Too few messages for --expect.
  * 4. An interrupt before the end that --terminate-at-end asks for.
  *
- * `throwIfTriggerOrExpectFailed` has the exceptions.
+ * `throwIfTriggerOrExpectFailed` handles the cases in which 2 or 3 is reported instead of 1.
  */
 async function finish(receiving: Promise<void>, parts: PipelineParts) {
   const {host, flags, sink, limits, backup, worker, result} = parts
@@ -126,7 +126,7 @@ function waitForMessages(receiving: Promise<void>, parts: PipelineParts): Promis
   const {host, flags, limits, filter, output, acknowledger, result} = parts
   const written = Promise.race([receiving.finally(() => filter?.finish()), output.failed])
   // A command that only prints ends as soon as the reader of stdout exits, even without another
-  // message. Any other one notices this only when a write fails.
+  // message. One that does more goes on until a write fails. An acknowledger decides this itself.
   const doesMoreThanPrint = result || savesMessages(flags) || flags.expect || limits.trigger
   if (!acknowledger) return doesMoreThanPrint ? written : output.untilReaderExits(written)
 

@@ -16,7 +16,10 @@ export class ProgramOutput {
   private readonly stdoutReader = new PipeReaderWatcher(1)
   private readonly stderrReader = new PipeReaderWatcher(2)
   private readonly readers = [this.stdoutReader, this.stderrReader]
-  /** Set if stdout is a pipe that is not watched. We then write for the program, to see it fail. */
+  /**
+   * Set if stdout is a pipe that is not watched. We then copy the program's output to it, so that
+   * a failed write shows us that the reader has exited.
+   */
   readonly stdoutCopy = this.stdoutReader.needsProbe ? new OutputStream() : undefined
 
   /** Whether stdout or stderr has lost its reader. To be called after a program has exited. */

@@ -228,7 +228,7 @@ class Outages {
   /** The `performance.now()` at which the current outage began; 0 without one. */
   private since = 0
 
-  /** @param silence for how long (ms) the server has hung before */
+  /** @param silence for how long (ms) the server was silent before the loss was noticed */
   begin(silence: number, isSlowConsumer: boolean): void {
     this.count++
     if (isSlowConsumer) this.asSlowConsumer++

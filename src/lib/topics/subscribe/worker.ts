@@ -1,7 +1,7 @@
 // --command runs a program for each message of a consumer, and acknowledges by its exit code. A job
 // is a message that waits for the program, or has it running. Jobs run one at a time. A worker can
 // end early in two ways. It drains after SIGTERM with --drain-timeout: the consumer is asked for no
-// more messages, and all jobs are finished. Or an interrupt or `stop` abandons the jobs:
+// more messages, and all jobs are finished. Or it abandons the jobs after an interrupt or `stop`:
 // the program is killed, and no further message is acknowledged.
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
@@ -66,7 +66,7 @@ export class Worker implements MessageSink {
   /** Aborted when the source of messages is to drain. `useConsumer` sets it for --drain-timeout. */
   drain: AbortSignal | undefined
   private readonly stopped = new AbortController()
-  /** Aborted by an interrupt, or by `stopped`. */
+  /** Aborted by `options.stop` (by default, an interrupt), or by the method `stop`. */
   private readonly abandoned: AbortSignal
 
   constructor(options: WorkerOptions) {

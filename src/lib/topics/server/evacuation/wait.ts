@@ -60,6 +60,7 @@ export async function waitForEvacuation(
     const stayed = outcomes.filter(({outcome}) => outcome === 'stayed')
     if (stayed.length === 0) return true
 
+    // A stream that has stayed so far may still begin to move. Wait longer if no reason is known.
     const isExpected = stayed.every(({reason}) => reason !== UNKNOWN_OBSTACLE)
     return performance.now() - lastActive >= (isExpected ? EXPECTED_START_MS : MOVE_START_MS)
   }

@@ -92,7 +92,7 @@ export const selectsMultipleConsumers = (
 
 /**
  * The streams that words select, sorted by name. Patterns select the streams of buckets and object
- * stores only with `all`, or if they begin like these.
+ * stores only with `all`, or if the pattern has the prefix of such a stream, as `KV_*` does.
  *
  * @throws as select and findAll
  */
@@ -126,7 +126,8 @@ export async function selectStreams(
 }
 
 /**
- * The consumers of a stream that words select, sorted by name. Patterns skip those of copies.
+ * The consumers of a stream that words select, sorted by name. Patterns skip the consumers that the
+ * server has created for sources and mirrors.
  *
  * @throws as select and findAll
  */

@@ -1,7 +1,7 @@
 // The flags of `stream add`, `edit` and `copy`, and `buildStream`, which applies their values.
 // Besides the options of oclif, a flag can declare `FlagFacts`, mostly on how to read values that
 // were copied from `stream info` or JSON: `spellings` maps other words to values, and `translate`
-// replaces the token of the flag, or returns `keep`. `meaning` is what the help says about -1.
+// replaces, keeps or refuses the token of the flag. For a limit, `meaning` explains -1 in the help.
 import {ExitCode, NotFoundError, UsageError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {quote, quoteForShell} from '#core/base/text.ts'

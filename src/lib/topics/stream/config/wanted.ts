@@ -43,7 +43,6 @@ export async function fromFlags(
     duplicate_window: options['dupe-window'],
   })
 
-  // `equivalentCommand` builds the configuration without each option, to omit those without effect.
   const settings = {build, durations: durationFlags(STREAM_FIELDS), fields: STREAM_FIELDS}
   const unchangeableDefaults = [
     !options.storage && 'the storage (file)',

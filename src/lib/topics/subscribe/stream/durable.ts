@@ -104,7 +104,7 @@ async function createDurable(
     ...deliverPolicy(start),
     ...filter,
   }
-  // `sendConsumer` needs the announcement of a loss. This one, for a new consumer, asks nothing.
+  // `sendConsumer` requires an announcement, but a new consumer needs no warning or question.
   return sendConsumer(api, stream, config, Announcement.forOwnData(stream), 'create')
 }
 

@@ -63,7 +63,7 @@ async function readFromConsumer(
       `The backup is limited to ${counted(count, 'message')} by the consumer's max ack pending`,
     )
   }
-  // The lower count of `untilBlocked` is not checked: the consumer sends nothing beyond it.
+  // A count lowered for `untilBlocked` needs no warning: the consumer sends nothing beyond it.
   checkPushCount(info, {count: isBackup ? count : limits.count, hasCommand}, reporter)
 
   // Reports show the name of the consumer in place of a subject.
@@ -90,7 +90,6 @@ async function readFromStartPosition(
   {subjects, flags, sink, limits, interrupt, reporter}: ReadOptions,
 ): Promise<void> {
   const {direct} = flags
-  // The subjects, the start and the end of what is read.
   const slice = await planSlice(api, stream, subjects, flags, reporter)
   reporter.notice(await describeSubscription(api, stream, subjects, flags))
   if (limits.ignore.length > 0) reporter.notice(`Ignored subjects: ${limits.ignore.join(', ')}`)
@@ -102,7 +101,7 @@ async function readFromStartPosition(
   // If the stream is deleted and created again, a backup fails, because its sequences must rise.
   const needsOneStream = flags.backup !== undefined
   intake.startWaitIfNoTrigger()
-  // It calls `intake.ready` itself. Without a `method`, it chooses one.
+  // `readSlice` calls `intake.ready` itself. Without a `method`, it chooses one.
   await readSlice(api, slice, intake, {method, needsOneStream, reporter, interrupt: intake.signal})
   await intake.end()
 }

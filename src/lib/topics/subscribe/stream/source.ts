@@ -66,9 +66,9 @@ export async function planSlice(
     ...(subjects.length > 1 ? [{what: 'several subjects', needs: 'severalFilters'} as const] : []),
     ...(flags.direct ? [{what: '--direct', needs: 'batchedGet'} as const] : []),
   ]
-  // The state of a stream also has the version of its server. It is asked first, because
-  // `checkFeatures` may need the account's information, which takes another permission. `state` is
-  // undefined if it is not needed for this, or not permitted. Later steps then ask for themselves.
+  // The state of a stream also has the version of its server. The state is tried first, because
+  // `checkFeatures` may need the account's information, which takes another permission. Without
+  // features or the permission, `state` is undefined, and later steps request it if they need it.
   const state = features.length > 0 ? await fetchStateIfPermitted(api, stream, flags) : undefined
   const unconfirmed = features.filter(({needs}) => !state || !streamServerHas(api, state, needs))
   await checkFeatures(
@@ -91,7 +91,7 @@ export async function planSlice(
   return {...slice, ...(await currentEnd(api, stream, reporter))}
 }
 
-/** --direct can read without a leader, and takes the state of any replica. Others wait for one. */
+/** --direct takes the state from any replica. Other reads wait for the stream's leader. */
 const fetchStateIfPermitted = (api: JetStreamApi, stream: string, {direct}: SubscribeFlags) =>
   direct
     ? api.ifPermitted((api) => stateFromAnyReplica(api, stream))
