@@ -287,11 +287,11 @@ async function performAction(
   const {name} = planned
   if (planned.action === 'put') {
     const {file, before} = planned
-    const [{putObject}, {openUploadSource: openSource}] = await Promise.all([
+    const [{putObject}, {openUploadSource}] = await Promise.all([
       import('./put.ts'),
       import('./source.ts'),
     ])
-    const source = await openSource(file)
+    const source = await openUploadSource(file)
 
     try {
       const old: Partial<ObjectMeta> = before && !before.meta.deleted ? before.meta : {}

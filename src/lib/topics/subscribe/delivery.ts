@@ -181,7 +181,7 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
   const {createNoAckLookup} = await import('#core/jetstream/consume/look-up.ts')
   const api = await jetstream()
   // Finds the consumers that need no acknowledgements, and so never confirm one.
-  const needsNone = createNoAckLookup(api)
+  const needsNoAck = createNoAckLookup(api)
   // A fixed number of messages is acknowledged once written, even if the reader of stdout exits.
   const isRequested = Boolean(flags.count ?? flags.expect)
   const isSaved = savesMessages(flags)
@@ -189,7 +189,7 @@ async function openAcknowledger({jetstream}: SubscribeEnvironment, flags: Subscr
     kind: '+ACK',
     isRequested,
     isSaved,
-    needsNoAck: needsNone,
+    needsNoAck,
   })
 }
 

@@ -65,8 +65,8 @@ export abstract class BulkCommand extends NatsCommand {
     if (flags['dry-run']) {
       reportForecasts(forecasts, this.changes.reporter)
       this.log(`Would ${effect}`)
-      const planned = steps.map(({dryRunResult: expected}) => ({
-        ...expected,
+      const planned = steps.map(({dryRunResult}) => ({
+        ...dryRunResult,
         dry_run: true as const,
       }))
       if (isChange) throw new Exit(ExitCode.Different, planned)
