@@ -25,9 +25,9 @@ import type {Place} from '#topics/consumer/config/build.ts'
 import {addFlags, consumerHelpGroups, contradictions} from '#topics/consumer/config/flags.ts'
 import {checkBeforePrompts} from '#topics/consumer/config/questions.ts'
 import {
+  consumerFromFile,
+  consumerFromFlags,
   describeAssumedDefaults,
-  fromFile,
-  fromFlags,
   toWantedConsumer,
 } from '#topics/consumer/config/wanted.ts'
 import {renderConsumerInfo} from '#topics/consumer/info.ts'
@@ -101,8 +101,8 @@ export default class ConsumerAdd extends NatsCommand {
     // A draft needs neither a server nor a stream.
     const place = isDraft ? undefined : await this.pickPlace(args.stream, pickOptions)
     const built = file
-      ? fromFile(file, args.consumer, flags, this.reporter)
-      : await fromFlags(args.consumer, flags, givenFlags, place, this.reporter)
+      ? consumerFromFile(file, args.consumer, flags, this.reporter)
+      : await consumerFromFlags(args.consumer, flags, givenFlags, place, this.reporter)
     const {config, equivalentCommandLine} = built
     checkConfig(config, CONSUMER_FIELDS)
     if (!place) return this.writeDraft(config, file, flags)

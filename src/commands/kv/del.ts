@@ -4,7 +4,7 @@ import {Args, examples, sequenceFlag} from '#core/flags/flags.ts'
 import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
-import {isWhole, KV, removalFlags} from '#core/jetstream/bucket/kind.ts'
+import {KV, meansWholeBucket, removalFlags} from '#core/jetstream/bucket/kind.ts'
 import {counted} from '#core/output/human.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {deleteBucket} from '#topics/bucket/delete.ts'
@@ -39,7 +39,7 @@ export default class KvDel extends NatsCommand {
     const {args, flags} = await this.parse(KvDel)
     const {bucket: name} = args
     // Without a key, the whole bucket is deleted.
-    if (isWhole(args.key, flags)) {
+    if (meansWholeBucket(args.key, flags)) {
       if (flags.revision !== undefined) {
         throw new UsageError('--revision needs a key', 'give the key after the name of the bucket')
       }

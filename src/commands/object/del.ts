@@ -19,7 +19,7 @@ import type {
 import {bucketArg} from '#core/jetstream/bucket/flags.ts'
 import {
   bucketInfo,
-  isWhole,
+  meansWholeBucket,
   OBJECT,
   removalFlags,
   toStreamName,
@@ -95,7 +95,7 @@ A killed upload leaves orphaned chunks; \`object info\` shows how many. --orphan
     if (markers) return this.removeMarkers(bucket, flags)
     if (orphans) return this.removeOrphans(bucket, flags, olderThan ?? ABANDONED_UPLOAD_MS)
 
-    if (isWhole(args.file, flags)) {
+    if (meansWholeBucket(args.file, flags)) {
       const api = await this.jetstream()
       const {changes, reporter} = this
       const composeQuestion = () => this.composeQuestion(api, bucket)

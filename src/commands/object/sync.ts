@@ -27,7 +27,7 @@ import {
   planUpload,
   type SyncAction,
   type SyncPlan,
-  summarize,
+  summarizeSync,
   UnusableNameError,
 } from '#topics/object/sync.ts'
 import {predictBucketRefusals} from '#topics/object/sync-check.ts'
@@ -122,7 +122,7 @@ Symbolic links are skipped, and an upload keeps their objects. Objects whose nam
     }
 
     const failed = errors.length
-    this.log(summarize(done, {failed, unchanged: plan.unchanged, isDry, down}))
+    this.log(summarizeSync(done, {failed, unchanged: plan.unchanged, isDry, down}))
     throwIfBrokenMetadata(bucket, contents)
     if (failed > 0) {
       throw new CliError(`${failed} of ${plan.actions.length} failed`, {

@@ -31,7 +31,7 @@ import {
   streamHelpGroups,
   withDuplicateWindow,
 } from '#topics/stream/config/flags.ts'
-import {fromFile, fromFlags} from '#topics/stream/config/wanted.ts'
+import {streamFromFile, streamFromFlags} from '#topics/stream/config/wanted.ts'
 import {renderStreamInfo} from '#topics/stream/info.ts'
 
 export default class StreamAdd extends NatsCommand {
@@ -87,8 +87,10 @@ export default class StreamAdd extends NatsCommand {
     // With --validate or --output, the configuration is only a draft, and nothing is created.
     const isDraft = flags.validate || flags.output !== undefined
     const {wanted, equivalentCommandLine, defaultsNotice} = file
-      ? fromFile(file, args.stream, flags)
-      : await fromFlags(args.stream, flags, async () => (isDraft ? undefined : this.jetstream()))
+      ? streamFromFile(file, args.stream, flags)
+      : await streamFromFlags(args.stream, flags, async () =>
+          isDraft ? undefined : this.jetstream(),
+        )
     checkConfig(wanted.config, STREAM_FIELDS)
     if (isDraft) return this.writeDraft(wanted.config, file, flags)
 

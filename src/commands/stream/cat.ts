@@ -10,7 +10,7 @@ import {
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
-  toStored,
+  toStreamMessage,
 } from '#topics/stream/messages.ts'
 
 export default class StreamCat extends NatsCommand<StoredRecord> {
@@ -58,7 +58,9 @@ A path, such as ./orders-backup, reads a backup from nats-server 2.15, without a
     let written = 0
     /** Returns true to stop reading. */
     const onMessage: Receiver['message'] = (frame, delivery) => {
-      if (filter && !filter.matches(toStored(frame, delivery).message, delivery)) return false
+      if (filter && !filter.matches(toStreamMessage(frame, delivery).message, delivery)) {
+        return false
+      }
       writer.writeFrame(frame, delivery)
       written++
       return written >= limit

@@ -13,7 +13,7 @@ import {
   RANGE_CONTRADICTIONS,
   rangeFlags,
   type StoredRecord,
-  toStored,
+  toStreamMessage,
 } from '#topics/stream/messages.ts'
 
 const PLACES: GrepPlace[] = ['body', 'headers', 'subject']
@@ -126,7 +126,7 @@ The exit code is 1 if nothing matches.`
     let matchCount = 0
     /** Returns true to stop reading: after the last match and the messages that follow it. */
     const onMessage: Receiver['message'] = (frame, delivery) => {
-      const stored = toStored(frame, delivery)
+      const stored = toStreamMessage(frame, delivery)
       if (filter && !filter.matches(stored.message, delivery)) return false
 
       const isMatch = matchCount < limit && searchMessage(stored.message)

@@ -10,9 +10,9 @@ import type {StreamInfo} from '#core/jetstream/api/streams.ts'
 import {forecastCopiers} from '#core/jetstream/loss/copiers.ts'
 import {forecastDeletedStream} from '#core/jetstream/loss/forecast.ts'
 import {
+  describeExistence,
   describeStreamContent,
   inspectForRemoval,
-  isKnownToExist,
   removeStream,
 } from '#core/jetstream/loss/remove.ts'
 import {BulkCommand, type BulkStep} from '#topics/stream/bulk/command.ts'
@@ -86,7 +86,7 @@ export default class StreamRm extends BulkCommand {
     }
 
     return this.changeOne(
-      {effect, streams: [stream], forecasts, isChange: isKnownToExist(api, stream)},
+      {effect, streams: [stream], forecasts, isChange: describeExistence(api, stream)},
       this.createRemovalStep(stream, info, remove),
       flags,
     )

@@ -27,7 +27,7 @@ import {
   resolveSlice,
   type StoredRecord,
   type StreamMessage,
-  toStored,
+  toStreamMessage,
 } from '#topics/stream/messages.ts'
 
 const MAX_PAGE = 25
@@ -113,7 +113,7 @@ export default class StreamView extends NatsCommand<StoredRecord> {
       size ? page.length === size : page.length === MAX_BATCH || bytes > MAX_BATCH_BYTES
     /** Returns true to stop reading. */
     const onMessage: Receiver['message'] = (frame, delivery) => {
-      const stored = toStored(frame, delivery)
+      const stored = toStreamMessage(frame, delivery)
       // The body is a view of the network buffer, which is reused.
       stored.message.data = Buffer.from(stored.message.data)
       page.push(stored)

@@ -22,7 +22,7 @@ import {
   readBodyKind,
 } from './kind.ts'
 import {MAX_BYTES} from './limits.ts'
-import {loadCodecs, loadCompressions, loadSchemaless} from './load.ts'
+import {loadCompressions, loadSchemaless, loadSimpleCodecs} from './load.ts'
 import {printJson} from './print-json.ts'
 import {Schemas} from './schemas.ts'
 
@@ -98,7 +98,7 @@ export class Decoder {
     const schemaFallbacks = await loadSchemaless(
       (name) => !decoding || (decoding.format === name && !schemas.has(name)),
     )
-    const selfDescribing = await loadCodecs((name) => !decoding || decoding.format === name)
+    const selfDescribing = await loadSimpleCodecs((name) => !decoding || decoding.format === name)
 
     // If the flag names no compression, headers can.
     const named = decoding?.compression

@@ -7,7 +7,7 @@ import type {Codec, Compression} from './codec.ts'
 import {encodeJson} from './formats/json-input.ts'
 import {type BodyKind, createKindHeaders, type FormatName, parseKind} from './kind.ts'
 import {MAX_BYTES} from './limits.ts'
-import {loadCodecs, loadCompressions} from './load.ts'
+import {loadCompressions, loadSimpleCodecs} from './load.ts'
 import {needsSchema, type SchemaOptions, Schemas} from './schemas.ts'
 import {keepUnedited, type Part} from './unedited.ts'
 
@@ -38,7 +38,7 @@ export class Encoder implements BodyEncoder {
       throw needsSchema(format)
     }
 
-    const codec = (await loadCodecs((name) => name === format)).get(format)
+    const codec = (await loadSimpleCodecs((name) => name === format)).get(format)
     const compressor = (await loadCompressions((name) => name === compression)).get(compression)
     if (compression && !compressor?.compress) {
       throw new UsageError(

@@ -20,7 +20,7 @@ const COMPRESSIONS: {[name in CompressionName]: () => Promise<Compression>} = {
 }
 
 /** Loads the code of formats. Those that need a schema are in schemas.ts. */
-export const loadCodecs = (isWanted: (name: string) => boolean) => load(CODECS, isWanted)
+export const loadSimpleCodecs = (isWanted: (name: string) => boolean) => load(CODECS, isWanted)
 
 export const loadSchemaless = (isWanted: (name: FormatName) => boolean) =>
   load(SCHEMALESS, (name) => isWanted(name as FormatName))

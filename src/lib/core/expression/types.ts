@@ -56,6 +56,7 @@ export function listUnionMembers(type: ValueType): ValueType[] {
   return type.kind === 'nil' ? [] : [type]
 }
 
+/** Whether the type, or a member of its union, is of one of these kinds. */
 export const hasKind = (type: ValueType, ...kinds: TypeKind[]): boolean =>
   listUnionMembers(type).some(({kind}) => kinds.includes(kind))
 
@@ -68,6 +69,7 @@ function isAlways(type: ValueType, test: (option: ValueType) => boolean): boolea
   return options.length > 0 && options.every(test)
 }
 
+/** Whether every value of the type, except nil, is of this kind. */
 export const isOnly = (type: ValueType, kind: TypeKind): boolean =>
   isAlways(type, (option) => option.kind === kind)
 

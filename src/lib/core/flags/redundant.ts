@@ -32,7 +32,7 @@ export function dropOrRefuse(
   reporter.inform(`--${flag} is ignored ${when}, as in the Go client`)
 }
 
-/** A rule of a command about flags that can have no effect. It has either `beside` or `needs`. */
+/** A rule of a command about flags that can have no effect. It has `beside`, `needs` or both. */
 export type RedundantFlags = {
   flags: readonly string[]
   /** They have no effect if one of these flags is given. */

@@ -17,7 +17,7 @@ import {SILENT} from '#core/output/reporter.ts'
 import type {Styles, Text} from '#core/output/sanitize.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
 import {compileMatcher} from '#topics/stream/grep.ts'
-import {renderItem, toStored} from '#topics/stream/messages.ts'
+import {renderItem, toStreamMessage} from '#topics/stream/messages.ts'
 import {readable, TextView} from './text.ts'
 import {
   type BrowsePage,
@@ -301,7 +301,7 @@ export class MessageView implements View {
 
     let found: Integer | undefined
     const message: Receiver['message'] = (frame, delivered) => {
-      if (this.decoder.finds(toStored(frame, delivered).message, matches)) {
+      if (this.decoder.finds(toStreamMessage(frame, delivered).message, matches)) {
         found = delivered.sequence
       }
       return found !== undefined

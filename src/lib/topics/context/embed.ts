@@ -1,7 +1,7 @@
 import {UsageError} from '#core/base/errors.ts'
 import type {Context} from '#core/connection/context-store/context.ts'
 import {toDataUrl} from '#core/connection/login/embed.ts'
-import {isPipe, readLocation} from '#core/connection/login/secrets.ts'
+import {isReadableOnce, readLocation} from '#core/connection/login/secrets.ts'
 import {acceptsInlineSecret, checkReference} from './references.ts'
 
 /**
@@ -17,7 +17,7 @@ export function embedFiles(context: Context): Context {
 
     const found = checkReference(key, value)
     // A pipe is no location to save, but its content can be embedded.
-    if (found.state === 'ERROR' && !isPipe(value)) {
+    if (found.state === 'ERROR' && !isReadableOnce(value)) {
       throw new UsageError(`--embed: cannot read ${key}: ${found.reason}`)
     }
     // The other states are not files: the secret is embedded already, or comes from nsc or op.

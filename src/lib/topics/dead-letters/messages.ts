@@ -10,7 +10,7 @@ import {getMessage} from '#core/jetstream/read/get.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {type StreamMessage, toStored} from '#topics/stream/messages.ts'
+import {type StreamMessage, toStreamMessage} from '#topics/stream/messages.ts'
 import {HeldMessages} from './held.ts'
 import {CLOCK_MS, type Letter} from './letters.ts'
 import {findDomain, findOrigin, type LetterOrigin} from './origin.ts'
@@ -181,7 +181,7 @@ async function readInOneGo(
     if (sequences[next] !== delivered.sequence) return false
     next++
 
-    const stored = toStored(frame, delivered)
+    const stored = toStreamMessage(frame, delivered)
     // The network buffer is reused.
     stored.message.data = Buffer.from(stored.message.data)
     messages.set(stored.sequence, stored)
@@ -202,7 +202,7 @@ async function readEach({api, config}: LetterOrigin, sequences: Integer[]): Prom
   const messages = new Map<Integer, StreamMessage>()
   const read = async (seq: Integer) => {
     const stored = await getMessage(api, config.name, {seq})
-    if (stored) messages.set(seq, toStored(...storedToFrame(stored)))
+    if (stored) messages.set(seq, toStreamMessage(...storedToFrame(stored)))
   }
   await Promise.all(sequences.map(read))
   return {messages, count: sequences.length}

@@ -4,7 +4,7 @@ import type {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {formatOrigin} from '#core/jetstream/api/domains.ts'
 import {Bucket} from '#core/jetstream/bucket/keys.ts'
 import {KV, toBucketName, withBucketNotFound} from '#core/jetstream/bucket/kind.ts'
-import {countSubject, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
+import {countMessagesOfFilter, infoWithSubject} from '#core/jetstream/read/prepare-get.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {isStderrDiscarded} from '#core/output/terminal.ts'
 import {createNoKeyError, getValue} from './read.ts'
@@ -74,5 +74,5 @@ async function countRevisions(api: JetStreamApi, name: string, key: string): Pro
   const counted = hasAssumedSubject
     ? info
     : await infoWithSubject(api, bucket.stream, bucket.subject(key))
-  return {bucket, revisions: countSubject(counted)}
+  return {bucket, revisions: countMessagesOfFilter(counted)}
 }

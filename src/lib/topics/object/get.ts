@@ -17,7 +17,7 @@ import {OutputClosed} from '#core/output/stdout.ts'
 import {getCheckedChunkSubject} from './chunks.ts'
 import {findObject} from './find.ts'
 import {MODIFIED, type ObjectMeta, type StoredMeta} from './meta.ts'
-import {Part} from './part.ts'
+import {PartFile} from './part.ts'
 import {
   type ChunkSink,
   CorruptError,
@@ -146,7 +146,9 @@ async function download(
     hooks.reporter.inform(`--continue has no effect: ${dirname(path)} is read-only`)
   }
   const part =
-    resume && isFolderWritable && meta.nuid ? new Part(path, meta.nuid, hooks.reporter) : undefined
+    resume && isFolderWritable && meta.nuid
+      ? new PartFile(path, meta.nuid, hooks.reporter)
+      : undefined
   const temporaryPath = part?.path ?? draft.path
 
   // A signal can end the program without running `catch`.

@@ -16,7 +16,7 @@ const MAX_NAME_BYTES = 190
 
 type Found = {path: string; nuid: string; size: number}
 
-export class Part {
+export class PartFile {
   /** The file of this download. */
   readonly path: string
   private readonly target: string

@@ -336,7 +336,7 @@ async function removeFile(folder: string, path: string): Promise<void> {
 }
 
 /** `2 put (1.5 KiB), 1 deleted, 3 unchanged`, and the number of failures. */
-export function summarize(
+export function summarizeSync(
   done: SyncAction[],
   {
     failed,

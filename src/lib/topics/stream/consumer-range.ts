@@ -4,7 +4,7 @@ import {type ConsumerInfo, consumerInfo, listFilters} from '#core/jetstream/api/
 import {checkName} from '#core/jetstream/api/name.ts'
 import {findFirstUnfinished} from '#core/jetstream/read/consumer-start.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
-import {type Position, parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {type Position, parseExactTime} from '#core/jetstream/read/position.ts'
 import {formatNumber} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
@@ -42,7 +42,5 @@ async function skipsSome(
   reporter: Reporter,
 ): Promise<boolean> {
   if (config.deliver_policy !== 'last_per_subject') return false
-  return (
-    first < (await findSequence(api, stream, {time: parseMicroseconds(created) ?? 0}, reporter))
-  )
+  return first < (await findSequence(api, stream, {time: parseExactTime(created) ?? 0}, reporter))
 }

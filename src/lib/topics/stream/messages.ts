@@ -33,7 +33,7 @@ import {findUnfinished} from './consumer-range.ts'
 export type StreamMessage = {message: Message; sequence: Integer; time: number}
 
 /** The body is not copied. The reply subject belongs to the consumer, not to the message. */
-export function toStored(frame: Frame, {sequence, time}: Delivered): StreamMessage {
+export function toStreamMessage(frame: Frame, {sequence, time}: Delivered): StreamMessage {
   const message: Message = {subject: frame.subject, data: frame.body}
   // The headers lie between `headersStart` and `start`, where the body begins.
   if (frame.start > frame.headersStart) message.headers = decodeHeaders(frame.headers)
@@ -87,7 +87,7 @@ export class MessageWriter {
     // Bodies are copied to the output without creating objects. `true` adds a missing newline.
     const {form, decoder} = this.printing
     if (form === 'raw' && !decoder) this.output.write(frame.chunk, frame.start, frame.end, true)
-    else this.write(toStored(frame, delivered))
+    else this.write(toStreamMessage(frame, delivered))
   }
 
   /**

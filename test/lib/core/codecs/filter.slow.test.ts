@@ -7,7 +7,7 @@ import {Decoder} from '#core/codecs/decoder.ts'
 import {MESSAGE_FIELDS, MessageFilter, MessageScope} from '#core/codecs/filter.ts'
 import {openAvro} from '#core/codecs/formats/avro.ts'
 import {openProtobuf} from '#core/codecs/formats/protobuf.ts'
-import {loadCodecs} from '#core/codecs/load.ts'
+import {loadSimpleCodecs} from '#core/codecs/load.ts'
 import type {HeaderList} from '#core/message/headers.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {checkFilters, choice, type FilterField} from '#support/random/filters.ts'
@@ -115,7 +115,7 @@ async function checkFormat(
 test.each(['json', 'msgpack', 'cbor'])(
   'a filter of %s gives the answer that its author meant, or an error',
   async (decode) => {
-    const codecs = await loadCodecs((name) => name === decode)
+    const codecs = await loadSimpleCodecs((name) => name === decode)
     await checkFormat(
       codecs.get(decode),
       await Decoder.open({decode, form: 'raw', reporter: SILENT}),

@@ -33,7 +33,7 @@ export function readExecSession(): ExecSession | undefined {
  * Whether the selected context is hidden, because `recordSelection` has not recorded it. Nothing is
  * hidden from a script that has its own configuration folder, or has removed NATS_URL.
  */
-export function isSelectedOutside(name: string): boolean {
+export function isHiddenByExec(name: string): boolean {
   const session = readExecSession()
   if (!process.env.NATS_URL || session?.configFolder !== configFolder()) return false
   return readTextIfExists(session.selectionFile) !== name

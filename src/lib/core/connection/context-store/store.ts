@@ -13,7 +13,7 @@ import {quote, quoteForShell} from '#core/base/text.ts'
 import {isMissing, readTextIfExists} from '#core/os/files.ts'
 import {configFolder, fileKey, homeFolder} from '#core/os/platform.ts'
 import {type Context, checkName, contextFromText, nameProblem} from './context.ts'
-import {isSelectedOutside} from './exec.ts'
+import {isHiddenByExec} from './exec.ts'
 
 export type SavedContext = {name: string; path: string; context: Context}
 
@@ -187,7 +187,7 @@ export const previousContext = (): string | undefined => readName(previousFile()
  */
 export function readSelectedContext(): SavedContext | undefined {
   const name = selectedContext()
-  if (name === undefined || isSelectedOutside(name)) return undefined
+  if (name === undefined || isHiddenByExec(name)) return undefined
 
   const context = nameProblem(name) ? undefined : readIfSaved(name)
   if (context) return {name, path: contextPath(name), context}

@@ -6,7 +6,7 @@ import {type Settings, textSettings} from '../settings/settings.ts'
 import {LOCATIONS} from './location.ts'
 import {
   hasAskedPasswordManager,
-  isPipe,
+  isReadableOnce,
   isReference,
   listPasswordManagerSettings,
   openSecret,
@@ -49,7 +49,7 @@ export function embedPipesOfVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv
 /** Whether the value of a setting is the location of a pipe. */
 export function namesPipe(name: string, value = ''): boolean {
   const isIn = (names: readonly string[]) => names.includes(name)
-  return (isIn(LOCATIONS) || (isIn(TEXT_SECRETS) && isReference(value))) && isPipe(value)
+  return (isIn(LOCATIONS) || (isIn(TEXT_SECRETS) && isReference(value))) && isReadableOnce(value)
 }
 
 function embedPipes(settings: Settings): Promise<Settings> {

@@ -73,7 +73,7 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
 
 function openFile(location: string, where: string, acceptsSecret = false): () => string {
   const first = readLocation(location, where, acceptsSecret)
-  if (isPipe(location)) return () => first
+  if (isReadableOnce(location)) return () => first
 
   return () => {
     const text = readLocation(location, where, acceptsSecret)
@@ -133,7 +133,7 @@ export const hasAskedPasswordManager = (setting: Setting): boolean =>
   passwordManagerOutputs.has(setting)
 
 /** Whether a location can be read only once, like a pipe or /dev/stdin. */
-export function isPipe(location?: string): boolean {
+export function isReadableOnce(location?: string): boolean {
   try {
     return location !== undefined && identifyReadOnceFile(filePath(location)) !== undefined
   } catch {

@@ -164,7 +164,10 @@ export const removalFlags = (name: string) => ({
  *
  * @throws UsageError for a name together with --whole
  */
-export function isWhole(name: string | undefined, {whole}: {whole?: boolean}): name is undefined {
+export function meansWholeBucket(
+  name: string | undefined,
+  {whole}: {whole?: boolean},
+): name is undefined {
   if (name !== undefined && whole) {
     throw new UsageError(
       `--whole deletes the bucket, so it cannot be used with ${quote(name)}`,

@@ -17,7 +17,7 @@ import {CONSUMER_FIELDS, DEFAULT_MAX_PENDING, deriveConsumer} from '../config/co
 import {type Difference, listDifferences, sameValue} from '../config/fields.ts'
 import {isFixed} from '../config/fixed.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
-import {toReplacedSetting} from '../config/replaced.ts'
+import {formatSettingChange} from '../config/replaced.ts'
 import {deriveStream} from '../config/stream-fields.ts'
 import {keepSizeAndReplicas} from './complete.ts'
 import {toRefusal} from './refusal.ts'
@@ -78,7 +78,7 @@ export async function checkSameStream(
   }
 
   const lines = reported.map((one) =>
-    describeSetting(toReplacedSetting(one, fields, before, config)),
+    describeSetting(formatSettingChange(one, fields, before, config)),
   )
   const remedy = obstacle ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
   throw toRefusal(
@@ -241,7 +241,7 @@ export function toReplacement(
     )
   }
   const settings = differences.map((difference) => {
-    const setting = toReplacedSetting(difference, CONSUMER_FIELDS, before, config)
+    const setting = formatSettingChange(difference, CONSUMER_FIELDS, before, config)
     // The limits of the stream, account or server decide on this value.
     if (difference.field === 'max_ack_pending' && !difference.new) setting.new = 'default'
     return {...setting, isNamed: isGivenByUser(difference)}

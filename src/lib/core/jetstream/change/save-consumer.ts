@@ -15,7 +15,7 @@ import {isAnsweredByConnected, jetstreamHas} from '../api/requirements.ts'
 import type {StreamInfo} from '../api/streams.ts'
 import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {type Difference, listDifferences} from '../config/fields.ts'
-import {forecastLoss, forecastSavedConsumer, mayCauseLoss} from '../loss/forecast.ts'
+import {forecastLoss, forecastSavedConsumer, isRiskyConfig} from '../loss/forecast.ts'
 import {
   compareConsumer,
   isLeftToServer,
@@ -114,7 +114,7 @@ function sendCreation(
  * @returns undefined if the request was not sent, or was refused
  */
 async function tryToCreateWithoutLookup(api: JetStreamApi, wanted: WantedConsumer) {
-  if (mayCauseLoss(wanted.config) || !isAnsweredByConnected(api)) return undefined
+  if (isRiskyConfig(wanted.config) || !isAnsweredByConnected(api)) return undefined
   if (!(await jetstreamHas(api, 'consumerActions'))) return undefined
 
   // The request changes no existing consumer, and this new one deletes nothing.
@@ -130,7 +130,7 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
   const name = config.name || config.durable_name
   if (!name) return undefined
 
-  const isEssential = assumesDefaults || mayCauseLoss(config)
+  const isEssential = assumesDefaults || isRiskyConfig(config)
   // --minimal-requests omits a `safetyCheck`, but sends an `ifPermitted` request.
   const asking = api.with({need: isEssential ? 'ifPermitted' : 'safetyCheck'})
   return ifFound(consumerInfo(asking, stream, name)).catch(async (error) => {

@@ -17,7 +17,7 @@ import {
   listRequiredFeatures,
 } from '../config/fields.ts'
 import {withoutServerMetadata} from '../config/metadata.ts'
-import {toReplacedSetting} from '../config/replaced.ts'
+import {formatSettingChange} from '../config/replaced.ts'
 
 /** A configuration that was sent, and the one that the server has now. */
 type Outcome = {
@@ -77,7 +77,7 @@ export function listIgnoredValues(outcome: Outcome): Difference[] {
 export function warnOfIgnoredValues(title: string, outcome: Outcome, reporter: Reporter): void {
   const {sent, saved, fields} = outcome
   for (const difference of listIgnoredValues(outcome)) {
-    const {name, old = 'none', new: value} = toReplacedSetting(difference, fields, saved, sent)
+    const {name, old = 'none', new: value} = formatSettingChange(difference, fields, saved, sent)
     reporter.warn(`${title}: the server ignores ${name} ${value}, and uses ${old}`)
   }
 }

@@ -3,7 +3,7 @@ import type {ReplacedSetting} from '#core/output/layout/replaced.ts'
 import {type Difference, type Fields, findFieldKind, renderValue, unsetValue} from './fields.ts'
 
 /** A difference with readable values. A field that is not set has the value that servers use. */
-export function toReplacedSetting(
+export function formatSettingChange(
   {field: name, old, new: fresh}: Difference,
   fields: Fields,
   before: Json,

@@ -70,12 +70,12 @@ const hasFilter = (config: ConsumerConfig): boolean =>
  * Whether this configuration alone shows that saving a consumer can delete messages: a filter can
  * replace another selection, and a temporary consumer is deleted later.
  */
-export const mayCauseLoss = (config: ConsumerConfig): boolean =>
+export const isRiskyConfig = (config: ConsumerConfig): boolean =>
   hasFilter(config) || isTemporaryConsumer(config)
 
 /** Removing a filter and changing the replicas can delete messages, too. */
 const mayUpdateCauseLoss = (before: ConsumerConfig, after: ConsumerConfig): boolean =>
-  mayCauseLoss(after) ||
+  isRiskyConfig(after) ||
   hasFilter(before) ||
   (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
 
@@ -92,7 +92,7 @@ export async function forecastSavedConsumer(
   const creation = {...subject, action: 'create', after: config} as const
   if (existing && mayUpdateCauseLoss(existing.config, config)) {
     const update = {...subject, action: 'update', before: existing.config, after: config} as const
-    return {...(await forecastLoss(api, title, update)), isOnlyWarning: !mayCauseLoss(config)}
+    return {...(await forecastLoss(api, title, update)), isOnlyWarning: !isRiskyConfig(config)}
   }
 
   return isTemporaryConsumer(config)

@@ -6,7 +6,7 @@ import {jetstreamHas} from '../api/requirements.ts'
 import {waitForState} from '../api/stream-state.ts'
 import {findSequence} from './find-sequence.ts'
 import {startOfLast} from './last.ts'
-import {parseMicroseconds} from './position.ts'
+import {parseExactTime} from './position.ts'
 
 /**
  * The first sequence that a consumer may not have finished. Until the first acknowledgement, older
@@ -28,7 +28,7 @@ export async function findFirstUnfinished(
 
   // Without a valid time, the search finds the first message.
   const findSequenceAt = (time = '') =>
-    findSequence(api, info.stream_name, {time: parseMicroseconds(time) ?? 0}, reporter)
+    findSequence(api, info.stream_name, {time: parseExactTime(time) ?? 0}, reporter)
   switch (config.deliver_policy) {
     case 'by_start_time':
       return findSequenceAt(config.opt_start_time)

@@ -113,7 +113,7 @@ export const storedToFrame = ({
   {sequence: seq, pending: 0, ...parseStoredTime(time)},
 ]
 
-export function toStored({frame, delivered, time}: DirectMessage): StoredMessage {
+export function toStoredMessage({frame, delivered, time}: DirectMessage): StoredMessage {
   return {
     subject: frame.subject,
     seq: delivered.sequence,

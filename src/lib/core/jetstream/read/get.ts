@@ -9,7 +9,7 @@ import {isTemporary} from '../api/api-error.ts'
 import {canListDeleted, mayCrossLeaf} from '../api/response-size.ts'
 import {type StreamSummary, stateFromLeader, toStreamSummary} from '../api/stream-state.ts'
 import {readStreamInfo, type StreamInfo} from '../api/streams.ts'
-import {getDirect, toStored} from './direct-message.ts'
+import {getDirect, toStoredMessage} from './direct-message.ts'
 import {type MessageQuery, requestMessage} from './stored-message.ts'
 
 const OBJECT_METADATA = /^\$O\.[^.]+\.M\./
@@ -72,7 +72,7 @@ export async function getAvailableMessage(
   if (!direct) return getMessage(api, stream, query, state)
   warnOfReplica(api.reporter, refusal)
   onDirect?.()
-  return direct.message && toStored(direct.message)
+  return direct.message && toStoredMessage(direct.message)
 }
 
 /**

@@ -26,7 +26,7 @@ import {
 import {streamInfo} from '../api/streams.ts'
 import {countSubjects} from '../api/subject-list.ts'
 import {consumeOne} from './consume-one.ts'
-import {type DirectMessage, getDirect, toStored} from './direct-message.ts'
+import {type DirectMessage, getDirect, toStoredMessage} from './direct-message.ts'
 import {refuseOversized} from './oversized.ts'
 import {
   BASE64_GROWTH,
@@ -101,7 +101,7 @@ export class LeafGetter {
     const size = message.frame.chunk.length
     const isFromMirror = message.stream !== stream
     // The only server of a stream is its leader.
-    if (!isFromMirror && this.state?.isSingle) return toStored(message)
+    if (!isFromMirror && this.state?.isSingle) return toStoredMessage(message)
     if (this.fitsBase64(size) && (size <= SMALL_BYTES || isFromMirror)) {
       return requestMessage(api, stream, query)
     }
@@ -209,7 +209,7 @@ export class LeafGetter {
    * sequence then goes to the leader. For the last message of a subject, it looks for newer ones.
    */
   private async confirmWithLeader(query: MessageQuery, message: DirectMessage) {
-    let newest = toStored(message)
+    let newest = toStoredMessage(message)
     const counted = await this.api.ifPermitted((api) =>
       countSubjects(api, this.stream, newest.subject),
     )

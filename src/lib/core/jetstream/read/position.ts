@@ -28,7 +28,7 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
   const ago = parseMilliseconds(text)
   if (ago !== undefined && ago >= 0) return {time: now - ago, age: ago}
 
-  const time = parseMicroseconds(text)
+  const time = parseExactTime(text)
   if (time !== undefined) return {time}
   throw new UsageError(
     `${flag}: ${JSON.stringify(text)} is neither a sequence nor a time`,
@@ -37,7 +37,7 @@ export function parsePosition(text: string, flag: string, now = Date.now()): Pos
 }
 
 /** Parses a time to milliseconds with microseconds, like the times of messages. */
-export function parseMicroseconds(text: string): number | undefined {
+export function parseExactTime(text: string): number | undefined {
   const nanoseconds = parseNanoTime(toRfc3339(text) ?? '')
   return nanoseconds === undefined ? undefined : Number(nanoseconds / 1000n) / 1000
 }

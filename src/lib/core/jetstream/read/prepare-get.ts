@@ -40,7 +40,7 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
   const get = async () => {
     // Without a leader, a replica can respond with its own state.
     const isFromLeader = !state?.isClustered || state.leader !== undefined
-    const isSubjectEmpty = info && subject && isFromLeader && countSubject(info) === 0
+    const isSubjectEmpty = info && subject && isFromLeader && countMessagesOfFilter(info) === 0
     // The leader's count confirms "not found", for which the `Getter` would need another request.
     if (isSubjectEmpty && state?.allowsDirect && (await directFindsNothing)) return undefined
     return new Getter({api, stream, state}).get(query, {direct, leader})
@@ -52,11 +52,11 @@ export async function prepareGet(api: JetStreamApi, stream: string, query: Messa
 const asksLeaderEarly = ({connection, permissions}: JetStreamApi): boolean =>
   Boolean(connection.info?.cluster) && !connection.info?.auth_required && !permissions.hasLogin
 
-/** The information about a stream, with the number of messages on a subject for `countSubject`. */
+/** The information about a stream, with the number of messages on a subject for `countMessagesOfFilter`. */
 export const infoWithSubject = async (api: JetStreamApi, stream: string, subject?: string) =>
   readStreamInfo(await api.request(`STREAM.INFO.${stream}`, {subjects_filter: subject}))
 
-export const countSubject = ({state}: StreamInfo): Integer =>
+export const countMessagesOfFilter = ({state}: StreamInfo): Integer =>
   Object.values(state.subjects ?? {})
     .map(integerOrZero)
     .reduce(plus, 0)

@@ -16,7 +16,7 @@ import {findBucketKind} from '#core/jetstream/bucket/kind.ts'
 import {listTransforms} from '#core/jetstream/loss/routes.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
-import {parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {parseExactTime} from '#core/jetstream/read/position.ts'
 import {isTime} from '#core/output/human.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import {getIdentity, type HeaderChange} from '../archive/source-header.ts'
@@ -27,8 +27,7 @@ import type {SourcePosition} from './position.ts'
 /** How much later than its copy a message may seem to be, because the clocks of servers differ. */
 const CLOCK_MS = 50
 
-const toNanoseconds = (time = '') =>
-  BigInt(Math.round((parseMicroseconds(time) ?? 0) * 1e3)) * 1000n
+const toNanoseconds = (time = '') => BigInt(Math.round((parseExactTime(time) ?? 0) * 1e3)) * 1000n
 
 const describeUnknown = ({source, header}: SourcePosition, reason: string): string =>
   header?.identity
@@ -163,8 +162,8 @@ export async function findOriginEnd(
   copy: BackupDescription,
 ): Promise<Integer> {
   if (!isTime(copy.state.last_ts)) return state.last_seq
-  const saved = parseMicroseconds(copy.state.last_ts) ?? 0
-  const restored = parseMicroseconds(created) ?? 0
+  const saved = parseExactTime(copy.state.last_ts) ?? 0
+  const restored = parseExactTime(created) ?? 0
   // Older servers restore the time of creation, too.
   const time = restored > saved ? restored : saved + CLOCK_MS
   return minus(await findSequence(api, config.name, {time}, api.reporter), 1)

@@ -108,8 +108,7 @@ export type BucketPlan = {
   maxBytes?: number
   history?: number
   purge?: boolean
-  // A flag that the user has typed is listed even if it has its default value.
-  /** The settings that are not defaults. They also apply to the bucket of an earlier benchmark. */
+  /** The settings that the user has given. They also apply to the bucket of an earlier benchmark. */
   given?: ('storage' | 'replicas' | 'maxbytes' | 'history')[]
   /** Bytes of a chunk of an object. */
   chunkSize?: number

@@ -15,7 +15,7 @@ import {checkFeatures} from '#core/jetstream/api/requirements.ts'
 import {type StreamInfo, streamInfo} from '#core/jetstream/api/streams.ts'
 import {ifSuccessful, USE_OWN_STREAM} from '#core/jetstream/hints/failure.ts'
 import {readDirectMessage} from '#core/jetstream/read/direct-message.ts'
-import {parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {parseExactTime} from '#core/jetstream/read/position.ts'
 import {SILENT} from '#core/output/reporter.ts'
 import {headerBlock} from '#core/wire/internals.ts'
 import {clock} from '../measure/clock.ts'
@@ -191,7 +191,7 @@ async function measureServerOffset(api: JetStreamApi, stream: string) {
     const {ts = ''} = await streamInfo(api, stream)
     const roundTrip = clock() - sent
     // In milliseconds, with the microseconds as a fraction.
-    const serverTime = parseMicroseconds(ts)
+    const serverTime = parseExactTime(ts)
     if (serverTime === undefined) return undefined
     if (roundTrip < best.roundTrip) best = {roundTrip, offset: serverTime - sent - roundTrip / 2}
   }

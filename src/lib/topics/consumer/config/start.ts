@@ -9,7 +9,7 @@ import {checkPosition} from '#core/jetstream/read/check-sequence.ts'
 import {findSequence} from '#core/jetstream/read/find-sequence.ts'
 import {canSearchByTime} from '#core/jetstream/read/find-time.ts'
 import {stateIfPermitted} from '#core/jetstream/read/method.ts'
-import {parseMicroseconds} from '#core/jetstream/read/position.ts'
+import {parseExactTime} from '#core/jetstream/read/position.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 
 /**
@@ -50,7 +50,7 @@ export async function replaceUnreliableStartTime(
   reporter: Reporter,
 ): Promise<ConsumerConfig> {
   const {opt_start_time: start = '', ...rest} = config
-  const time = parseMicroseconds(start)
+  const time = parseExactTime(start)
   const filters = listFilters(config)
   if (time === undefined || (await canSearchByTime(api, filters))) return config
 

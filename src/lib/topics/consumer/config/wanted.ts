@@ -1,4 +1,4 @@
-// A new consumer comes from flags and prompts (`fromFlags`), or from a file (`fromFile`). Its name
+// A new consumer comes from flags and prompts (`consumerFromFlags`), or from a file (`consumerFromFile`). Its name
 // may exist already, and `add` then updates that consumer. So `toWantedConsumer` adds what the
 // comparison needs: which fields the user gave, and which times are relative to now.
 import type {Json} from '#core/base/json.ts'
@@ -34,7 +34,7 @@ export type NewConsumer = {
  *
  * @param givenFlags the names of the flags on the command line
  */
-export async function fromFlags(
+export async function consumerFromFlags(
   consumer: string | undefined,
   flags: ConsumerOptions & {defaults?: boolean},
   givenFlags: Set<string>,
@@ -68,7 +68,7 @@ export async function fromFlags(
 }
 
 /** The name is that of the argument, or else in the configuration, or else beside it. */
-export function fromFile(
+export function consumerFromFile(
   file: ConfigFile,
   consumer: string | undefined,
   flags: ConsumerOptions,

@@ -5,7 +5,7 @@ import {listLocalSources, type Routes} from '#core/jetstream/loss/routes.ts'
 import {storedToFrame} from '#core/jetstream/read/direct-message.ts'
 import {getMessage} from '#core/jetstream/read/get.ts'
 import {encodeHeaders} from '#core/message/headers.ts'
-import {type StreamMessage, toStored} from '#topics/stream/messages.ts'
+import {type StreamMessage, toStreamMessage} from '#topics/stream/messages.ts'
 import {CLOCK_MS, type Letter, messageKey} from '../letters.ts'
 import type {LetterWithMessage} from '../messages.ts'
 import type {LetterOrigin} from '../origin.ts'
@@ -123,7 +123,7 @@ export async function findFirstPosition(routes: Routes, original: OriginalMessag
     if (!config || !answer) break
 
     // That stream may have been created again.
-    const stored = toStored(...storedToFrame(answer))
+    const stored = toStreamMessage(...storedToFrame(answer))
     if (
       stored.time > first.time + CLOCK_MS ||
       digestBody(stored.message.data) !== original.digest

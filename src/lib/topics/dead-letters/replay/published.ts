@@ -6,7 +6,7 @@ import {getMessageId} from '#core/jetstream/publish/in-flight.ts'
 import {readSlice} from '#core/jetstream/read/reader.ts'
 import type {Reporter} from '#core/output/reporter.ts'
 import type {Receiver} from '#core/wire/receiver.ts'
-import {toStored} from '#topics/stream/messages.ts'
+import {toStreamMessage} from '#topics/stream/messages.ts'
 import {CLOCK_MS, type Letter, messageKey} from '../letters.ts'
 import {GONE} from '../messages.ts'
 import {findDomain, findOrigin, type LetterOrigin} from '../origin.ts'
@@ -53,7 +53,7 @@ async function findCopies(origin: LetterOrigin, letters: Letter[], reporter: Rep
   const originals: OriginalMessage[] = []
 
   const message: Receiver['message'] = (frame, delivered) => {
-    const stored = toStored(frame, delivered)
+    const stored = toStreamMessage(frame, delivered)
     const position = parseId(getMessageId(stored.message) ?? '')
     if (position?.subject !== frame.subject) return
 

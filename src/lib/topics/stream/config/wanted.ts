@@ -1,4 +1,4 @@
-// A new stream comes from a file (`fromFile`), or from flags and prompts (`fromFlags`). Besides its
+// A new stream comes from a file (`streamFromFile`), or from flags and prompts (`streamFromFlags`). Besides its
 // configuration, the result lists the `open` fields: the user did not give them, so other values
 // can be chosen if the account or the server needs that.
 import type {StreamConfig} from '#core/jetstream/api/streams.ts'
@@ -18,7 +18,7 @@ type NewStream = {
   defaultsNotice?: string
 }
 
-export function fromFile(
+export function streamFromFile(
   file: ConfigFile,
   name: string | undefined,
   flags: StreamOptions,
@@ -30,7 +30,7 @@ export function fromFile(
 }
 
 /** Prompts for the settings that the flags lack. */
-export async function fromFlags(
+export async function streamFromFlags(
   givenName: string | undefined,
   flags: StreamOptions & {defaults?: boolean},
   connect: Connect,

@@ -4,7 +4,7 @@ import type {JetStreamApi} from '../../api/api.ts'
 import {consumerInfo} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
 import {findSequence} from '../../read/find-sequence.ts'
-import {parseMicroseconds} from '../../read/position.ts'
+import {parseExactTime} from '../../read/position.ts'
 import {toRefusal} from '../refusal.ts'
 import {tryDryRunRequest} from './dry-run.ts'
 
@@ -37,7 +37,7 @@ export async function checkReset(
   }
 
   const start = time
-    ? await findSequence(api, stream, {time: parseMicroseconds(time) ?? 0}, reporter)
+    ? await findSequence(api, stream, {time: parseExactTime(time) ?? 0}, reporter)
     : first
   if (sequence < start) {
     const description = `invalid reset: below start ${time ? 'time' : 'seq'}`
