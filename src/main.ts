@@ -109,7 +109,7 @@ async function perform(
       const ending = await runPlugin(request.argv, request.leading, index.root)
       if (ending) return ending
       const [name, ...flags] = request.argv
-      // `nats version` shows the version only if no plugin has that name.
+      // The word `version` shows the version only if no plugin has that name.
       if (name === 'version' && flags.every(isJsonFlag)) return showVersion(argv)
       throw request.unknown
     }
