@@ -1,5 +1,5 @@
-// Finds what a command line asks for, with only the index of the build and before any command is
-// loaded. In `nats -s URL kv --json get CONFIG theme`, `kv` and `get` are names, the flags before
+// This file finds what a command line asks for. It uses only the index of the build, and loads no
+// command. In `nats -s URL kv --json get CONFIG theme`, `kv` and `get` are names, the flags before
 // the last name are leading flags, and `CONFIG theme` is the rest. The command parses the leading
 // flags and the rest itself.
 import {followsGoClient} from '#core/base/compat.ts'
@@ -31,8 +31,8 @@ export type Node = {
   summary: string
   aliases: string[]
   hidden?: boolean
-  /** `names` maps aliases to the names of children. */
   children: Record<string, Node>
+  /** The name of a child for each of its aliases. */
   names: Record<string, string>
   /** The declarations of the flags that a topic takes before its command. */
   flags?: Record<string, FlagShape & {name: string}>
@@ -59,6 +59,7 @@ export type Request =
   /** `nats help checks` */
   | {kind: 'guide'; name: string}
   | {kind: 'run'; id: string; argv: string[]}
+  /** The line names a topic, but none of its commands: `nats kv`. */
   | {kind: 'incomplete'; id: string}
   /** `bench SUBJECT --pub 4`, the form of early Go clients; `argv` follows `bench`. */
   | {kind: 'old bench'; leading: string[]; argv: string[]}
@@ -88,7 +89,7 @@ const EARLY_SWITCHES = flagTable({
 type ParseState = {
   /** The command or topic; the root if there is none. */
   node: Node
-  /** The ID of that command or topic; '' for the root. */
+  /** The ID of that command or topic; '' for the root. Unlike `node.id`, a topic has one too. */
   id: string
   /** Global flags and those of topics, with their values. */
   leading: string[]
@@ -117,6 +118,7 @@ export function interpret(argv: string[], index: Index): Request {
   if (versionOrPage) return versionOrPage
 
   const tokens = [...readTokens(rest, EARLY_SWITCHES)]
+  // The old form prints its first word as the subject, so that must not be a part of a secret.
   const isOldBench =
     id === 'bench' &&
     !mayContinueSecret(state) &&
@@ -146,7 +148,7 @@ export function interpret(argv: string[], index: Index): Request {
 }
 
 /**
- * A word that is no command may name a plugin, unless it follows a topic.
+ * Interprets a word that is no command. It may name a plugin.
  *
  * @throws UsageError if it follows a topic, or is a flag
  */
@@ -164,11 +166,11 @@ function interpretUnknown(word: string, state: ParseState, [first]: Token[]): Re
 function chooseHelp(argv: string[], {leading, helpWord, rest}: ParseState) {
   if (wantsJson([...leading, ...rest])) return 'help as JSON'
 
-  const asked = argv
+  const typedSwitches = argv
     .flatMap((word) => readEarlySwitches([word]))
     .flatMap(({written, isOn}) => (isOn ? written : []))
-  if (asked.includes(HELP_LLM)) return 'help as Markdown'
-  return helpWord === 'help' || asked.includes('--help') ? 'help' : 'short help'
+  if (typedSwitches.includes(HELP_LLM)) return 'help as Markdown'
+  return helpWord === 'help' || typedSwitches.includes('--help') ? 'help' : 'short help'
 }
 
 /** Whether a line without a command, such as `nats` or `nats kv`, gets the short help of -h. */
@@ -297,8 +299,8 @@ export const wantsJson = (argv: string[]) => isSwitchedOn(readEarlySwitches(argv
 export const isJsonFlag = (word: string) => readEarlySwitches([word])[0]?.flag.name === 'json'
 
 /**
- * After arguments, -h asks for help only as the last word. Before a value it is rather a mistake
- * for -H, which must fail, and after a flag it can be the value of that.
+ * Whether a token of the rest is a help flag. There, -h counts only as the last word: before a
+ * value it is probably a mistake for -H, which must fail. After a flag it can be that flag's value.
  */
 function asksForHelp(token: Token, rest: string[]): boolean {
   if (!isWholeSwitch(token, rest) || !token.isOn || !(token.flag.name in HELP_FLAGS)) return false
@@ -307,9 +309,9 @@ function asksForHelp(token: Token, rest: string[]): boolean {
 }
 
 /**
- * Whether the next word may be the rest of a secret that contains a space but is not in quotes. It
- * must not be taken for the subject of a benchmark, because that is printed. After a flag with a
- * URL or a file, such as --server, only a word with `@` counts: it may end the password of a URL.
+ * Whether the next word may be the second part of an unquoted secret: `--password my secret`. After
+ * a flag with a URL or a file, such as --server, only a word with `@` counts, because it may end
+ * the password of a URL.
  */
 const mayContinueSecret = ({lastFlag = '', rest: [word = '']}: ParseState) =>
   isSecretFlag(lastFlag) &&

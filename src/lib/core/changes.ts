@@ -21,14 +21,10 @@ type CommandOutput = {
 }
 
 /**
- * How a command asks about its changes, and reports them.
+ * A command uses this to show what it will change, to ask the user, and to report what it has done.
  *
- * - Before: `show` what will change, or `preview` it for --dry-run.
- * - Ask: `confirmLoss` to delete or edit on a server, `announceLoss` where a loss is only a side
- *   effect, `confirmReplacements` to save over something that exists, `confirm` for anything else.
- *   A command that does not ask calls `begin`.
- * - After: `reportDeletion`, or `logDeletion` if the line is the result; `conclude` if the result
- *   has many lines.
+ * The "target" is the context or server that the command acts on. A "loss" is what a server removes
+ * as a consequence of a change. A "replacement" lists saved settings that get other values.
  */
 export class Changes {
   private readonly output: CommandOutput
@@ -45,16 +41,17 @@ export class Changes {
   /**
    * Call this before the first output of a command that changes something. If the reader of stdout
    * exits (`| grep -q X`), the command then completes its work instead of ending half-way, and the
-   * exit code is that of the work. `confirm` does the same.
+   * exit code is that of the work. `show` and `confirm` call it themselves.
    */
   begin(): void {
     continueWithoutOutput()
   }
 
   /**
-   * Like `begin`, for a command that changes something until it is interrupted.
+   * A command that changes something until it is interrupted calls this before its first output. If
+   * the reader of stdout exits, the command then stops in order, as it does after a signal.
    *
-   * @returns a signal that is aborted like `interrupt`, and when the reader of stdout exits
+   * @returns a signal that is aborted with `interrupt`, or when the reader of stdout exits
    */
   untilClosed(interrupt: AbortSignal): AbortSignal {
     const closed = new AbortController()
@@ -116,8 +113,8 @@ export class Changes {
   }
 
   /**
-   * Shows the old and new values of the saved settings that a command replaces. If the user did not
-   * name all of them, a terminal asks once. A script only gets the warnings.
+   * Shows several replacements. If one of them needs a confirmation, this asks once in a terminal.
+   * A script only gets the warnings.
    */
   async confirmReplacements(replacements: Replacement[], flags: {force?: boolean}): Promise<void> {
     let hasUnnamed = false
@@ -142,18 +139,16 @@ export class Changes {
   }
 
   /**
-   * For a command that was asked to delete or edit something: reports what the server removes as a
-   * consequence, and asks. Without a terminal, --force is required.
-   *
-   * @returns and throws the same as `announceLoss`
+   * For a command whose purpose is to delete or edit something. It does the same as the next
+   * method, but also asks if there is no loss. Without a terminal, --force is required.
    */
   confirmLoss(plan: LossPlan, flags: LossFlags): Promise<Announcement> {
     return this.announceLoss({...plan, asks: 'required'}, flags)
   }
 
   /**
-   * Reports what the server will remove because of a change. If there is something, a terminal
-   * asks, and a script gets a warning. A `replacement` is confirmed with the same question.
+   * For a change whose loss is only a side effect. If there is a loss, this warns, and in a terminal
+   * it asks. A `replacement` is confirmed with the same question.
    *
    * @param plan its `asks` is the kind of question that is asked even if nothing is removed
    * @returns the proof that the user was told, which requests that delete something need
@@ -176,8 +171,8 @@ export class Changes {
   }
 
   /**
-   * Says what has happened in the last line of a terminal, where the start of a long result scrolls
-   * away. Call it when the change is made: the line goes to stdout when the command ends.
+   * Prints the outcome on stdout when the command ends. In a terminal it is then the last line, and
+   * does not scroll away with a long result. Call this as soon as the change is made.
    *
    * @param otherwise is called at once if that line is not printed: in a pipe, with --json, and
    *   with NATS_COMPAT=go
@@ -190,14 +185,14 @@ export class Changes {
     return isWatched
   }
 
-  /** Whether a person reads stdout and stderr in a terminal, so that `conclude` prints its line. */
+  /** Whether stdout and stderr are a terminal, without --json and without NATS_COMPAT=go. */
   isWatched(): boolean {
     return this.isStdoutSeen() && isErrorTerminal() && !followsGoClient()
   }
 
   /**
-   * Reports a deletion that a long result follows. In a terminal it is the last line of stdout,
-   * with the target. Otherwise `logDeletion` prints it at once.
+   * Like `logDeletion`, for a deletion that a long result follows. In a terminal, the line is
+   * printed when the command ends.
    */
   concludeDeletion(text: string): void {
     this.conclude(this.withTarget(text), () => this.logDeletion(text))
@@ -221,10 +216,7 @@ export class Changes {
     this.reportDeletion(text)
   }
 
-  /**
-   * Puts the context, or else the server, in front of a text, if the command has connected:
-   * `[prod] Really …?`
-   */
+  /** Puts the target in front of a text, if the command has connected: `[prod] Really …?` */
   withTarget(text: string): string {
     const target = this.output.target()
     return target === undefined ? text : `[${target}] ${text}`

@@ -90,12 +90,15 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /** Flags that replace `impact` when they are given. */
   readonly impactOfFlags?: ImpactOfFlags
 
-  /** Undefined if oclif or another program has started the command. */
+  /** Set if bin/nats.js has started the command, and not oclif or another program. */
   protected program?: RunningProgram
   protected globals: GlobalFlags = {}
   /** The flags and arguments as they were typed. */
   protected tokens: Token[] = []
-  /** Set if the shell may have taken the `>` of a subject. It becomes a warning or a hint. */
+  /**
+   * Set if the shell may have taken the `>` of a subject for a redirection. It is printed as a
+   * warning after a success, and as a hint after a failure.
+   */
   private lostWildcardAdvice?: string
   /** Set once the flags are read. */
   protected connections!: Connections
@@ -214,8 +217,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
 
     const {explainFailure} = await import('#core/failure.ts')
     const {ctor, globals, tokens, lostWildcardAdvice, connections, reporter} = this
-    const run = {command: ctor, tokens, lostWildcardAdvice, connections, reporter}
-    const described = await explainFailure(error, run)
+    const failedCommand = {command: ctor, tokens, lostWildcardAdvice, connections, reporter}
+    const described = await explainFailure(error, failedCommand)
     const exitCode = this.toExitCode(described)
     const kind = (error as CliError | undefined)?.kind
     // With NATS_COMPAT=go, some kinds of errors end with the exit code 0, and so only warn.
@@ -262,7 +265,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
         trace: flags.trace ? (text) => this.printNotice({text, isData: true}) : undefined,
       },
       pool: this.program?.session,
-      changeDescription:
+      readOnlyRefusal:
         impact === 'reads'
           ? undefined
           : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
@@ -286,11 +289,13 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   /**
    * Connection settings from flags, variables, the context and defaults.
    *
-   * @param other the name of another context; `Connections.loadSettings` says which flags apply
+   * @param otherContext the name of a context; `settingsOfContext` says which flags apply to it
    * @throws NotFoundError (3) if that does not exist
    */
-  protected settings(other?: string): Promise<Settings> {
-    return other === undefined ? this.connections.settings() : this.connections.loadSettings(other)
+  protected settings(otherContext?: string): Promise<Settings> {
+    return otherContext === undefined
+      ? this.connections.settings()
+      : this.connections.settingsOfContext(otherContext)
   }
 
   /** The connection: opened on first use, drained at the end of the command. */
@@ -298,11 +303,11 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     return this.connections.connect()
   }
 
-  /** @param other the settings of another context, which gets its own connection */
-  protected async jetstream(other?: Settings): Promise<JetStreamApi> {
-    const connection = await (other ? this.connections.open(other) : this.connect())
+  /** @param otherSettings the settings of another context, which gets its own connection */
+  protected async jetstream(otherSettings?: Settings): Promise<JetStreamApi> {
+    const connection = await (otherSettings ? this.connections.open(otherSettings) : this.connect())
     const {createApi} = await import('#core/jetstream/api/api.ts')
-    return createApi(connection, other ?? (await this.settings()))
+    return createApi(connection, otherSettings ?? (await this.settings()))
   }
 
   /** Prints, decodes and encodes bodies, by the flags and the defaults of the context. */

@@ -16,7 +16,7 @@ export const ExitCode = {
   Different: 10,
 } as const
 
-/** What an exit code alone does not say, and `chooseExitCode` needs to know. */
+/** Why a command has failed, where the exit code for NATS_COMPAT=go depends on the reason. */
 export type EndingKind =
   /** The command line is invalid. */
   | 'usage'
@@ -155,7 +155,8 @@ export function isOutOfFiles({code}: NodeJS.ErrnoException): boolean {
 /** An error as printed. Only unexpected errors have a `stack`. */
 export type ErrorDescription = {message: string; hint?: string; exitCode: number; stack?: string}
 
-type Thrown = Error & {
+/** Node adds the first three fields to system errors, and nats.js the others to a denial. */
+type ErrorWithDetails = Error & {
   code?: string
   path?: string
   syscall?: string
@@ -163,7 +164,7 @@ type Thrown = Error & {
   operation?: string
 }
 
-/** Descriptions of system errors, by the system call where it matters. */
+/** What is wrong with a path. A key is `SYSCALL CODE`, or only the code for all system calls. */
 const FILE_PROBLEMS: Record<string, string> = {
   'mkdir EEXIST': 'is not a folder',
   'mkdir ENOENT': 'cannot be created',
@@ -176,7 +177,7 @@ const FILE_PROBLEMS: Record<string, string> = {
   EROFS: 'cannot be written: the file system is read-only',
 }
 
-function describeExpected(error: Thrown): ErrorDescription | undefined {
+function describeExpected(error: ErrorWithDetails): ErrorDescription | undefined {
   // Not `instanceof`: the build bundles main.ts separately, with its own copy of the class.
   if (error.name === 'UsageError') {
     const {detail, hint, exitCode} = error as UsageError
@@ -190,7 +191,7 @@ function describeExpected(error: Thrown): ErrorDescription | undefined {
 }
 
 /** The errors of nats.js and inquirer are identified by name, so that these need not be loaded. */
-function describeLibraryError(error: Thrown): ErrorDescription | undefined {
+function describeLibraryError(error: ErrorWithDetails): ErrorDescription | undefined {
   const {name, message, cause} = error
   const {Auth, Failed, NoResponders, Timeout, Unreachable, Usage} = ExitCode
 
@@ -242,7 +243,7 @@ function describeLibraryError(error: Thrown): ErrorDescription | undefined {
   }
 }
 
-function describeDenial({message, operation, subject = ''}: Thrown): ErrorDescription {
+function describeDenial({message, operation, subject = ''}: ErrorWithDetails): ErrorDescription {
   const isSubscription = operation === 'subscription'
   const hint =
     isSubscription && INBOX.test(subject)
@@ -256,7 +257,7 @@ function describeDenial({message, operation, subject = ''}: Thrown): ErrorDescri
   return {message: prefix + serverSentence, hint, exitCode: ExitCode.Auth}
 }
 
-function describeSystemError(error: Thrown): ErrorDescription | undefined {
+function describeSystemError(error: ErrorWithDetails): ErrorDescription | undefined {
   const {message, code, path, syscall} = error
   const {Failed} = ExitCode
 
@@ -279,7 +280,7 @@ function describeSystemError(error: Thrown): ErrorDescription | undefined {
  * stack trace. Secrets are masked.
  */
 export function describeError(thrown: unknown): ErrorDescription {
-  const error = (thrown instanceof Error ? thrown : new Error(String(thrown))) as Thrown
+  const error = (thrown instanceof Error ? thrown : new Error(String(thrown))) as ErrorWithDetails
   const unexpected = {message: error.message, exitCode: ExitCode.Failed, stack: error.stack}
   const {message, hint, exitCode, stack}: ErrorDescription = describeExpected(error) ?? unexpected
   return {
@@ -303,9 +304,9 @@ export function isUnanswered(error: unknown): boolean {
 }
 
 /**
- * The error for an unanswered change that may still be on its way, for example in a route that is
- * interrupted. It changes a given CliError in place. The warning goes into the message, because
- * other code may replace the hint.
+ * Adds a warning to the error of an unanswered change: the request may still arrive, for example
+ * when an interrupted route is back. A CliError is changed in place. The warning goes into the
+ * message, because other code may replace the hint.
  */
 export function markAsPendingChange(cause: unknown): CliError {
   const error = cause instanceof CliError ? cause : toCliError(cause)

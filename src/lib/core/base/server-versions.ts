@@ -84,7 +84,7 @@ const BEHAVIOURS = {
   /** A restore needs no room for its files in addition to the size limit of the stream. */
   reservesRestoreOnce: ['2.15.0'],
 
-  // Stored messages
+  // Stored messages. A message is "dead" when a consumer has used up its deliveries.
   /** Deletes nothing because of a limit with `discard: new`. Earlier releases were not tested. */
   keepsWithDiscardNew: ['2.10.27'],
   /** Other consumers that come and go do not make an interest stream delete dead messages. */
@@ -137,10 +137,10 @@ export const OLDEST_VERSION = '2.9.0'
 export const NEWEST_SERIES = '2.15'
 
 /**
- * The versions that introduced the levels of the JetStream API (ADR-44); the first stands for
- * servers newer than any known here.
+ * The first version with each level of the JetStream API (ADR-44), in descending order. The top row
+ * stands for all servers that are newer than NEWEST_SERIES.
  */
-const LEVELS: [level: number, version: string][] = [
+const API_LEVELS: [level: number, version: string][] = [
   [6, '2.16.0'],
   [5, '2.15.0'],
   [4, '2.14.0'],
@@ -171,12 +171,12 @@ export const toRequirement = (what: string, behaviour: Behaviour): Requirement =
   version: firstVersion(behaviour),
 })
 
-export const meetsRequirement = (server: string, {version}: Requirement): boolean =>
-  isAtLeast(server, version)
+export const meetsRequirement = (serverVersion: string, {version}: Requirement): boolean =>
+  isAtLeast(serverVersion, version)
 
 /** Whether a server of this version has a configuration field. */
-export const knowsField = (server: string, {since}: {since?: string}): boolean =>
-  since === undefined || isAtLeast(server, since)
+export const knowsField = (serverVersion: string, {since}: {since?: string}): boolean =>
+  since === undefined || isAtLeast(serverVersion, since)
 
 export const isNewerThanKnown = (version: string): boolean =>
   !isAtLeast(NEWEST_SERIES, getSeries(version))
@@ -184,16 +184,19 @@ export const isNewerThanKnown = (version: string): boolean =>
 /** The oldest first. */
 export const sortVersions = (versions: string[]): string[] => versions.toSorted(compareVersions)
 
-/** The first version of a server without API levels, by whether it sent a field that 2.10 added. */
+/**
+ * Servers before 2.11 report no API level. This returns the oldest version that such a server can
+ * have. `hasNewField` is whether its response has a field that 2.10 added.
+ */
 export const inferOldVersion = (hasNewField: boolean): string =>
   hasNewField ? '2.10.0' : OLDEST_VERSION
 
 /** The first version with a level of the JetStream API. */
 export const findLevelVersion = (level: number): string | undefined =>
-  LEVELS.find(([least]) => level >= least)?.[1]
+  API_LEVELS.find(([knownLevel]) => level >= knownLevel)?.[1]
 
 /** Whether two versions are of one series and have the same API level. */
 export function isSameLevel(one: string, other: string): boolean {
-  const findLevel = (version: string) => LEVELS.find(([, first]) => isAtLeast(version, first))
+  const findLevel = (version: string) => API_LEVELS.find(([, first]) => isAtLeast(version, first))
   return getSeries(one) === getSeries(other) && findLevel(one) === findLevel(other)
 }

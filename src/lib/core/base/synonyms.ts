@@ -1,8 +1,11 @@
-// The words that users know from other programs and from our output. They lead to hints, except
-// that the synonym of a command that only reads runs it. Spelling, case and plurals need no entry;
-// see `simplifyName`.
+// Users type words that they know from other programs, or from our output. These tables turn such a
+// word into a hint that names our flag or command. If that command only reads, it is run instead.
+// The case, the separators and the plural of a flag need no entry: `simplifyName` removes them.
 
-/** What to type, and the words for it, separated by spaces. The first row that fits is used. */
+/**
+ * A key is what the hint suggests. Its value has the words that users type instead, separated by
+ * spaces. If several rows apply, the first is used.
+ */
 export type Synonyms = {[ours: string]: string}
 
 /**
@@ -135,7 +138,7 @@ export const FLAG_SYNONYMS: Synonyms = {
   '--trace': 'v verbose debug',
 }
 
-/** Advice for flags of other programs that are not flags here. `commands` matches `stream:ls`. */
+/** Advice for flags that we do not have. `commands` is tested with an ID such as `stream:ls`. */
 export const FLAG_ADVICE: {commands: RegExp; words: string; advice: string}[] = [
   {
     commands: /^(publish|request|service:request|kv:(put|create|update))$/,
@@ -285,17 +288,17 @@ export const COMMAND_SYNONYMS: Synonyms = {
   'server doctor': 'health',
 }
 
-/** Synonyms that never run, although their command changes nothing on a server by itself. */
+/** The synonyms that only give a hint and run nothing, even if their command only reads. */
 export const HINT_ONLY = {
-  /** They promise something that the command does not do. */
+  /** These words promise something that our command does not do. */
   words: ['head', 'consume', 'replay', 'fetch'],
-  /** redis-cli takes no bucket after them. */
+  /** In redis-cli a key follows these first words, which our command would take for a bucket. */
   firstWords: ['get', 'hget', 'keys', 'scan'],
-  /** They save data, cause load, or let the user make changes. */
+  /** These commands save data, cause load, or let the user make changes. */
   commands: /^(backup:(edit|stream)|(kv:)?export|bench:.*|shell|browse)$/,
 }
 
-/** Advice for commands of other programs that are in another topic here, or do not exist. */
+/** Advice for commands that a topic does not have. The topic '' is the first word of a line. */
 export const COMMAND_ADVICE: {topic: string; words: string; advice: string}[] = [
   {
     topic: 'account',

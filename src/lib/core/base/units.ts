@@ -7,10 +7,11 @@ export const NS_PER_SECOND = 1e9
 const SECOND = 1_000_000_000n
 const DAY = 86_400n * SECOND
 
-/** The units of Go, and d, w, M and y as in the Go client. */
+/** The nanoseconds in each unit of Go, and in d, w, M and y of the Go client. */
 export const NANOSECONDS = {
   ns: 1n,
   us: 1000n,
+  // These two look alike: the micro sign, and the Greek letter mu.
   µs: 1000n,
   μs: 1000n,
   ms: 1_000_000n,
@@ -28,9 +29,9 @@ export const NANOSECONDS = {
 
 const isUnit = (text: string): text is keyof typeof NANOSECONDS => Object.hasOwn(NANOSECONDS, text)
 
-const UNITS = Object.keys(NANOSECONDS).join('|')
-const DURATION = new RegExp(`^([+-]?)((?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:${UNITS}))+$`)
-const DURATION_PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNITS})`, 'g')
+const ANY_UNIT = Object.keys(NANOSECONDS).join('|')
+const DURATION = new RegExp(`^([+-]?)((?:\\d+(?:\\.\\d*)?|\\.\\d+)(?:${ANY_UNIT}))+$`)
+const DURATION_PART = new RegExp(`(\\d*)\\.?(\\d*)(${ANY_UNIT})`, 'g')
 
 /**
  * Parses `1h30m`, `500ms`, `1.5s` or `2d` exactly, in nanoseconds. As in Go, only 0 needs no unit.
@@ -72,6 +73,7 @@ export function parseMilliseconds(text: string): number | undefined {
   return nanoseconds === undefined ? undefined : Number(nanoseconds) / NS_PER_MS
 }
 
+/** `g` (giga) and `b` (billion) are the same. */
 const POWER_OF_TEN_BY_SUFFIX: Record<string, number> = {'': 0, k: 3, m: 6, g: 9, b: 9, t: 12}
 /** Larger numbers are mistakes, and slow to print. */
 const MAX_POWER = 30
@@ -195,19 +197,19 @@ export function parseNanoTime(text: string): bigint | undefined {
   return BigInt(Date.parse(`${seconds}Z`)) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
-let lastTime = Number.NaN
-let lastText = ''
+let cachedTime = Number.NaN
+let cachedText = ''
 
 /** Formats milliseconds since the epoch as RFC 3339. Cached: many messages have the same time. */
 export function formatIsoTime(time: number): string {
-  if (time !== lastTime) {
-    lastTime = time
-    lastText = new Date(time).toISOString()
+  if (time !== cachedTime) {
+    cachedTime = time
+    cachedText = new Date(time).toISOString()
   }
-  return lastText
+  return cachedText
 }
 
-/** An exact size for a flag: `2GiB`, `1500`. */
+/** Formats a size for a flag, in the largest unit that divides it: `2GiB`, `1500`. */
 export function formatBytes(size: Integer): string {
   const units = ['', 'KiB', 'MiB', 'GiB']
   const power = units.findLastIndex((_, i) => BigInt(size) % 1024n ** BigInt(i) === 0n)

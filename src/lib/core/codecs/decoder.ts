@@ -50,17 +50,17 @@ type Loaded = {
 type Decoded = {
   value: unknown
   /** Printed instead of the JSON of `value`: a body that was only decompressed, or hex digits. */
-  bytes?: Buffer
+  printedBytes?: Buffer
   /** Decodes the body again, to its inspected value. Absent if that is the same as `value`. */
   inspect?: () => unknown
 }
 
 type View = 'printed' | 'inspected'
 
-/** Messages about more kinds of problems would hide the output. */
+/** Reports of more kinds of problems would hide the output. A `failure` is reported anyway. */
 const MAX_REPORTS = 10
 /** Text has no other control characters than white space, and escape for colours. */
-const CONTROL = /[\0-\x08\x0e-\x1a\x1c-\x1f]/
+const NON_TEXT_CHARACTER = /[\0-\x08\x0e-\x1a\x1c-\x1f]/
 
 /** Decodes bodies for `--decode`. */
 export class Decoder {
@@ -71,12 +71,12 @@ export class Decoder {
   private readonly decoding: Decoding | undefined
   private readonly loaded: Loaded
   private readonly options: Options
-  private readonly reportedKeys = new Set<string>()
-  /** Numbers of printed messages: all, and those that could not be decoded. */
-  private total = 0
-  private failures = 0
-  /** Messages that could not be decoded and therefore did not match a condition. */
-  private missed = 0
+  private readonly reportedKinds = new Set<string>()
+  private printedCount = 0
+  /** The number of printed messages whose body could not be decoded. */
+  private undecodedPrinted = 0
+  /** The number of messages that did not match, and whose body could not be decoded. */
+  private undecodedUnmatched = 0
 
   private constructor(options: Options, decoding: Decoding | undefined, loaded: Loaded) {
     this.options = options
@@ -100,10 +100,11 @@ export class Decoder {
     )
     const selfDescribing = await loadSimpleCodecs((name) => !decoding || decoding.format === name)
 
-    // If the flag names no compression, headers can.
-    const named = decoding?.compression
+    // If the flag names no compression, all are loaded, because a header can name any of them.
+    const requestedCompression = decoding?.compression
     const compressions = await loadCompressions(
-      (name) => !isOnlyHinting && (named === undefined || named === name),
+      (name) =>
+        !isOnlyHinting && (requestedCompression === undefined || requestedCompression === name),
     )
     return new Decoder(options, decoding, {selfDescribing, compressions, schemas, schemaFallbacks})
   }
@@ -133,7 +134,7 @@ export class Decoder {
    */
   apply(message: Message): void {
     const {form} = this.options
-    this.total++
+    this.printedCount++
     try {
       const decoded = this.decode(message)
       if (!decoded) {
@@ -146,10 +147,11 @@ export class Decoder {
         message.decoded = printJson(decoded.value)
       } else {
         message.data =
-          decoded.bytes ?? Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
+          decoded.printedBytes ??
+          Buffer.from(printJson(decoded.value, form === 'text' ? 2 : undefined))
       }
     } catch (error) {
-      this.failures++
+      this.undecodedPrinted++
       this.reportOnce(
         'failure',
         `A body on "${message.subject}" is printed as it is: ${(error as Error).message}`,
@@ -159,8 +161,10 @@ export class Decoder {
 
   /** Points to --decode once, if this decoder exists only for that (`isOnlyHinting`). */
   private hintIfBinary({data}: Message): void {
-    if (this.options.form !== 'text' || !this.isOnlyHinting || this.reportedKeys.has('hint')) return
-    if (isUtf8(data) && !CONTROL.test(Buffer.from(data).toString('latin1'))) return
+    if (this.options.form !== 'text' || !this.isOnlyHinting || this.reportedKinds.has('hint')) {
+      return
+    }
+    if (isUtf8(data) && !NON_TEXT_CHARACTER.test(Buffer.from(data).toString('latin1'))) return
     this.reportOnce(
       'hint',
       'This body is not text: --decode FORMAT shows it as JSON, and --decode hex shows its bytes',
@@ -182,9 +186,9 @@ export class Decoder {
    *
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
-  matches(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
+  matchesCondition(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
     const {result, problem} = this.testWithLazyBody(message, holds, 'inspected')
-    if (problem) this.reportMiss(message, problem)
+    if (problem) this.reportUnmatched(message, problem)
     return result && !problem
   }
 
@@ -193,18 +197,18 @@ export class Decoder {
    * it searches the body as it is.
    */
   finds(message: Message, search: (message: Message) => boolean): boolean {
-    const {result, problem} = this.testWithLazyBody(message, (decoded) =>
+    const {result, problem} = this.testWithLazyBody(message, (getDecoded) =>
       search({
         ...message,
         // A search that does not read the body does not decode it.
         get data() {
-          return toText(decoded()) ?? message.data
+          return toTextBytes(getDecoded()) ?? message.data
         },
       }),
     )
 
     // A message that was found is printed, which reports the problem.
-    if (problem && !result) this.reportMiss(message, problem)
+    if (problem && !result) this.reportUnmatched(message, problem)
     return result
   }
 
@@ -217,27 +221,27 @@ export class Decoder {
     holds: (decoded: () => unknown) => boolean,
     view?: View,
   ): {result: boolean; problem?: Error} {
-    let found: Decoded | undefined
+    let decoded: Decoded | undefined
     let problem: Error | undefined
     const result = holds(() => {
       try {
-        if (!problem) found ??= this.decode(message, view)
+        if (!problem) decoded ??= this.decode(message, view)
       } catch (error) {
         problem = error as Error
       }
-      return found?.value
+      return decoded?.value
     })
     return {result, problem}
   }
 
   /** Counts and reports a message that did not match, and whose body cannot be decoded. */
-  private reportMiss({subject}: Message, {message}: Error): void {
-    this.missed++
+  private reportUnmatched({subject}: Message, {message}: Error): void {
+    this.undecodedUnmatched++
     this.reportOnce('failure', `A body on "${subject}" does not match: ${message}`)
   }
 
   /** A value of the body; undefined if it cannot be decoded, which is not reported. */
-  peek(message: Message, view: View): unknown {
+  decodeOrUndefined(message: Message, view: View): unknown {
     try {
       return this.decode(message, view)?.value
     } catch {
@@ -248,7 +252,7 @@ export class Decoder {
   /** The decoded body as text, or else the body as it is. */
   textOf(message: Message): Uint8Array {
     try {
-      return toText(this.decode(message)?.value) ?? message.data
+      return toTextBytes(this.decode(message)?.value) ?? message.data
     } catch {
       return message.data
     }
@@ -268,14 +272,16 @@ export class Decoder {
       return this.toHex(decoding.compression ? this.decompress(body, decoding.compression) : body)
     }
 
-    const declared = readBodyKind(headers)
-    const codec = this.chooseCodec(message, declared?.format)
+    const inHeaders = readBodyKind(headers)
+    const codec = this.chooseCodec(message, inHeaders?.format)
     if (data.length === 0 && !codec?.mayBeEmpty) return undefined
-    const compression = decoding?.compression ?? declared?.compression
+    const compression = decoding?.compression ?? inHeaders?.compression
     const decompressed = compression
       ? this.decompress(body, compression)
-      : this.decompressDetected(body, codec)
-    if (!codec) return decompressed && {value: toTextOrBase64(decompressed), bytes: decompressed}
+      : this.decompressIfDetected(body, codec)
+    if (!codec) {
+      return decompressed && {value: toTextOrBase64(decompressed), printedBytes: decompressed}
+    }
 
     const bytes = decompressed ?? body
     const inspect = codec.inspect && (() => codec.inspect?.(bytes))
@@ -285,25 +291,25 @@ export class Decoder {
   }
 
   /**
-   * --decode names the format of all bodies, except for those with a specific schema: one for their
-   * subject or header. If it names no format, the headers do. Undefined if no codec fits.
-   *
-   * @param declared the format in the headers
+   * The format is the one that --decode requests, or else the one in the headers. A "specific"
+   * schema, which is for certain subjects or headers, can overrule --decode. Undefined if no codec
+   * fits.
    */
-  private chooseCodec(message: Message, declared: FormatName | undefined): Codec | undefined {
+  private chooseCodec(message: Message, inHeaders: FormatName | undefined): Codec | undefined {
     const {selfDescribing, schemas, schemaFallbacks} = this.loaded
-    const wanted = this.decoding?.format
-    const format = wanted ?? declared
-    const codec = selfDescribing.get(format)
+    const requested = this.decoding?.format
+    const format = requested ?? inHeaders
+    const selfDescribingCodec = selfDescribing.get(format)
     // For JSON, MessagePack and CBOR, a specific schema wins only if the headers do not confirm
     // the format.
-    if (codec && (!wanted || declared === wanted)) return codec
-    if (codec) return schemas.findSpecific(message) ?? codec
+    if (selfDescribingCodec && (!requested || inHeaders === requested)) return selfDescribingCodec
+    if (selfDescribingCodec) return schemas.findSpecific(message) ?? selfDescribingCodec
 
-    // A schema of the format, or any if that is unknown; then a specific one of another format.
     return (
+      // A schema of the format, or any schema if the format is unknown.
       schemas.find(message, format) ??
-      (wanted && schemas.findSpecific(message)) ??
+      // A specific schema of another format than the requested one.
+      (requested && schemas.findSpecific(message)) ??
       schemaFallbacks.get(format)
     )
   }
@@ -313,7 +319,7 @@ export class Decoder {
   }
 
   /** `auto` also recognizes compressions that no header names. */
-  private decompressDetected(body: Buffer, codec: Codec | undefined): Buffer | undefined {
+  private decompressIfDetected(body: Buffer, codec: Codec | undefined): Buffer | undefined {
     const compression = this.decoding ? undefined : detectCompression(body)
     try {
       return compression && this.decompress(body, compression)
@@ -327,23 +333,26 @@ export class Decoder {
   private toHex(bytes: Buffer): Decoded | undefined {
     if (bytes.length === 0) return undefined
     const value = bytes.toString('hex')
-    return {value, bytes: Buffer.from(this.options.form === 'text' ? renderHexDump(bytes) : value)}
+    return {
+      value,
+      printedBytes: Buffer.from(this.options.form === 'text' ? renderHexDump(bytes) : value),
+    }
   }
 
   /**
    * Reports only the first message with each kind of problem.
    *
-   * @param key the kind: `hint`, `failure`, or the note of a codec
+   * @param kind `hint`, `failure`, or the note of a codec
    */
-  private reportOnce(key: string, text: string): void {
+  private reportOnce(kind: string, text: string): void {
     if (
-      this.reportedKeys.has(key) ||
-      (this.reportedKeys.size >= MAX_REPORTS && key !== 'failure')
+      this.reportedKinds.has(kind) ||
+      (this.reportedKinds.size >= MAX_REPORTS && kind !== 'failure')
     ) {
       return
     }
 
-    this.reportedKeys.add(key)
+    this.reportedKinds.add(kind)
     this.options.reporter.inform(text)
   }
 
@@ -354,18 +363,21 @@ export class Decoder {
    * @throws CliError (9) if bodies could not be decoded, except with `auto`
    */
   finish(result?: object): void {
-    const {failures, total, missed, decoding} = this
-    if (!decoding || failures + missed === 0) return
+    const {undecodedPrinted, printedCount, undecodedUnmatched, decoding} = this
+    if (!decoding || undecodedPrinted + undecodedUnmatched === 0) return
     const printed =
-      failures > 0 ? [`${formatNumber(failures)} of ${counted(total, 'message')}`] : []
-    const others = missed > 0 ? [`${counted(missed, 'message')} that did not match`] : []
-    const message = `--decode: ${[...printed, ...others].join(' and ')} could not be decoded`
+      undecodedPrinted > 0
+        ? [`${formatNumber(undecodedPrinted)} of ${counted(printedCount, 'message')}`]
+        : []
+    const unmatched =
+      undecodedUnmatched > 0 ? [`${counted(undecodedUnmatched, 'message')} that did not match`] : []
+    const message = `--decode: ${[...printed, ...unmatched].join(' and ')} could not be decoded`
     throw new CliError(message, {exitCode: ExitCode.Partial, result})
   }
 }
 
 /** Undefined if there is no value. */
-const toText = (value: unknown): Buffer | undefined =>
+const toTextBytes = (value: unknown): Buffer | undefined =>
   value === undefined
     ? undefined
     : Buffer.from(typeof value === 'string' ? value : printJson(value))

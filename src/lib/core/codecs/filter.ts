@@ -1,7 +1,10 @@
-// An --expression reads the values of a message from a `MessageScope`. A mistyped field is no error
-// there: it only matches nothing. So the `observer` of the condition sees the messages too, and in
-// the end lists doubts, such as a field that no message had, and caveats, which are comparisons
-// that often do not mean what their author thinks.
+// `MessageFilter` selects messages by an --expression, which reads the values of each message from
+// a `MessageScope`. The expression sees the "inspected" value of a body. With a Protobuf schema,
+// that has more than the "printed" value: the fields with their default, and all names of a field.
+//
+// A mistyped field is no error: it only matches nothing. So the `observer` of the condition sees
+// the messages too. In the end it lists "doubts", such as a field that no message had, and
+// "caveats", which are comparisons that often do not mean what their author thinks.
 import {toTextOrBase64} from '#core/base/decode-text.ts'
 import {UsageError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -49,26 +52,27 @@ export class MessageScope {
   readonly sequence: Integer | undefined
   /** Whether the expression has used a value of the message. */
   isMessageUsed = false
-  /** The inspected value of the body, once the expression or a strict filter has decoded it. */
-  body: unknown
-  private readonly milliseconds: number | undefined
-  private text: string | undefined
+  /** Set once the expression or a strict filter has decoded the body. */
+  inspectedBody: unknown
+  /** In milliseconds since the epoch; undefined for a message that is not from a stream. */
+  private readonly storedAt: number | undefined
+  private cachedData: string | undefined
   private decoder: Decoder | undefined
-  private inspect: (() => unknown) | undefined
+  private getInspectedBody: (() => unknown) | undefined
   private printedBody: unknown
-  /** For each object in `body`, the same object in `printedBody`. */
+  /** For each object in `inspectedBody`, the same object in `printedBody`. */
   private printedObjects: Map<object, object> | undefined
 
   constructor(message: Message | undefined, place?: Place) {
     this.message = message
     this.sequence = place?.sequence
-    this.milliseconds = place?.time
+    this.storedAt = place?.time
   }
 
-  /** Call this before `decoded` is read. `inspect` returns the inspected value of the body. */
-  useDecoder(decoder: Decoder, inspect: () => unknown): void {
+  /** Call this before `decoded` is read. */
+  useDecoder(decoder: Decoder, getInspectedBody: () => unknown): void {
     this.decoder = decoder
-    this.inspect = inspect
+    this.getInspectedBody = getInspectedBody
   }
 
   protected useMessage(): Message | undefined {
@@ -94,25 +98,24 @@ export class MessageScope {
 
   get data() {
     const data = this.useMessage()?.data
-    this.text ??= data && toTextOrBase64(Buffer.from(data))
-    return this.text
+    this.cachedData ??= data && toTextOrBase64(Buffer.from(data))
+    return this.cachedData
   }
 
   get time() {
-    return this.useMessage() && formatIsoTime(Math.floor(this.milliseconds ?? Date.now()))
+    return this.useMessage() && formatIsoTime(Math.floor(this.storedAt ?? Date.now()))
   }
 
   get decoded() {
     this.useMessage()
     // A body without a value has no fields either.
-    this.body ??= this.inspect?.() ?? {}
-    return this.body
+    this.inspectedBody ??= this.getInspectedBody?.() ?? {}
+    return this.inspectedBody
   }
 
   /**
-   * Returns an object of `decoded`, or one of its fields, as it is printed: without the default
-   * values and second names that a Protobuf schema adds for filters. The expression calls this to
-   * learn whether a field is set, and to search a whole object.
+   * Returns the printed value of an object in `decoded`, or of one of its fields. The expression
+   * calls this to learn whether a field is set, and to search a whole object.
    */
   [PRINTED](object: object, field?: string): unknown {
     const printed = this.findPrintedObject(object) ?? object
@@ -121,12 +124,12 @@ export class MessageScope {
 
   /** Undefined without a schema, and for an object that is not a part of the body. */
   private findPrintedObject(object: object): unknown {
-    const {decoder, message, body} = this
-    if (!message || !decoder?.hasSchemas || body === undefined) return undefined
+    const {decoder, message, inspectedBody} = this
+    if (!message || !decoder?.hasSchemas || inspectedBody === undefined) return undefined
 
-    this.printedBody ??= decoder.peek(message, 'printed')
-    if (object === body) return this.printedBody
-    this.printedObjects ??= pairObjects(body, this.printedBody)
+    this.printedBody ??= decoder.decodeOrUndefined(message, 'printed')
+    if (object === inspectedBody) return this.printedBody
+    this.printedObjects ??= pairObjects(inspectedBody, this.printedBody)
     return this.printedObjects.get(object)
   }
 }
@@ -140,12 +143,11 @@ type Options = {
   isStrict?: boolean
 }
 
-/** Selects messages for `--expression`. */
 export class MessageFilter {
   private readonly condition: Condition
   private readonly options: Options
-  private hasFailed = false
-  private hasWarnedOfList = false
+  private hasReportedFailure = false
+  private hasWarnedOfListSearch = false
 
   /** @throws UsageError for an invalid expression */
   constructor(source: string, options: Options) {
@@ -177,27 +179,29 @@ export class MessageFilter {
     const {message} = scope
 
     if (!decoder || !message) {
-      const isMatch = this.holds(scope)
+      const isMatch = this.evaluate(scope)
       // Observing reads values too. For a missing message, it must not set `isMessageUsed`, which
       // tells the caller whether the result depends on the message.
       if (scope.isMessageUsed || message) observer.observe(scope)
       return isMatch
     }
 
-    const isMatch = decoder.matches(message, (inspect) => {
-      scope.useDecoder(decoder, inspect)
-      return this.holds(scope)
+    const isMatch = decoder.matchesCondition(message, (getInspectedBody) => {
+      scope.useDecoder(decoder, getInspectedBody)
+      return this.evaluate(scope)
     })
 
-    // The expression may have had its result without the body. Decoding it only for the observer is
-    // slow, but a strict filter would fail in the end for a field that was never seen.
-    if (isStrict && observer.needsBody) scope.body ??= decoder.peek(message, 'inspected')
-    const hasBody = scope.body !== undefined
+    // The expression may not have read the body. Decoding it only for the observer is slow, so only
+    // a strict filter does that: `finish` would otherwise throw for a field that was never seen.
+    if (isStrict && observer.needsBody) {
+      scope.inspectedBody ??= decoder.decodeOrUndefined(message, 'inspected')
+    }
+    const hasBody = scope.inspectedBody !== undefined
     observer.observe(scope, hasBody)
     return isMatch
   }
 
-  private holds(scope: MessageScope): boolean {
+  private evaluate(scope: MessageScope): boolean {
     try {
       return this.condition.holds(scope)
     } catch (error) {
@@ -207,10 +211,10 @@ export class MessageFilter {
         throw new UsageError(`${message}, in a message${where}`, 'nothing was changed')
       }
 
-      if (!this.hasFailed) {
+      if (!this.hasReportedFailure) {
         this.options.reporter.inform(`A message${where} does not match: ${message}`)
       }
-      this.hasFailed = true
+      this.hasReportedFailure = true
       return false
     } finally {
       this.warnOfListSearch()
@@ -224,13 +228,13 @@ export class MessageFilter {
    */
   private warnOfListSearch(): void {
     const {listSearch} = this.condition
-    if (!listSearch || this.hasWarnedOfList || this.options.isStrict) return
-    this.hasWarnedOfList = true
+    if (!listSearch || this.hasWarnedOfListSearch || this.options.isStrict) return
+    this.hasWarnedOfListSearch = true
     this.options.reporter.inform(this.condition.describeDoubt(listSearch))
   }
 
   /**
-   * To be called after the last message. Warns about fields that no message had.
+   * To be called after the last message. Warns about the doubts and caveats.
    *
    * @throws UsageError instead, if the filter is strict
    */

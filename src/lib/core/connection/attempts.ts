@@ -1,8 +1,9 @@
-// Decides about all attempts of one connection: which address is next, how long it may take, what
-// is reported, and when to give up. It opens no socket and sets no timer.
+// `Attempts` decides about all attempts of one connection: which address is next, how long it may
+// take, what is reported, and when to give up. It opens no socket and sets no timer.
 //
 // "Given" servers are those of the settings, and "advertised" ones are those that a cluster names
-// in its INFO. After a lost connection, all are tried in "rounds" until the outage ends.
+// in its INFO. After a lost connection, all are tried in "rounds" until the outage ends. A "silent"
+// address neither answers nor refuses, so an attempt on it ends only with its time limit.
 import {formatAddress, hostAndPort, type Server} from '#core/wire/server.ts'
 import {type ConnectionFailure, connectionError, type FailureKind, lostError} from './errors.ts'
 
@@ -35,26 +36,26 @@ export type AttemptOptions = {
   random?: () => number
 }
 
-/** The time from one round through all addresses to the next. */
-const ROUND_MS = 1000
+/** The shortest time from the start of one round to the start of the next. */
+const MIN_ROUND_MS = 1000
 /** Up to this part of a round's time is added at random. */
 const MAX_JITTER = 0.5
 /**
  * A round takes at least this long for each address, so that a large cluster gets no more attempts
  * a second than a small one.
  */
-const ADDRESS_MS = 250
+const ROUND_MS_PER_ADDRESS = 250
+/** The range of the time limit for the first response of an address that is likely to be silent. */
 const MIN_RESPONSE_MS = 500
-/**
- * The longest wait for an advertised address that was never reached. Only one of PATIENT_ROUNDS
- * rounds gives it the whole --timeout.
- */
 const MAX_RESPONSE_MS = 5000
-const PATIENT_ROUNDS = 10
+/** Once in this many rounds, even an address that may be unreachable gets the whole --timeout. */
+const FULL_TIMEOUT_EVERY_ROUNDS = 10
 /** Servers are down during every restart, so that is only reported after this time. */
 const REPORT_DOWN_MS = 10_000
-/** A reason is reported again if it comes back after this many rounds without it. */
+/** A problem is reported again if it comes back after this many rounds without it. */
 const FORGET_ROUNDS = 10
+
+type ClassifiedFailure = {failure: ConnectionFailure; kind: FailureKind}
 
 type Outage = {
   since: number
@@ -62,38 +63,42 @@ type Outage = {
   lostServer: Server
   /** The round that is running, from 1; 0 before the first. */
   roundNumber: number
-  /** The reasons that were reported, with the last round in which each occurred. */
-  reported: Map<string, number>
-  /** The addresses that have refused the login. */
-  refusing: Set<string>
+  /** The problems that were reported, with the last round in which each occurred. */
+  lastRoundByProblem: Map<string, number>
+  /** Those that have refused the login. */
+  refusingAddresses: Set<string>
 }
 
 /**
- * For each attempt, call `next`, then `informed` if the INFO arrives, and then `connected`,
+ * For each attempt, call `next`, then `receivedInfo` if the INFO arrives, and then `connected`,
  * `failed` or `repeat`. After `connected`, call `lost` before the next attempt.
  */
 export class Attempts {
-  /** The current or last attempt. */
-  current!: Attempt
   private readonly options: AttemptOptions
   private readonly now: () => number
   private readonly random: () => number
   /** Yields the attempts one by one, so that each can depend on the outcome of those before it. */
   private plan: Generator<Attempt, never>
+  /** Set by `lost`, and removed by `connected`. */
+  private outage?: Outage
+  /** When the next round is due. It outlasts an outage, which limits the rate of reconnects. */
+  private nextRoundAt = -Infinity
+
+  /** The current or last attempt. `next` sets it, and resets the three fields below. */
+  current!: Attempt
+  private currentStartsAt = 0
+  /** Set by `failed`. The plan reads it when it continues after its `yield`. */
+  private currentFailure?: ClassifiedFailure
+  private mustRepeatCurrent = false
+
+  /** The addresses that the last server has advertised, without the given ones. */
   private advertised: Target[] = []
   /** The address of the last connection if that was an advertised one; otherwise empty. */
   private lastAdvertised: string[] = []
   /** Whether advertised addresses seem reachable. Behind a load balancer or NAT, many are not. */
-  private reachesAdvertised = false
-  private outage?: Outage
-  /** Why the current attempt has failed. The plan reads it when it continues after its `yield`. */
-  private lastFailure?: {failure: ConnectionFailure; kind: FailureKind}
-  private mustRepeat = false
-  private startedAt = 0
+  private advertisedSeemReachable = false
   /** The time that the last server took to send its INFO. */
-  private responseTime = 0
-  /** When the next round is due. It outlasts an outage, which limits the rate of reconnects. */
-  private nextRoundAt = -Infinity
+  private lastResponseTime = 0
 
   constructor(options: AttemptOptions) {
     this.options = options
@@ -104,40 +109,40 @@ export class Attempts {
 
   /** @throws CliError if there is no further attempt */
   next(): Attempt {
-    if (this.mustRepeat) {
-      this.mustRepeat = false
+    if (this.mustRepeatCurrent) {
+      this.mustRepeatCurrent = false
       this.current = {...this.current, wait: 0}
     } else {
-      if (this.outage && this.lastFailure) this.reportOrGiveUp(this.outage, this.lastFailure)
+      if (this.outage && this.currentFailure) this.reportOrGiveUp(this.outage, this.currentFailure)
       this.current = this.plan.next().value
     }
 
-    this.lastFailure = undefined
-    this.startedAt = this.now() + this.current.wait
+    this.currentFailure = undefined
+    this.currentStartsAt = this.now() + this.current.wait
     return this.current
   }
 
   /** The server of the current attempt has sent its INFO, with these addresses. */
-  informed(addresses: string[]): void {
-    this.responseTime = this.now() - this.startedAt
+  receivedInfo(addresses: string[]): void {
+    this.lastResponseTime = this.now() - this.currentStartsAt
     // A server that has just started does not know its cluster yet.
     if (addresses.length > 0) this.learnAdvertised(addresses)
   }
 
   failed(failure: ConnectionFailure, kind: FailureKind): void {
-    this.lastFailure = {failure, kind}
+    this.currentFailure = {failure, kind}
   }
 
   /** The current attempt has failed for a reason that is now gone, and does not count. */
   repeat(): void {
-    this.mustRepeat = true
+    this.mustRepeatCurrent = true
   }
 
   /** @returns the length of the outage in milliseconds, or undefined for the first connection */
   connected(): number | undefined {
     const {outage} = this
     this.outage = undefined
-    this.reachesAdvertised ||= !isGiven(this.current)
+    this.advertisedSeemReachable ||= !isGiven(this.current)
     this.lastAdvertised = isGiven(this.current) ? [] : [formatAddress(this.current.server)]
     return outage && this.now() - outage.since
   }
@@ -154,8 +159,8 @@ export class Attempts {
       since: this.now(),
       lostServer: this.current.server,
       roundNumber: 0,
-      reported: new Map(),
-      refusing: new Set(),
+      lastRoundByProblem: new Map(),
+      refusingAddresses: new Set(),
     }
     this.plan = this.planReconnect(this.outage, this.orderFirstRound(isUnhealthy))
   }
@@ -178,35 +183,36 @@ export class Attempts {
     }))
     const notGiven = all.filter(({server}) => !givenAddresses.includes(formatAddress(server)))
     // If a given address is advertised, too, the cluster seems to advertise what clients can use.
-    this.reachesAdvertised ||= notGiven.length < all.length
+    this.advertisedSeemReachable ||= notGiven.length < all.length
     this.advertised = shuffled(notGiven, this.random)
   }
 
   /**
-   * Tries each given server once. If one of them has a problem of its own, such as being full, then
-   * the other servers of its cluster share one more timeout.
+   * Tries each given server once. One that is full or goes down may have advertised other servers
+   * in its INFO. These alternatives are tried afterwards, all within one more timeout.
    */
   private *planFirstConnection(): Generator<Attempt, never> {
     const {timeout} = this.options
     const failures: ConnectionFailure[] = []
     const alternatives = new Map<string, Target>()
     for (const target of this.givenTargets) {
+      // `receivedInfo` fills this list during the attempt.
       this.advertised = []
       yield {...target, wait: 0, timeout, responseTimeout: timeout}
 
-      const {failure, kind} = this.lastFailure!
+      const {failure, kind} = this.currentFailure!
       failures.push(failure)
       if (kind !== 'full' && kind !== 'down') continue
       for (const other of this.advertised) alternatives.set(formatAddress(other.server), other)
     }
 
-    const end = this.now() + timeout
+    const deadline = this.now() + timeout
     for (const [index, target] of [...alternatives.values()].entries()) {
-      const left = end - this.now()
-      if (left <= 0) break
-      // Each gets an equal share of the rest, but at least twice what the last INFO has taken.
-      const share = Math.max(left / (alternatives.size - index), 2 * this.responseTime)
-      yield {...target, wait: 0, timeout: left, responseTimeout: Math.min(left, share)}
+      const timeLeft = deadline - this.now()
+      if (timeLeft <= 0) break
+      // Each gets an equal part of the time left, but at least twice what the last INFO has taken.
+      const limit = Math.max(timeLeft / (alternatives.size - index), 2 * this.lastResponseTime)
+      yield {...target, wait: 0, timeout: timeLeft, responseTimeout: Math.min(timeLeft, limit)}
     }
 
     throw connectionError(failures)
@@ -234,9 +240,8 @@ export class Attempts {
   /** Goes through all addresses, round after round. */
   private *planReconnect(outage: Outage, firstRound: Target[]): Generator<Attempt, never> {
     for (let targets = firstRound; ; targets = [...this.givenTargets, ...this.advertised]) {
-      // The first round may begin one round time early, which usually means at once. `nextRoundAt`
-      // still advances by a whole round, so connections that are lost as fast as they are made
-      // wait.
+      // The first round of an outage may begin one round early, which usually means at once.
+      // `nextRoundAt` still advances, so a connection that is lost again and again has to wait.
       const headStart = outage.roundNumber === 0 ? findMinRoundTime(targets) * (1 + MAX_JITTER) : 0
       let wait = Math.max(0, this.nextRoundAt - headStart - this.now())
       this.nextRoundAt = Math.max(this.nextRoundAt, this.now()) + this.chooseRoundTime(targets)
@@ -245,9 +250,10 @@ export class Attempts {
       const triedGiven: Target[] = []
       let givenTriedAt = this.now()
       for (const target of targets) {
-        // Silent advertised addresses must not keep us from a load balancer that is back.
-        if (!isGiven(target) && this.now() - givenTriedAt >= ROUND_MS) {
-          for (const again of triedGiven) yield this.withTimeLimits(again, 0, outage)
+        // Silent advertised addresses make a round long. So the given ones are tried again in
+        // between, because a load balancer may be back.
+        if (!isGiven(target) && this.now() - givenTriedAt >= MIN_ROUND_MS) {
+          for (const given of triedGiven) yield this.withTimeLimits(given, 0, outage)
           givenTriedAt = this.now()
         }
 
@@ -278,14 +284,16 @@ export class Attempts {
     const {servers, timeout} = this.options
     const hasOthers = servers.length + this.advertised.length > 1
     const wasJustLost = roundNumber === 1 && target.server === lostServer
-    const isUnproven =
-      !isGiven(target) && !this.reachesAdvertised && roundNumber % PATIENT_ROUNDS !== 0
-    if (!hasOthers || !(wasJustLost || isUnproven)) {
+    const mayBeUnreachable =
+      !isGiven(target) &&
+      !this.advertisedSeemReachable &&
+      roundNumber % FULL_TIMEOUT_EVERY_ROUNDS !== 0
+    if (!hasOthers || !(wasJustLost || mayBeUnreachable)) {
       return {...target, wait, timeout, responseTimeout: timeout}
     }
 
-    const grown = Math.min(MAX_RESPONSE_MS, (this.now() - since) / 2)
-    const shortLimit = Math.max(MIN_RESPONSE_MS, 2 * this.responseTime, grown)
+    const limitByOutage = Math.min(MAX_RESPONSE_MS, (this.now() - since) / 2)
+    const shortLimit = Math.max(MIN_RESPONSE_MS, 2 * this.lastResponseTime, limitByOutage)
     return {...target, wait, timeout, responseTimeout: Math.min(timeout, shortLimit)}
   }
 
@@ -295,32 +303,30 @@ export class Attempts {
    * @throws CliError if an address refuses the login for the second time. One refusal is tolerated,
    *   because a server that has just started may not know all users yet.
    */
-  private reportOrGiveUp(
-    outage: Outage,
-    {failure, kind}: NonNullable<Attempts['lastFailure']>,
-  ): void {
+  private reportOrGiveUp(outage: Outage, {failure, kind}: ClassifiedFailure): void {
     const {server} = this.current
     if (kind === 'login') {
-      if (outage.refusing.has(formatAddress(server))) throw lostError(failure)
-      outage.refusing.add(formatAddress(server))
+      if (outage.refusingAddresses.has(formatAddress(server))) throw lostError(failure)
+      outage.refusingAddresses.add(formatAddress(server))
     }
 
     const isEarly = this.now() - outage.since < REPORT_DOWN_MS
     if (kind === 'down' && (isEarly || !isGiven(this.current))) return
 
-    const lastRound = outage.reported.get(failure.problem) ?? -Infinity
-    outage.reported.set(failure.problem, outage.roundNumber)
+    const lastRound = outage.lastRoundByProblem.get(failure.problem) ?? -Infinity
+    outage.lastRoundByProblem.set(failure.problem, outage.roundNumber)
     if (outage.roundNumber - lastRound > FORGET_ROUNDS) this.options.report(failure, kind)
   }
 }
 
 const isGiven = ({server, givenServer}: Target): boolean => server === givenServer
 
-const findMinRoundTime = ({length}: Target[]): number => Math.max(ROUND_MS, length * ADDRESS_MS)
+const findMinRoundTime = ({length}: Target[]): number =>
+  Math.max(MIN_ROUND_MS, length * ROUND_MS_PER_ADDRESS)
 
 export function shuffled<T>(items: T[], random = Math.random): T[] {
   return items
-    .map((item) => ({item, at: random()}))
-    .sort((a, b) => a.at - b.at)
+    .map((item) => ({item, sortKey: random()}))
+    .sort((a, b) => a.sortKey - b.sortKey)
     .map(({item}) => item)
 }

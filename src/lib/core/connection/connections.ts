@@ -37,7 +37,7 @@ type Options = {
    * The reason with which read-only settings refuse to connect: "`nats stream rm` can delete data".
    * Undefined for a command that only reads.
    */
-  changeDescription?: string
+  readOnlyRefusal?: string
 }
 
 /**
@@ -63,11 +63,11 @@ export class Connections {
   /** All connections, with whether their first attempts are still going on. */
   private readonly opened = new Map<Promise<NatsConnection>, {isPending: boolean}>()
   private ownSettings?: Promise<Settings>
-  /** What `connect` returns. It can be the same as one of the two below. */
+  /** What `connect` returns: the first connection that is used, whichever login it has. */
   private mainConnection?: Promise<NatsConnection>
-  /** What `chooseSystem` has chosen, which may have the own user or another login. */
+  /** What `connectSystem` has chosen, with either login. It can be the main connection. */
   private systemConnection?: Promise<NatsConnection>
-  /** Once it is set, `connectSystem` returns this instead of `systemConnection`. */
+  /** Set once the own user was refused. `connectSystem` then returns this one instead. */
   private secondLoginConnection?: Promise<NatsConnection>
   /** What the command acts on, once it has connected: the context, or else the server. */
   target?: string
@@ -111,16 +111,20 @@ export class Connections {
 
   /** Settings from flags, variables, the context and defaults. */
   settings(): Promise<Settings> {
-    this.ownSettings ??= this.resolveOwn()
+    this.ownSettings ??= this.resolveOwnSettings()
     return this.ownSettings
   }
 
-  private async resolveOwn(): Promise<Settings> {
+  private async resolveOwnSettings(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
-    const names = ['server', 'creds', 'nkey', 'jwt', 'user', 'token'] as const
-    if (this.context && names.some((name) => settings[name]?.source.from === 'environment')) {
+    const serverAndLogin = ['server', 'creds', 'nkey', 'jwt', 'user', 'token'] as const
+    if (
+      this.context &&
+      serverAndLogin.some((name) => settings[name]?.source.from === 'environment')
+    ) {
       const {describeOverruled} = await import('./overruled.ts')
       const warning = describeOverruled(settings, this.context)
+      // A user who has asked for the context by its name is warned at once.
       if (!isContextNamed(this.flags)) this.overruledWarning = warning
       else if (warning) this.options.events.reporter.warn(warning)
     }
@@ -133,7 +137,7 @@ export class Connections {
    *
    * @throws NotFoundError (3) if the context does not exist
    */
-  loadSettings(name: string): Promise<Settings> {
+  settingsOfContext(name: string): Promise<Settings> {
     const {timeout, 'minimal-requests': minimal} = this.flags
     const {NATS_TIMEOUT, NATS_READ_ONLY, NATS_MINIMAL_REQUESTS} = process.env
     return this.resolve(
@@ -173,7 +177,7 @@ export class Connections {
    * a context NAME-sys. `connect` then returns it too, unless it was called before.
    */
   connectSystem(): Promise<NatsConnection> {
-    this.systemConnection ??= this.chooseSystem()
+    this.systemConnection ??= this.chooseSystemConnection()
     return this.secondLoginConnection ?? this.systemConnection
   }
 
@@ -181,38 +185,44 @@ export class Connections {
     return Boolean(this.systemConnection ?? this.secondLoginConnection)
   }
 
-  private async chooseSystem(): Promise<NatsConnection> {
+  private async chooseSystemConnection(): Promise<NatsConnection> {
     const {withLocalSystemLogin} = await import('./login/local-login.ts')
     const settings = await this.settings()
-    const local = withLocalSystemLogin(settings)
-    if (local) return this.useAsMainIfNone(this.open(local))
-    if (!(await this.chooseSystemContext())) return this.connect()
+    const localSystemSettings = withLocalSystemLogin(settings)
+    if (localSystemSettings) return this.useAsMainIfNone(this.open(localSystemSettings))
+    if (!(await this.findUsableSystemContext())) return this.connect()
 
+    // NAME-sys is used only if the own user is not in the system account.
     const {isSystemUser} = await import('./login/system-user.ts')
-    const own = this.mainConnection ?? this.open(settings)
-    if (await isSystemUser(own, settings.timeout.value)) return this.useAsMainIfNone(own)
+    const ownConnection = this.mainConnection ?? this.open(settings)
+    if (await isSystemUser(ownConnection, settings.timeout.value)) {
+      return this.useAsMainIfNone(ownConnection)
+    }
 
     // Close the unused connection, or reports would count it among the clients of the server.
-    if (own !== this.mainConnection) await this.release(own, true)
+    if (ownConnection !== this.mainConnection) await this.release(ownConnection, true)
     return this.connectWithSecondLogin()
   }
 
   /** Whether NAME-sys or `server run` has a login for requests that the own user may not send. */
   async hasSecondLogin(): Promise<boolean> {
     const {withRunLogin} = await import('./login/local-login.ts')
-    return Boolean(withRunLogin(await this.settings()) ?? (await this.chooseSystemContext()))
+    return Boolean(withRunLogin(await this.settings()) ?? (await this.findUsableSystemContext()))
   }
 
   /**
    * The context NAME-sys, if the command may use its login. For a command that changes something,
    * the name goes to `unusedSystemContext` instead, for a hint.
    */
-  async chooseSystemContext(): Promise<string | undefined> {
+  async findUsableSystemContext(): Promise<string | undefined> {
     const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
     const {withLocalSystemLogin} = await import('./login/local-login.ts')
-    const own = await this.settings()
-    const name = hasOwnLogin(own) || withLocalSystemLogin(own) ? undefined : findSystemContext(own)
-    if (!this.options.changeDescription) return name
+    const settings = await this.settings()
+    const name =
+      hasOwnLogin(settings) || withLocalSystemLogin(settings)
+        ? undefined
+        : findSystemContext(settings)
+    if (!this.options.readOnlyRefusal) return name
 
     // A command that changes something never switches to another user by itself.
     this.unusedSystemContext = name
@@ -230,11 +240,11 @@ export class Connections {
 
   private async loadSecondLogin(): Promise<Settings> {
     const {withRunLogin} = await import('./login/local-login.ts')
-    const local = withRunLogin(await this.settings())
-    if (local) return local
+    const runSettings = withRunLogin(await this.settings())
+    if (runSettings) return runSettings
 
     const {withLoginOf} = await import('./settings/partner.ts')
-    const name = (await this.chooseSystemContext())!
+    const name = (await this.findUsableSystemContext())!
     this.options.events.reporter.inform(`Using the context ${name}, which has the system account`)
     return withLoginOf(name, await this.settings())
   }
@@ -256,13 +266,13 @@ export class Connections {
     return connection
   }
 
-  /** Refuses changes if read-only, and sets `target`, `isMinimal` and `addConnectionFlags`. */
+  /** Refuses changes if the settings are read-only. It also sets the fields that messages need. */
   private async checkAndConnect(settings: Settings | Promise<Settings>): Promise<NatsConnection> {
-    const {events, pool, changeDescription} = this.options
+    const {events, pool, readOnlyRefusal} = this.options
     const resolved = await settings
     if (resolved['minimal-requests']?.value) this.isMinimal = true
     const {describeTarget, refuseIfReadOnly} = await import('./settings/target.ts')
-    if (changeDescription) refuseIfReadOnly(resolved, changeDescription)
+    if (readOnlyRefusal) refuseIfReadOnly(resolved, readOnlyRefusal)
     // The target is that of the command, even if this connection has other settings.
     if (this.ownSettings) this.target ??= describeTarget(await this.ownSettings)
     const {addConnectionFlags} = await import('./same-connection.ts')

@@ -1,4 +1,5 @@
-// Explains why an attempt to connect has failed. It is only loaded then.
+// This file explains why an attempt to connect has failed, and is loaded only after a failure. The
+// `suggest…` functions return a hint, or a part that begins with `; ` and is appended to one.
 //
 // The stages of an attempt are `resolve` and `connect` (or `proxy` for both), `websocket`, `info`
 // and `login`. `tls` comes after `info`, or before `websocket` and `info` if TLS starts first. The
@@ -46,8 +47,8 @@ const {Auth, Timeout, Unreachable} = ExitCode
 const FORBIDDEN = 403
 /** Some proxies answer with 401, which is meant for servers. */
 const LOGIN_REQUIRED = [401, 407]
-const CHECK_PATH = 'check the server, and any proxy or load balancer in front of it'
-/** A server sends these refusals unencrypted, when the client has begun the TLS handshake. */
+const CHECK_SERVER_AND_PROXY = 'check the server, and any proxy or load balancer in front of it'
+/** A full server sends its refusal unencrypted and hangs up, which breaks the TLS handshake. */
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const OTHER_PORTS = 'a monitoring port takes no clients, and a websocket port needs ws://'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
@@ -58,7 +59,7 @@ const CERTIFICATE_REFUSED =
   /CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA|CERTIFICATE_UNKNOWN|ALERT_CERTIFICATE/
 
 export function explainFailure(attempt: FailedAttempt): ConnectionFailure {
-  const [problem, hint, exitCode = Unreachable] = explain(attempt)
+  const [problem, hint, exitCode = Unreachable] = findExplanation(attempt)
   const server = describeServer(attempt.server, attempt.settings)
   const isHttpPort = attempt.server.isHttp && attempt.stage === 'info'
   const hints = isHttpPort
@@ -103,11 +104,11 @@ function suggestContext({settings}: FailedAttempt): string {
  * the flag.
  */
 function suggestProxy({stage, server, settings}: FailedAttempt): string {
-  const name = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
+  const proxyVariable = ['HTTPS_PROXY', 'https_proxy'].find((variable) => process.env[variable])
   const isUnreached = ['resolve', 'connect', 'info', 'websocket'].includes(stage)
   const isLoopback = /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/i.test(server.host)
-  if (!name || !isUnreached || isLoopback || findProxy(settings)) return ''
-  return `; ${name} is not used: to connect through it, pass --http-proxy "$${name}"`
+  if (!proxyVariable || !isUnreached || isLoopback || findProxy(settings)) return ''
+  return `; ${proxyVariable} is not used: to connect through it, pass --http-proxy "$${proxyVariable}"`
 }
 
 /**
@@ -115,7 +116,7 @@ function suggestProxy({stage, server, settings}: FailedAttempt): string {
  * of the stage `proxy` are about the proxy, so they come before the causes that blame the server.
  * The last cases guess from the stage alone.
  */
-function explain(attempt: FailedAttempt): Explanation {
+function findExplanation(attempt: FailedAttempt): Explanation {
   const {error, stage, server} = attempt
   if (error instanceof CliError) return [error.message, error.hint ?? '', error.exitCode]
   if (error.name === 'TimeoutError') return explainTimeout(attempt)
@@ -172,7 +173,7 @@ function explainWebSocket({error: {message}, server}: FailedAttempt): Explanatio
   const path = server.path.replace(/[?#].*$/s, '') || '/'
   const problem = `it answered the websocket request for ${path} with the HTTP status ${status}`
   // A reverse proxy answers with 5xx while the server behind it is down.
-  if (status.startsWith('5')) return [problem, CHECK_PATH]
+  if (status.startsWith('5')) return [problem, CHECK_SERVER_AND_PROXY]
   if (['401', '403', '407'].includes(status)) {
     return [problem, 'check the access rules of the proxy or load balancer in front of the server']
   }
@@ -199,31 +200,31 @@ function isClosedWithoutReason(error: Error): boolean {
   )
 }
 
-/** It is not known who has closed the connection, or why: only the hint names possible causes. */
+/** It is not known who has closed the connection, or why. So only the hint names a cause. */
 function explainClose(attempt: FailedAttempt): Explanation {
   const {stage, verifiesClients, certificate} = attempt
   const closed = 'the connection was closed'
   if (stage === 'login' && verifiesClients) {
-    // The alert of TLS may be lost in a reset, but no login succeeds without a valid certificate.
-    if (!certificate || findInvalidity(certificate)) return explainClientCertificate(attempt)
+    // A reset can hide the TLS alert. A missing or invalid certificate is the cause in any case.
+    if (!certificate || describeInvalidDates(certificate)) return explainClientCertificate(attempt)
     return [
       `${closed} during the login`,
-      `${CHECK_PATH}; its log shows if it rejected the client certificate`,
+      `${CHECK_SERVER_AND_PROXY}; its log shows if it rejected the client certificate`,
     ]
   }
 
-  if (stage === 'login') return [`${closed} during the login`, CHECK_PATH]
+  if (stage === 'login') return [`${closed} during the login`, CHECK_SERVER_AND_PROXY]
   if (stage === 'tls') {
-    return [`${closed} during the TLS handshake`, `${CHECK_PATH}; ${MAY_BE_FULL}`]
+    return [`${closed} during the TLS handshake`, `${CHECK_SERVER_AND_PROXY}; ${MAY_BE_FULL}`]
   }
   if (stage === 'websocket') {
     // Newer versions of Node report a response that is not HTTP in this way, too.
-    const hint = `use nats:// unless this is a websocket port; ${CHECK_PATH}`
+    const hint = `use nats:// unless this is a websocket port; ${CHECK_SERVER_AND_PROXY}`
     return [`${closed} during the websocket handshake`, hint]
   }
   return [
     `${closed} before the server sent its INFO`,
-    CHECK_PATH + suggestOtherPortOrTlsFirst(attempt),
+    CHECK_SERVER_AND_PROXY + suggestOtherPortOrTlsFirst(attempt),
   ]
 }
 
@@ -252,14 +253,22 @@ function explainTimeout(attempt: FailedAttempt): Explanation {
   return [`${problem} ${limit}`, hint, Timeout]
 }
 
-/** Servers do not say why they reject a JWT, but its claims show some of the reasons. */
-function explainJwt(jwt: string): {fact?: string; hint: string} {
+/**
+ * Servers do not say why they reject a JWT, but its claims show some of the reasons. There is a
+ * `certainCause` only if the JWT has expired, or is not valid yet.
+ */
+function explainJwt(jwt: string): {certainCause?: string; hint: string} {
   const {exp = 0, nbf = 0, nats} = readClaims(jwt)
   const now = Date.now() / 1000
   const date = (seconds: number) => dateTime(new Date(seconds * 1000))
-  if (exp > 0 && exp <= now) return {fact: `expired on ${date(exp)}`, hint: RENEW_CREDENTIALS_HINT}
+  if (exp > 0 && exp <= now) {
+    return {certainCause: `expired on ${date(exp)}`, hint: RENEW_CREDENTIALS_HINT}
+  }
   if (nbf > now) {
-    return {fact: `is not valid before ${date(nbf)}`, hint: 'wait, or get other credentials'}
+    return {
+      certainCause: `is not valid before ${date(nbf)}`,
+      hint: 'wait, or get other credentials',
+    }
   }
 
   const restrictions = [
@@ -280,8 +289,8 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
   const reason = error.message.replace(/\b[a-z]/g, (letter) => letter.toUpperCase())
   const notSent = unused.length > 0 ? `; not sent: ${unused.join('; ')}` : ''
   const rejected = `${reason}: the server rejected ${sent.join(' and ')}`
-  const {fact, hint} = jwt ? explainJwt(jwt) : {}
-  if (fact) return [`${rejected}, which ${fact}${notSent}`, hint!, Auth]
+  const {certainCause, hint} = jwt ? explainJwt(jwt) : {}
+  if (certainCause) return [`${rejected}, which ${certainCause}${notSent}`, hint!, Auth]
 
   const remedy = findRemedy(error)
   // The credentials are not named if the problem is a limit or the account.
@@ -305,32 +314,32 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
 
   // The hint about the JWT fits only if nothing else was sent. Beside a password or a token, the
   // JWT only leads to an auth callout, which checks the password or token.
-  const check = 'check the credentials; `nats context explain` shows their sources'
-  return [rejected + notSent, hint && sent.length === 1 ? hint : check, Auth]
+  const generalHint = 'check the credentials; `nats context explain` shows their sources'
+  return [rejected + notSent, hint && sent.length === 1 ? hint : generalHint, Auth]
 }
 
 function explainProxy({error, settings, server}: FailedAttempt): Explanation {
   const {code, message} = rootCause(error)
   const {flag, setting, kind, scheme} = findProxy(settings)!
-  const from = describeSource(setting, flag)
-  const status = error instanceof ProxyRefusal ? error.status : undefined
-  if (status ? LOGIN_REQUIRED.includes(status) : /authentication/i.test(message)) {
+  const source = describeSource(setting, flag)
+  const httpStatus = error instanceof ProxyRefusal ? error.status : undefined
+  if (httpStatus ? LOGIN_REQUIRED.includes(httpStatus) : /authentication/i.test(message)) {
     return [
       `the ${kind} proxy rejected the user`,
-      `use ${scheme}://USER:PASSWORD@HOST:PORT (${from})`,
+      `use ${scheme}://USER:PASSWORD@HOST:PORT (${source})`,
       Auth,
     ]
   }
 
-  if (!status && isClosedWithoutReason(error)) {
-    return [`the ${kind} proxy closed the connection`, `check the proxy (${from})`]
+  if (!httpStatus && isClosedWithoutReason(error)) {
+    return [`the ${kind} proxy closed the connection`, `check the proxy (${source})`]
   }
 
-  const reason = status ? message : /rejected connection - (\w+)/.exec(message)?.[1]
+  const reason = httpStatus ? message : /rejected connection - (\w+)/.exec(message)?.[1]
   if (reason) {
     return [
       `the ${kind} proxy cannot connect to ${server.host}: ${reason}`,
-      status === FORBIDDEN
+      httpStatus === FORBIDDEN
         ? `the proxy must allow CONNECT to port ${server.port}`
         : 'check the name and port of the server as seen from the proxy',
     ]
@@ -338,7 +347,7 @@ function explainProxy({error, settings, server}: FailedAttempt): Explanation {
 
   return [
     `cannot connect to the ${kind} proxy: ${code === 'ECONNREFUSED' ? 'connection refused' : message}`,
-    `check the proxy (${from})`,
+    `check the proxy (${source})`,
   ]
 }
 
@@ -346,7 +355,7 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
   const {error, verifiesClients, server, settings} = attempt
   const {code = '', message} = error
   const {tlsca} = settings
-  const ca = tlsca && describeSource(tlsca, 'tlsca')
+  const caSource = tlsca && describeSource(tlsca, 'tlsca')
 
   if (error instanceof NoTlsOffered) {
     return ['the server does not support TLS', suggestOmittingTls(attempt)]
@@ -357,7 +366,9 @@ function explainTls(attempt: FailedAttempt): Explanation | undefined {
   if (isUnknownAuthority(error)) {
     return [
       'the server certificate is signed by an unknown authority',
-      ca ? `the authority in ${ca} has not signed it` : 'give the authority: --tlsca FILE',
+      caSource
+        ? `the authority in ${caSource} has not signed it`
+        : 'give the authority: --tlsca FILE',
     ]
   }
   if (NOT_TLS_CODES.test(code) && (isWebSocket(server) || settings.tlsfirst.value)) {
@@ -397,14 +408,14 @@ function explainClientCertificate({settings: {tlscert}, certificate}: FailedAtte
 
   const source = describeSource(tlscert, 'tlscert')
   const rejected = 'the server rejected the client certificate'
-  const invalidity = certificate && findInvalidity(certificate)
-  return invalidity
-    ? [`${rejected}, which ${invalidity}`, `renew ${source}, or correct the clock`, Auth]
+  const invalidDates = certificate && describeInvalidDates(certificate)
+  return invalidDates
+    ? [`${rejected}, which ${invalidDates}`, `renew ${source}, or correct the clock`, Auth]
     : [rejected, `check ${source}: the server must trust its authority`, Auth]
 }
 
 /** Says that a certificate has expired or is not valid yet; undefined if it is valid now. */
-function findInvalidity(certificate: string): string | undefined {
+function describeInvalidDates(certificate: string): string | undefined {
   const {validFrom, validTo} = readClientCertificate(certificate)
   if (validTo.getTime() < Date.now()) return `expired on ${dateTime(validTo)}`
   if (validFrom.getTime() > Date.now()) return `is not valid before ${dateTime(validFrom)}`

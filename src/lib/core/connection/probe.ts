@@ -1,4 +1,4 @@
-// For `context explain`: connects to each server separately, and records each step with its time.
+// `context explain` probes each server: it connects, and records each step with its time.
 // The steps are the stages of the transport, the login, and a request to JetStream.
 import type {Msg, NatsConnection} from '@nats-io/nats-core'
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
@@ -32,7 +32,7 @@ export async function probe(settings: Settings, reporter: Reporter): Promise<Pro
   return probes
 }
 
-/** The error for all servers, or only some of them (exit code 9). */
+/** The error if at least one probe has failed. Its exit code is 9 unless all have. */
 export function probeError(probes: Probe[]): CliError {
   const failures = probes.flatMap(({failure}) => failure ?? [])
   const haveAllFailed = failures.length === probes.length
@@ -52,7 +52,8 @@ export function probeError(probes: Probe[]): CliError {
 async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   const steps: ProbeStep[] = []
   let stepStartedAt = performance.now()
-  const addStep = (
+  // Each step begins when the one before it is finished.
+  const finishStep = (
     step: ProbeStep['step'],
     status: ProbeStep['status'],
     detail: ProbeStep['detail'] = {},
@@ -70,7 +71,7 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
   })
 
   const passed = (stage: ConnectStage, result: StageResult) =>
-    addStep(stage, 'ok', describeStage(result))
+    finishStep(stage, 'ok', describeStage(result))
   let failedAttempt: FailedAttempt | undefined
   const failed = (attempt: FailedAttempt) => {
     failedAttempt = attempt
@@ -86,19 +87,19 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
     connection = await session.open()
   } catch (error) {
     if (!failedAttempt) throw error
-    addStep(failedAttempt.stage, 'failed')
+    finishStep(failedAttempt.stage, 'failed')
     return toFailedProbe(explainFailure(failedAttempt))
   }
 
   try {
     // The transport does not report the login, which nats.js does. `describeUser` ignores its
     // errors, so an error in this block is one of JetStream.
-    addStep('login', 'ok', await describeUser(connection, prepared, server))
+    finishStep('login', 'ok', await describeUser(connection, prepared, server))
     const jetstream = await askJetStream(connection, prepared.settings)
-    addStep('jetstream', jetstream.status, jetstream.detail)
+    finishStep('jetstream', jetstream.status, jetstream.detail)
     return {server: formatUrl(server), ok: true, steps}
   } catch (error) {
-    addStep('jetstream', 'failed')
+    finishStep('jetstream', 'failed')
     const {message: problem, hint = '', exitCode} = describeError(error)
     return toFailedProbe({server: formatUrl(server), problem, hint, exitCode})
   } finally {
@@ -133,8 +134,8 @@ function describeStage({
 }
 
 /**
- * The user and account on the server. Servers before 2.10 do not report them, and they need
- * permissions.
+ * The credentials that were `sent`, and the user and account on the server. The last two are left
+ * out if the server is older than 2.10, or does not permit the request.
  */
 async function describeUser(
   connection: NatsConnection,
@@ -155,7 +156,7 @@ async function describeUser(
   }
 }
 
-type Account = {
+type AccountInfo = {
   domain?: string
   streams?: number
   memory?: number
@@ -172,7 +173,7 @@ async function askJetStream(
   const {'js-api-prefix': givenPrefix, 'js-domain': domain, timeout} = settings
   const prefix = givenPrefix?.value ?? (domain ? `$JS.${domain.value}.API` : '$JS.API')
   // A missing JetStream is only an error if the settings name a prefix or a domain.
-  const noneOrThrow = (reason: string) => {
+  const handleMissingJetStream = (reason: string) => {
     if (!givenPrefix && !domain) return {status: 'none' as const, detail: {reason}}
     const options = {exitCode: ExitCode.NoResponders, hint: 'check --js-domain and --js-api-prefix'}
     throw new CliError(`no JetStream at ${prefix}: ${reason}`, options)
@@ -182,7 +183,9 @@ async function askJetStream(
   try {
     answer = await connection.request(`${prefix}.INFO`, '', {timeout: timeout.value})
   } catch (error) {
-    if (describeError(error).exitCode === ExitCode.NoResponders) return noneOrThrow('no response')
+    if (describeError(error).exitCode === ExitCode.NoResponders) {
+      return handleMissingJetStream('no response')
+    }
     throw error
   }
 
@@ -194,10 +197,10 @@ async function askJetStream(
     limits,
     tiers,
     error,
-  } = readAccount(answer)
-  if (error) return noneOrThrow(error.description ?? 'refused')
+  } = parseAccountInfo(answer)
+  if (error) return handleMissingJetStream(error.description ?? 'refused')
 
-  // Only the tiers have limits if there are some: those of the account are 0 then.
+  // An account with tiers has its limits in them, and reports 0 as its own. So no limit is shown.
   const formatUsage = (used = 0, limit = -1) =>
     tiers ? bytes(used) : `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
   const detail = omitEmpty({
@@ -209,9 +212,9 @@ async function askJetStream(
   return {status: 'ok', detail}
 }
 
-function readAccount(answer: Msg): Account {
+function parseAccountInfo(answer: Msg): AccountInfo {
   try {
-    const account = parsePlainJson(answer.string()) as Account | null
+    const account = parsePlainJson(answer.string()) as AccountInfo | null
     if (typeof account === 'object' && account !== null) return account
   } catch {}
   throw new CliError('invalid response from JetStream: not a JSON object')

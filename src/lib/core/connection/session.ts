@@ -1,6 +1,7 @@
 // A session passes the decisions of `Attempts` to the `Client`, and prints what happens to the
-// connection. As its `Dialer`, it gets `next` for each attempt, `informed` at the INFO, and then
-// `failed` or `connected`. As the `Watcher`, it gets `status`, `delayed` and `closed` at any time.
+// connection. The client calls its methods. For each attempt it calls `next`, then `informed` when
+// the INFO of the server arrives, and then `failed` or `connected` (the interface `Dialer`). It can
+// call `status`, `delayed` and `closed` at any time (the interface `Watcher`).
 import type {NatsConnection, ServerInfo, Status} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import {counted, duration, goDuration} from '#core/output/human.ts'
@@ -49,8 +50,8 @@ export type SessionOptions = {
   failed?(attempt: FailedAttempt): void
 }
 
-/** An HTTP server waits for a request, so an attempt would only end with the timeout. */
-const HTTP_NOTICE_MS = 300
+/** An http:// address gets a hint after this time, because it stays silent until the timeout. */
+const HTTP_HINT_MS = 300
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
 
@@ -62,7 +63,7 @@ export class Session implements Dialer, Watcher {
   private readonly events: ConnectionEvents
   private readonly options: SessionOptions
   private wasConnected = false
-  private httpNotice?: NodeJS.Timeout
+  private httpHintTimer?: NodeJS.Timeout
   /** The last error of the current connection, which may be the reason for a disconnect. */
   private lastError = {reason: '', at: -Infinity}
   /** Whether the server of the current connection has hung, or is shutting down. */
@@ -85,7 +86,7 @@ export class Session implements Dialer, Watcher {
       servers: options.servers,
       onlyGiven: options.onlyGiven,
       timeout,
-      report: (failure, kind) => this.reportFailure(failure, kind),
+      report: (failure, kind) => this.reportFailedReconnect(failure, kind),
     })
 
     const name = settings['connection-name'].value
@@ -101,7 +102,7 @@ export class Session implements Dialer, Watcher {
     // An error may arrive together with the response to the login.
     if (client.fatalError) {
       void connection.close()
-      const attempt = this.describeAttempt(client.fatalError)
+      const attempt = this.toFailedAttempt(client.fatalError)
       this.options.failed?.(attempt)
       const {explainFailure} = await import('./failure.ts')
       throw connectionError([explainFailure(attempt)])
@@ -126,9 +127,9 @@ export class Session implements Dialer, Watcher {
     const attempt = this.attempts.next()
     const {server, givenServer} = attempt
     if (givenServer.isHttp && !this.wasConnected) {
-      this.httpNotice = setTimeout(
+      this.httpHintTimer = setTimeout(
         () => this.reporter.inform(`No answer yet; ${MONITORING_PORT_HINT}`),
-        HTTP_NOTICE_MS,
+        HTTP_HINT_MS,
       )
     }
 
@@ -145,18 +146,18 @@ export class Session implements Dialer, Watcher {
   }
 
   informed({connect_urls}: ServerInfo): void {
-    this.attempts.informed(connect_urls ?? [])
+    this.attempts.receivedInfo(connect_urls ?? [])
   }
 
   async failed(error: Error, transport: Transport): Promise<void> {
-    clearTimeout(this.httpNotice)
-    const hasMoreAuthorities = this.prepared.tls.trustMore(error)
-    if (hasMoreAuthorities) {
+    clearTimeout(this.httpHintTimer)
+    const nowTrustsMoreAuthorities = this.prepared.tls.trustMore(error)
+    if (nowTrustsMoreAuthorities) {
       this.attempts.repeat()
       return
     }
 
-    const attempt = this.describeAttempt(error, transport)
+    const attempt = this.toFailedAttempt(error, transport)
     const {classifyFailure, explainFailure} = await import('./failure.ts')
     const kind = classifyFailure(attempt)
     const isRefusedByServer = kind === 'login' && !(error instanceof CliError)
@@ -165,7 +166,7 @@ export class Session implements Dialer, Watcher {
     this.options.failed?.(attempt)
   }
 
-  private describeAttempt(
+  private toFailedAttempt(
     error: Error,
     transport = getTransport(this.client.connection)!,
   ): FailedAttempt {
@@ -177,21 +178,24 @@ export class Session implements Dialer, Watcher {
     return {error, stage, verifiesClients, server, settings, login, certificate}
   }
 
-  private reportFailure({server, problem, hint}: ConnectionFailure, kind: FailureKind): void {
+  private reportFailedReconnect(
+    {server, problem, hint}: ConnectionFailure,
+    kind: FailureKind,
+  ): void {
     const advice = kind === 'down' || !hint ? '' : `; ${hint}`
     this.reporter.inform(`>>> Cannot reconnect to ${server}: ${problem}${advice}`)
   }
 
   connected(): void {
-    clearTimeout(this.httpNotice)
+    clearTimeout(this.httpHintTimer)
     this.wasConnected = true
     this.isUnhealthy = false
     this.expiryError = undefined
     this.lastError = {reason: '', at: -Infinity}
-    const outage = this.attempts.connected()
-    if (outage === undefined) return
+    const outageMs = this.attempts.connected()
+    if (outageMs === undefined) return
     this.reporter.inform(
-      `>>> Reconnected to ${this.url} after ${duration(this.hungForMs + outage)}`,
+      `>>> Reconnected to ${this.url} after ${duration(this.hungForMs + outageMs)}`,
     )
     this.hungForMs = 0
   }
@@ -202,14 +206,14 @@ export class Session implements Dialer, Watcher {
     if (!isConnected(this.client.connection)) return
 
     if (status.type === 'error') {
-      this.reportError(status.error)
+      this.handleServerError(status.error)
     } else if (status.type === 'ldm') {
       this.isUnhealthy = true
       this.reporter.inform(`>>> ${this.url} is shutting down (lame duck mode)`)
     } else if (status.type === 'slowConsumer') {
       const pending = counted(status.pending, 'unprocessed message')
       this.reporter.inform(`>>> Slow consumer: ${pending} of "${status.sub.getSubject()}"`)
-    } else if (status.type === 'staleConnection' && !this.recentError) {
+    } else if (status.type === 'staleConnection' && !this.recentReason) {
       // nats.js also sends this status when it disconnects because of an error.
       this.isUnhealthy = true
       this.hungForMs = getLink(this.client.connection).timeSinceData
@@ -217,12 +221,12 @@ export class Session implements Dialer, Watcher {
     }
   }
 
-  private get recentError(): string | undefined {
+  private get recentReason(): string | undefined {
     const {reason, at} = this.lastError
     return performance.now() - at < REASON_MS ? reason : undefined
   }
 
-  private reportError(error: Error): void {
+  private handleServerError(error: Error): void {
     const {refused} = this.events
     const {handler} = this.client
     // A request, a subscription or a flush that fails with the refusal needs no extra line.
@@ -250,7 +254,7 @@ export class Session implements Dialer, Watcher {
     const advertised = connection.getServers().filter(({gossiped}) => gossiped)
     const addresses = advertised.map(({listen}) => listen)
     this.attempts.lost(addresses, this.isUnhealthy)
-    const reason = this.recentError ?? closeReason(connection)
+    const reason = this.recentReason ?? closeReason(connection)
     this.reporter.inform(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
   }
 

@@ -55,7 +55,7 @@ function simulate(given: string[], advertised: string[] = [], options = {}) {
       }
 
       world.time += world.latency(host)
-      if (behaviour !== 'closed') attempts.informed(addresses)
+      if (behaviour !== 'closed') attempts.receivedInfo(addresses)
       if (behaviour === 'accepts') {
         world.outage = attempts.connected()
         return host

@@ -18,9 +18,9 @@ function connectBoth(): Promise<number[]> {
   const connections = new Connections(flags, {
     version: '',
     events: {reporter: SILENT},
-    changeDescription: 'it writes',
+    readOnlyRefusal: 'it writes',
   })
-  const attempts = [connections.connect(), connections.open(connections.loadSettings('other'))]
+  const attempts = [connections.connect(), connections.open(connections.settingsOfContext('other'))]
   return Promise.all(attempts.map((attempt) => attempt.catch(({exitCode}) => exitCode)))
 }
 

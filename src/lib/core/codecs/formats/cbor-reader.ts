@@ -10,7 +10,10 @@ import {
 import {BodyReader} from './body-reader.ts'
 import {Decimal} from './decimal.ts'
 
-/** The major types, in the first three bits of a value. */
+// A value begins with a byte, its "head". The high three bits of the head (`head >> 5`) are the
+// major type, and the low five bits (`head & 31`) say what follows.
+
+/** The major types. */
 const UNSIGNED = 0
 const NEGATIVE = 1
 const BYTES = 2
@@ -19,11 +22,11 @@ const ARRAY = 4
 const MAP = 5
 const TAG = 6
 
-/** In the other five bits: the items follow until a break. */
+/** These low five bits mean that no length is given: items follow until the byte BREAK. */
 const INDEFINITE = 31
 const BREAK = 0xff
 
-/** Tags whose contents need no tag in JSON. */
+/** The tags that JSON shows as a plain value, and not as `{tag, contents}`. */
 const TIME_TEXT = 0
 const TIME_NUMBER = 1
 const BIG_UNSIGNED = 2
@@ -48,7 +51,7 @@ export class CborReader extends BodyReader {
       case UNSIGNED:
         return toPlain(this.readArgument(head))
       case NEGATIVE:
-        return negate(this.readArgument(head))
+        return toNegative(this.readArgument(head))
       case BYTES:
         return this.readByteString(head).toString('base64')
       case TEXT:
@@ -65,8 +68,8 @@ export class CborReader extends BodyReader {
   }
 
   /**
-   * Reads the number that belongs to the first byte of a value: an integer, a length or a tag. The
-   * low five bits are the number itself, or 24 to 27 if it is in the next 1, 2, 4 or 8 bytes.
+   * Reads the number that belongs to a head: an integer, a length or a tag. The low five bits are
+   * the number itself, or 24 to 27 if it is in the next 1, 2, 4 or 8 bytes.
    */
   private readArgument(head: number): number | bigint {
     const info = head & 31
@@ -98,7 +101,7 @@ export class CborReader extends BodyReader {
    * Returns false after the last item. If the `count` is Infinity, this also skips the break, or
    * counts the item.
    */
-  private beginItem(index: number, count: number): boolean {
+  private moveToItem(index: number, count: number): boolean {
     if (count !== Infinity) return index < count
     if (this.body[this.at] === BREAK) {
       this.at++
@@ -111,10 +114,10 @@ export class CborReader extends BodyReader {
   /** Reads the chunks of a text or of bytes of indefinite length. */
   private readChunks<T>(head: number, read: (length: number) => T): T[] {
     const chunks: T[] = []
-    while (this.beginItem(chunks.length, Infinity)) {
-      const chunk = this.readByte()
-      if (chunk >> 5 !== head >> 5) throw this.unexpected(chunk)
-      chunks.push(read(this.readLength(chunk)))
+    while (this.moveToItem(chunks.length, Infinity)) {
+      const chunkHead = this.readByte()
+      if (chunkHead >> 5 !== head >> 5) throw this.unexpected(chunkHead)
+      chunks.push(read(this.readLength(chunkHead)))
     }
     return chunks
   }
@@ -133,7 +136,7 @@ export class CborReader extends BodyReader {
     const count = this.readCount(head)
     this.enterLevel()
     const array = count === Infinity ? [] : new Array<unknown>(count)
-    for (let i = 0; this.beginItem(i, count); i++) array[i] = this.readValue()
+    for (let i = 0; this.moveToItem(i, count); i++) array[i] = this.readValue()
     this.leaveLevel()
     return array
   }
@@ -144,7 +147,7 @@ export class CborReader extends BodyReader {
 
     const map: PlainObject = {}
     let hasNonTextKeys = false
-    for (let i = 0; this.beginItem(i, count); i++) {
+    for (let i = 0; this.moveToItem(i, count); i++) {
       const keyHead = this.body[this.at] ?? 0
       const isText = keyHead >> 5 === TEXT
       const isTimeText = keyHead === ((TAG << 5) | TIME_TEXT)
@@ -163,7 +166,7 @@ export class CborReader extends BodyReader {
     const hasBytes = (this.body[this.at] ?? 0) >> 5 === BYTES
     if ((tag === BIG_UNSIGNED || tag === BIG_NEGATIVE) && hasBytes) {
       const unsigned = readUnsigned(this.readByteString(this.readByte()))
-      return tag === BIG_NEGATIVE ? negate(unsigned) : toPlainInteger(unsigned)
+      return tag === BIG_NEGATIVE ? toNegative(unsigned) : toPlainInteger(unsigned)
     }
 
     this.enterLevel()
@@ -193,7 +196,8 @@ export class CborReader extends BodyReader {
 const toPlain = (value: number | bigint): Integer =>
   typeof value === 'number' ? value : toPlainInteger(value)
 
-const negate = (value: number | bigint): Integer =>
+/** CBOR stores a negative integer n as -1 - n. */
+const toNegative = (value: number | bigint): Integer =>
   typeof value === 'number' ? -1 - value : toPlain(-1n - value)
 
 /** Converts a float of 16 bits (RFC 8949, appendix D). */

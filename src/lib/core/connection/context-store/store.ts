@@ -1,6 +1,6 @@
-// Saved contexts, in the files of the Go client: `context/NAME.json`, `context.txt` with the name
-// of the selected context, and `previous-context.txt`. Reading is synchronous, which is faster for
-// small files: most commands do it when they start.
+// Contexts are saved in the files of the Go client: `context/NAME.json`, `context.txt` with the
+// name of the selected context, and `previous-context.txt`. Reading is synchronous, which is faster
+// for small files: most commands do it when they start.
 //
 // `nats shell`, and commands that run programs, "keep" their context: they pass a copy of it in a
 // variable, so that it stays the same if its file or the selection changes.
@@ -79,11 +79,11 @@ export function readIfSaved(name: string): Context | undefined {
  * file, `a.json` is taken for the name of a context, while `folder/a.json` is an error.
  */
 export function findContext(nameOrPath: string): SavedContext {
-  const text = /\.json$/i.test(nameOrPath)
+  const fileText = /\.json$/i.test(nameOrPath)
     ? readOrExplain(`the context ${quote(nameOrPath)}`, () => readTextIfExists(nameOrPath))
     : undefined
 
-  if (text === undefined) {
+  if (fileText === undefined) {
     if (/[/\\].*\.json$/is.test(nameOrPath)) {
       throw new NotFoundError(`context not found: there is no file ${quote(nameOrPath)}`)
     }
@@ -94,7 +94,7 @@ export function findContext(nameOrPath: string): SavedContext {
   return {
     name,
     path: nameOrPath,
-    context: contextFromText(text, name, nameOrPath, 'correct the file in an editor'),
+    context: contextFromText(fileText, name, nameOrPath, 'correct the file in an editor'),
   }
 }
 
@@ -105,10 +105,10 @@ export function contextInUse(flags: {
 }): SavedContext | undefined {
   if (flags['no-context']) return undefined
   if (flags.context) return findContext(flags.context)
-  const {NATS_CONTEXT: named = '', [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
+  const {NATS_CONTEXT: nameInVariable = '', [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
   const kept = keptJson ? (parsePlainJson(keptJson) as KeptContext) : undefined
-  if (kept?.named === named) return kept.saved
-  return named ? findContext(named) : readSelectedContext()
+  if (kept?.named === nameInVariable) return kept.saved
+  return nameInVariable ? findContext(nameInVariable) : readSelectedContext()
 }
 
 /**
@@ -116,8 +116,8 @@ export function contextInUse(flags: {
  * is kept, because it is then also set for the selected one.
  */
 export function isContextNamed(flags: {context?: string}): boolean {
-  const {NATS_CONTEXT: named, [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
-  return Boolean(flags.context || (named && !keptJson))
+  const {NATS_CONTEXT: nameInVariable, [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
+  return Boolean(flags.context || (nameInVariable && !keptJson))
 }
 
 /** The variable with the kept context: a `KeptContext` as JSON. */
@@ -147,11 +147,14 @@ export function variablesToKeepContext(saved: SavedContext | undefined): {
 export const contextExists = (name: string) =>
   lstatSync(contextPath(name), {throwIfNoEntry: false}) !== undefined
 
-/** The name of the context that has this file: macOS and Windows ignore the case of file names. */
+/**
+ * macOS and Windows ignore the case of file names, so `Prod` can open the file of `prod`. This
+ * returns the name that the file was saved with, or `name` if there is no such file.
+ */
 export function findSpelling(name: string): string {
   const names = contextNames()
   if (names.includes(name) || nameProblem(name) || !contextExists(name)) return name
-  // This file system ignores case, whatever the platform is. So names are compared as on macOS.
+  // The file exists but is not listed, so the file system ignores case. Compare as on macOS.
   return names.find((other) => fileKey(other, 'darwin') === fileKey(name, 'darwin')) ?? name
 }
 
@@ -209,16 +212,16 @@ function readName(path: string): string | undefined {
   }
 }
 
-function readOrExplain<T>(object: string, read: () => T): T {
+function readOrExplain<T>(description: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
-    throw unreadable(object, error)
+    throw unreadable(description, error)
   }
 }
 
-export function unreadable(object: string, cause: unknown): CliError {
-  return new CliError(`${object} cannot be read: ${(cause as Error).message}`, {
+export function unreadable(description: string, cause: unknown): CliError {
+  return new CliError(`${description} cannot be read: ${(cause as Error).message}`, {
     cause,
     hint: 'check the owner and the permissions of the file',
   })

@@ -1,7 +1,7 @@
-// The one reader of passwords, tokens, credentials and TLS files. A "location" says where a secret
-// is: a path, or a URL such as env://NAME. User, password and token are the secret itself, unless
-// they are a "reference": a location that is unlikely to be a password, which excludes ordinary
-// paths.
+// This file reads all passwords, tokens, credentials and TLS files. A "location" says where a
+// secret is: it is a path, or a URL such as env://NAME. The settings user, password and token
+// normally hold the secret itself. They are read as a location only if they are a "reference",
+// which cannot be mistaken for a password: such a URL, or a path like /dev/stdin.
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, UsageError} from '#core/base/errors.ts'
 import {MASK} from '#core/base/secrets.ts'
@@ -23,8 +23,8 @@ import {
 } from './location.ts'
 
 /**
- * 1Password runs once for a setting, because it may be slow or ask the user. The key is the object,
- * so a copy of a setting would run it again.
+ * 1Password runs once for a setting, because it may be slow or ask the user. The key is the setting
+ * object, so a copy of a setting would run it again.
  */
 const passwordManagerOutputs = new WeakMap<Setting, Promise<string>>()
 
@@ -63,23 +63,23 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
     }
     case 'nsc': {
       const {credsOfNsc} = await import('../credential-stores/programs.ts')
-      const found = await credsOfNsc(where, setting)
-      return typeof found === 'string' ? openFile(found, where) : found
+      const pathOrReader = await credsOfNsc(where, setting)
+      return typeof pathOrReader === 'string' ? openFile(pathOrReader, where) : pathOrReader
     }
     default:
       return openFile(value, where, name === 'jwt' || name === 'seed')
   }
 }
 
-function openFile(location: string, where: string, acceptsSecret = false): () => string {
-  const first = readLocation(location, where, acceptsSecret)
-  if (isReadableOnce(location)) return () => first
+function openFile(location: string, where: string, mayBeSecretItself = false): () => string {
+  const firstText = readLocation(location, where, mayBeSecretItself)
+  if (isReadableOnce(location)) return () => firstText
 
   return () => {
-    const text = readLocation(location, where, acceptsSecret)
+    const text = readLocation(location, where, mayBeSecretItself)
     // A file that is being replaced must not count as "no password" or "no authority".
-    if (text !== '' || first === '') return text
-    throw new UsageError(`${where}: ${shownLocation(location, acceptsSecret)} is empty`)
+    if (text !== '' || firstText === '') return text
+    throw new UsageError(`${where}: ${shownLocation(location, mayBeSecretItself)} is empty`)
   }
 }
 
@@ -105,8 +105,8 @@ export async function openTextSecrets(
   for (const name of TEXT_SECRETS) {
     const setting = settings[name]
     if (!setting || !isReference(setting.value)) continue
-    const last = prefersLastLogin ? lastReadSecrets.get(setting) : undefined
-    const read = last === undefined ? await openSecret(setting, name) : () => last
+    const lastSecret = prefersLastLogin ? lastReadSecrets.get(setting) : undefined
+    const read = lastSecret === undefined ? await openSecret(setting, name) : () => lastSecret
     const readSetting = () => {
       const value = read().replace(/(\r?\n)+$/, '')
       lastReadSecrets.set(setting, value)
@@ -154,12 +154,14 @@ function decodeDataUrl(url: string, where: string): string {
 }
 
 /**
- * @param where the source of the location in errors, which mask possible secrets
- * @param acceptsSecret whether the setting may be the secret itself, like --seed. Errors then show
- *   only what looks like a path.
+ * Reads a file or pipe. Errors mask a location that may be a secret.
+ *
+ * @param where the flag, variable or context that has the location, for errors
+ * @param mayBeSecretItself true for a setting like --seed. Errors then show the location only if it
+ *   looks like a path.
  */
-export function readLocation(location: string, where: string, acceptsSecret = false): string {
-  const shown = shownLocation(location, acceptsSecret)
+export function readLocation(location: string, where: string, mayBeSecretItself = false): string {
+  const shown = shownLocation(location, mayBeSecretItself)
   try {
     return readFileOrPipe(filePath(location), shown)
   } catch (error) {

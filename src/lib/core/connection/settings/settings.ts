@@ -12,7 +12,7 @@ import {parseServers} from './servers.ts'
 export type SettingSource = {
   from: 'flag' | 'environment' | 'context' | 'default'
   name: string
-  /** The key in the context file, if it is not the usual one. */
+  /** The key in the context file, if it is not the usual one: `nsc` can give the servers. */
   key?: string
 }
 export type Setting<T = string> = {value: T; source: SettingSource}
@@ -105,21 +105,21 @@ export function resolveSettings(
     )
   }
 
-  const findChecked = (flag: TextSetting, valid: RegExp, wanted: string) => {
+  const findValidText = (flag: TextSetting, pattern: RegExp, expected: string) => {
     const setting = findText(flag)
     if (!setting) return undefined
 
-    const fail = (problem: string) =>
+    const createError = (problem: string) =>
       new UsageError(`${describeSource(setting, flag)}: ${quote(setting.value)} is ${problem}`)
     if (Buffer.byteLength(setting.value) > MAX_NAME_BYTES) {
-      throw fail(`longer than ${MAX_NAME_BYTES} bytes`)
+      throw createError(`longer than ${MAX_NAME_BYTES} bytes`)
     }
-    if (!valid.test(setting.value)) throw fail(`not ${wanted}`)
+    if (!pattern.test(setting.value)) throw createError(`not ${expected}`)
     return setting
   }
 
   const findPrefix = (flag: TextSetting) =>
-    findChecked(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
+    findValidText(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
   const texts = Object.fromEntries(
     Object.keys(textSettings).map((flag) => [flag, findText(flag as TextSetting)]),
   ) as {
@@ -142,15 +142,15 @@ export function resolveSettings(
     server: resolveServers(texts.server),
     nsc: fromContext('nsc'),
     tlsfirst: findBoolean('tlsfirst', flags, env, context) ?? {value: false, source: byDefault},
-    tlsname: findChecked('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
+    tlsname: findValidText('tlsname', HOST, 'a host name without a port, such as nats.example.net'),
     'minimal-requests': findBoolean('minimal-requests', flags, env, context),
     timeout: resolveTimeout(flags, env),
-    'connection-name': findChecked('connection-name', ANY_TEXT, 'a name') ?? {
+    'connection-name': findValidText('connection-name', ANY_TEXT, 'a name') ?? {
       value: `NATS CLI Version ${version}`,
       source: byDefault,
     },
     'inbox-prefix': findPrefix('inbox-prefix'),
-    'js-domain': findChecked('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
+    'js-domain': findValidText('js-domain', /^[^\s.*>]+$/, 'a domain: one word without dots'),
     'js-api-prefix': findPrefix('js-api-prefix'),
     'js-event-prefix': findPrefix('js-event-prefix'),
   }
@@ -160,9 +160,10 @@ export function resolveSettings(
 const toSettingIfSet = (value: unknown, source: SettingSource): Setting | undefined =>
   typeof value === 'string' && value !== '' ? {value, source} : undefined
 
+/** A setting from a source with a lower number wins. */
 const RANKS = {flag: 0, environment: 1, context: 2, default: 3}
 
-/** The precedence of the strongest of these settings: the lower number wins. */
+/** The lowest rank of these settings; Infinity if none is set. */
 export const rankSources = (...settings: ({source: SettingSource} | undefined)[]): number =>
   settings.reduce((best, one) => (one ? Math.min(best, RANKS[one.source.from]) : best), Infinity)
 
@@ -205,8 +206,8 @@ export function resolveServers(text: Setting | undefined): Setting<Server[]> {
 }
 
 /**
- * If a flag or variable gives a user, and no flag or variable a password, that user is a token and
- * replaces any other token. User and password of the context are then also sent.
+ * A user from a flag or variable is a token, unless a flag or variable also gives a password. It
+ * replaces any other token. The user and password of the context then apply beside it.
  */
 function treatLoneUserAsToken(
   {user, password, token}: {[name in 'user' | 'password' | 'token']?: Setting},

@@ -13,7 +13,7 @@ import {
 } from './types.ts'
 import {needsWrapping} from './unions.ts'
 
-/** Seven bytes have 49 bits, which a number keeps exactly. */
+/** The first seven bytes of a long have 49 bits, which a JavaScript number keeps exactly. */
 const SAFE_FACTOR = 2 ** 49
 
 /**
@@ -87,7 +87,10 @@ export class AvroReader extends BodyReader {
     throw new Error(`an int is ${value}, which has more than 32 bits`)
   }
 
-  /** Seven bits in each byte, the lowest first. The lowest bit is the sign. */
+  /**
+   * Each byte has seven bits of the number, the lowest first, and 0x80 if another byte follows. The
+   * number is in "zigzag" form: 0, 1, 2, 3, … stand for 0, -1, 1, -2, …
+   */
   private readLong(): Integer {
     let zigzag = 0
     for (let factor = 1; factor < SAFE_FACTOR; factor *= 0x80) {
@@ -115,13 +118,17 @@ export class AvroReader extends BodyReader {
     return Number(length)
   }
 
-  private readChoice<T>(choices: T[], what: string, noun: string): T {
+  /** Reads an index, and returns that item of `choices`. The two names are for the error. */
+  private readChoice<T>(choices: T[], listName: string, itemName: string): T {
     const index = this.readLong()
     const choice = choices[Number(index)]
-    if (choice === undefined) throw new Error(`${what} has no ${noun} with the index ${index}`)
+    if (choice === undefined) {
+      throw new Error(`${listName} has no ${itemName} with the index ${index}`)
+    }
     return choice
   }
 
+  /** A logical type, such as a date, is stored as an underlying type, such as an int. */
   private readLogical(type: AvroType, logical: LogicalType): unknown {
     const underlying = this.readUnderlying(type)
     const value = logical.format?.(underlying) ?? underlying
@@ -154,18 +161,18 @@ export class AvroReader extends BodyReader {
   }
 
   /** The number of items in the next block of an array or map; 0 at its end. */
-  private readCount(): number {
+  private readBlockCount(): number {
     const count = Number(this.readLong())
-    // The size of the block follows, for readers that skip it.
+    // After a negative count comes the size of the block in bytes, which is not needed here.
     if (count < 0) this.readLength()
     return Math.abs(count)
   }
 
-  private readArray(items: AvroType): unknown[] {
+  private readArray(itemType: AvroType): unknown[] {
     this.enterLevel()
     const array: unknown[] = []
-    for (let count = this.readCount(); count > 0; count = this.readCount()) {
-      this.readItems(items, count, array)
+    for (let count = this.readBlockCount(); count > 0; count = this.readBlockCount()) {
+      this.readItems(itemType, count, array)
     }
     this.leaveLevel()
     return array
@@ -179,13 +186,13 @@ export class AvroReader extends BodyReader {
     for (let i = 0; i < count; i++) list.push(this.readValue(type))
   }
 
-  readMap(values: AvroType): PlainObject {
+  readMap(valueType: AvroType): PlainObject {
     this.enterLevel()
     const map: PlainObject = {}
-    for (let count = this.readCount(); count > 0; count = this.readCount()) {
+    for (let count = this.readBlockCount(); count > 0; count = this.readBlockCount()) {
       this.countNonEmptyValues(count)
       for (let i = 0; i < count; i++) {
-        this.addEntry(map, this.readText(this.readLength()), this.readValue(values))
+        this.addEntry(map, this.readText(this.readLength()), this.readValue(valueType))
       }
     }
 
@@ -227,7 +234,7 @@ export class AvroReader extends BodyReader {
 function hasNoBytes(type: AvroType, seen = new Set<AvroType>()): boolean {
   if (type.kind === 'fixed') return type.size === 0
   if (type.kind !== 'record') return type.kind === 'null'
-  // This record has no bytes, or is still being examined: its other fields then decide.
+  // A record that was seen has no bytes, or it contains itself and its other fields will decide.
   if (seen.has(type)) return true
 
   seen.add(type)

@@ -15,6 +15,7 @@ import {isScalar, listCandidateBranches, unwrapUnion} from './unions.ts'
 
 /** Pieces of a body, which are joined at the end. */
 type Parts = Buffer | Parts[]
+/** A mismatch is returned and not thrown, because a union tries a value in several branches. */
 type Result = Parts | Mismatch
 
 const NOTHING = Buffer.alloc(0)
@@ -44,7 +45,7 @@ class Writer {
    */
   private readonly isWritingDefault: boolean
   /** The result for each union and object. Without it, nested unions take exponential time. */
-  private readonly tried = new Map<UnionType, Map<unknown, Result>>()
+  private readonly unionResults = new Map<UnionType, Map<unknown, Result>>()
 
   constructor(isWritingDefault: boolean) {
     this.isWritingDefault = isWritingDefault
@@ -114,11 +115,13 @@ class Writer {
   }
 
   private writeUnion(union: UnionType, value: unknown, depth: number): Result {
-    if (typeof value !== 'object' || value === null) return this.chooseBranch(union, value, depth)
+    if (typeof value !== 'object' || value === null) {
+      return this.writeFittingBranch(union, value, depth)
+    }
 
-    const tried = this.tried.get(union) ?? new Map<unknown, Result>()
-    const result = tried.get(value) ?? this.chooseBranch(union, value, depth)
-    this.tried.set(union, tried.set(value, result))
+    const resultsByValue = this.unionResults.get(union) ?? new Map<unknown, Result>()
+    const result = resultsByValue.get(value) ?? this.writeFittingBranch(union, value, depth)
+    this.unionResults.set(union, resultsByValue.set(value, result))
     return result
   }
 
@@ -127,7 +130,7 @@ class Writer {
    * first. Then it is tried as a bare value in each candidate. The first scalar branch that fits
    * wins, unless a record or map has fitted before it. Otherwise exactly one branch must fit.
    */
-  private chooseBranch(union: UnionType, value: unknown, depth: number): Result {
+  private writeFittingBranch(union: UnionType, value: unknown, depth: number): Result {
     const wrapped = this.isWritingDefault ? undefined : unwrapUnion(union, value)
     const wrappedResult = wrapped && this.writeBranch(union, wrapped.branch, wrapped.value, depth)
     if (wrappedResult && !(wrappedResult instanceof Mismatch)) return wrappedResult
@@ -158,7 +161,7 @@ class Writer {
   }
 }
 
-/** The reason of the only branch that is of the right kind, or else the types of all. */
+/** The mismatch of the only branch that was tried, or else one that lists all branches. */
 function explainUnionMismatch(union: UnionType, [first, second]: Mismatch[]): Mismatch {
   if (first && !second) return first
   // A path means that a field or entry does not fit, which the list of types would not explain.

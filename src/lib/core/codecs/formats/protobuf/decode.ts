@@ -25,7 +25,7 @@ import {type ProtoTime, printDuration, printFieldMask, printTimestamp} from './t
  */
 export type DecodeMode = 'json' | 'defaults' | 'inspect'
 
-/** The types whose values are read as JSON has them. */
+/** The reader returns values of these types in their JSON form already. */
 const UNCONVERTED_KINDS = new Set([
   'string',
   'bool',
@@ -36,7 +36,7 @@ const UNCONVERTED_KINDS = new Set([
   'sfixed32',
 ])
 
-/** Converts one body to JSON. */
+/** Converts one body to JSON. `depth` is the level of a message, and is 1 for the body itself. */
 export class BodyDecoder {
   private readonly mode: DecodeMode
   private readonly findType: FindType
@@ -51,7 +51,7 @@ export class BodyDecoder {
   decode(type: MessageType, body: Buffer, note?: (text: string) => void): unknown {
     const reader = new MessageReader(body, this.counter, this.notes)
     const values = reader.read(type, 1)
-    // Nearly all bytes can be read as any message.
+    // Nearly any bytes can be read as unknown fields, so these alone mean that the type is wrong.
     if (body.length > 0 && !reader.hasKnownField) throw new Error('it has none of its fields')
 
     const result = this.convertMessage(type, values, 1)
@@ -64,7 +64,7 @@ export class BodyDecoder {
     checkDepth(depth)
     switch (type.form) {
       case undefined:
-        return this.convertFields(type, values, depth, {})
+        return this.convertFieldsInto(type, values, depth, {})
       case 'timestamp':
         return printTimestamp(toTime(values))
       case 'duration':
@@ -75,13 +75,13 @@ export class BodyDecoder {
         // A type such as StringValue is printed as its only field, which has the number 1.
         return this.convertField(getField(type, 1), values, depth)
       case 'value':
-        return this.convertJsonValue(type, values, depth)
+        return this.convertWellKnownValue(type, values, depth)
       case 'any':
         return this.convertAny(values, depth)
     }
   }
 
-  private convertFields(type: MessageType, values: Values, depth: number, result: Json): Json {
+  private convertFieldsInto(type: MessageType, values: Values, depth: number, result: Json): Json {
     const missing = type.required.find(({name}) => values[name] === undefined)
     if (missing) throw new Error(`the required field ${missing.name} of ${type.name} is missing`)
 
@@ -173,7 +173,7 @@ export class BodyDecoder {
   }
 
   /** A google.protobuf.Value. */
-  private convertJsonValue(type: MessageType, values: Values, depth: number): unknown {
+  private convertWellKnownValue(type: MessageType, values: Values, depth: number): unknown {
     const {number_value: number} = values
     // As text, it would be read as a string_value.
     if (number !== undefined && !Number.isFinite(number)) {
@@ -200,7 +200,7 @@ export class BodyDecoder {
 
     const values = new MessageReader(bytes, this.counter, this.notes).read(type, depth + 1)
     if (type.form) return {'@type': url, value: this.convertMessage(type, values, depth + 1)}
-    return this.convertFields(type, values, depth + 1, {'@type': url})
+    return this.convertFieldsInto(type, values, depth + 1, {'@type': url})
   }
 }
 

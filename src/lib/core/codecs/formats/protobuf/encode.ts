@@ -1,3 +1,6 @@
+// This file writes JSON as Protobuf. Well-known types such as Timestamp have their own `form` in
+// JSON. A field "without presence" is left out if it has its default value. The writer of the
+// library puts a length in front of all that is written between `fork()` and `ldelim()`.
 import protobuf from 'protobufjs'
 import type {Json} from '#core/base/json.ts'
 import {quote} from '#core/base/text.ts'
@@ -30,7 +33,7 @@ import {parseFieldMask, parseProtoDuration, parseTimestamp} from './text-forms.t
 type Place = {path: string; depth: number}
 
 /** A field of a message, with its key and value in JSON. */
-type Member = {field: ProtoField; key: string; value: unknown}
+type GivenField = {field: ProtoField; key: string; value: unknown}
 
 const TEXT_FORMS = {
   timestamp: {parse: parseTimestamp, expected: 'a time such as "2026-01-31T12:00:00.5Z"'},
@@ -73,6 +76,7 @@ class MessageWriter {
         this.writeFields(type, expectObject(value, path), place)
         break
       case 'wrapper':
+        // A type such as StringValue is given as its only field, which has the number 1.
         this.writeField(getField(type, 1), value, place)
         break
       case 'value':
@@ -91,7 +95,7 @@ class MessageWriter {
   }
 
   private writeFields(type: MessageType, object: Json, {path, depth}: Place): void {
-    for (const {field, key, value} of listMembers(type, object, path)) {
+    for (const {field, key, value} of listFieldsToWrite(type, object, path)) {
       this.writeField(field, value, {path: path ? `${path}.${key}` : key, depth})
     }
   }
@@ -138,6 +142,7 @@ class MessageWriter {
       if (keys.has(key)) throw createError(path, `the key ${key} is given twice`)
       keys.add(key)
 
+      // An entry is a message with the key as field 1, and the value as field 2.
       this.writeTag(field.number, WireType.Length).fork()
       writeScalar(this.writeTag(1, getWireType({kind: keyKind})), keyKind, key)
       this.writeTagged(2, getWireType(field.type), field.type, value, {
@@ -186,6 +191,7 @@ class MessageWriter {
     }
 
     const bytes = this.encodeAnyContent(url, content, place)
+    // An Any has the URL as field 1, and the encoded message as field 2.
     this.writeField(getField(any, 1), url, place)
     if (bytes.length > 0) this.writeTag(2, WireType.Length).bytes(bytes)
   }
@@ -204,21 +210,21 @@ class MessageWriter {
       )
     }
 
-    // Some implementations write an Empty like the other well-known types.
-    const isWrapped =
+    // A type with its own form is under the key "value". Some programs put an Empty there too.
+    const isUnderValueKey =
       type.form || (type.name === 'google.protobuf.Empty' && Object.hasOwn(content, 'value'))
     return encodeBody(
       type,
-      isWrapped ? getOnlyValue(content, 'value', path) : content,
+      isUnderValueKey ? getOnlyValue(content, 'value', path) : content,
       this.findType,
       place,
     )
   }
 }
 
-/** The fields that are set, by number. */
-function listMembers(type: MessageType, object: Json, path: string): Member[] {
-  const members = new Map<ProtoField, Member>()
+/** Checks the keys of an object, and returns the fields that are set, sorted by their numbers. */
+function listFieldsToWrite(type: MessageType, object: Json, path: string): GivenField[] {
+  const givenFields = new Map<ProtoField, GivenField>()
   for (const [key, value] of Object.entries(object)) {
     const field = type.byJsonName.get(key)
     if (!field) {
@@ -226,25 +232,27 @@ function listMembers(type: MessageType, object: Json, path: string): Member[] {
       throw createError(path, `${type.name} has no field ${quote(key)}${suggestName(key, known)}`)
     }
 
-    const earlier = members.get(field)
+    const earlier = givenFields.get(field)
     if (earlier) throw createError(path, `${earlier.key} and ${key} are the same field`)
-    members.set(field, {field, key, value})
+    givenFields.set(field, {field, key, value})
   }
 
-  const set = [...members.values()].filter(({field, value}) => value !== null || canBeNull(field))
-  for (const {field, key} of set) {
-    const other =
-      field.oneof && set.find((one) => one.field !== field && one.field.oneof === field.oneof)
-    if (other) throw createError(path, `only one of ${key} and ${other.key} can be set`)
+  const toWrite = [...givenFields.values()].filter(
+    ({field, value}) => value !== null || takesNullAsValue(field),
+  )
+  for (const {field, key} of toWrite) {
+    const sameOneof =
+      field.oneof && toWrite.find((one) => one.field !== field && one.field.oneof === field.oneof)
+    if (sameOneof) throw createError(path, `only one of ${key} and ${sameOneof.key} can be set`)
   }
 
-  const missing = type.required.find((field) => !set.some((one) => one.field === field))
+  const missing = type.required.find((field) => !toWrite.some((one) => one.field === field))
   if (missing) throw createError(path, `the required field ${missing.jsonName} is missing`)
-  return set.sort((a, b) => a.field.number - b.field.number)
+  return toWrite.sort((a, b) => a.field.number - b.field.number)
 }
 
 /** For all other fields, null means that they are not set. */
-function canBeNull({type, isRepeated, keyType}: ProtoField): boolean {
+function takesNullAsValue({type, isRepeated, keyType}: ProtoField): boolean {
   if (isRepeated || keyType) return false
   return type.kind === 'enum'
     ? type.name === NULL_VALUE

@@ -24,8 +24,9 @@ import {WireType} from './reader.ts'
 type MessageDeclaration = Declaration<protobuf.IType>
 
 /**
- * Turns declarations into types. It looks up only what a message needs, so the imports of options,
- * services and other messages may be missing.
+ * A declaration has only the names of the types of its fields. Linking looks these names up, and
+ * returns a type that refers to the other types directly. It looks up only what a message needs, so
+ * the imports of options, services and other messages may be missing.
  */
 export class Linker {
   private readonly names: Names
@@ -42,19 +43,22 @@ export class Linker {
     const result =
       this.messages.get(declaration) ??
       this.failures.get(declaration) ??
-      this.attempt(() => this.linkMessage(declaration))
+      this.linkOrRollBack(() => this.linkMessage(declaration))
     if (result instanceof CliError) this.failures.set(declaration, result)
     return result
   }
 
-  /** After a failure, forgets the messages that were added: they can refer to an incomplete one. */
-  private attempt<T>(link: () => T): T | CliError {
-    const complete = this.messages.size
+  /**
+   * If `link` fails, this removes the messages that it has added, because they can refer to an
+   * incomplete one. They are the last keys of the map.
+   */
+  private linkOrRollBack<T>(link: () => T): T | CliError {
+    const countBefore = this.messages.size
     try {
       return link()
     } catch (error) {
       if (!(error instanceof CliError)) throw error
-      for (const declaration of [...this.messages.keys()].slice(complete)) {
+      for (const declaration of [...this.messages.keys()].slice(countBefore)) {
         this.messages.delete(declaration)
       }
       return error
@@ -96,13 +100,13 @@ export class Linker {
 
     const extensions = new Map<string, ProtoField>()
     for (const declaration of this.names.findExtensions(message)) {
-      const field = this.attempt(() => this.linkField(declaration))
+      const field = this.linkOrRollBack(() => this.linkField(declaration))
       if (field instanceof CliError) continue
       const name = `[${declaration.name}]`
       extensions.set(name, {...field, name, jsonName: name, hasPresence: true})
     }
 
-    // Files of a folder that are never compiled together can use the same number.
+    // Extensions with the same number are left out. They can come from unrelated files of a folder.
     const fields = [...extensions.values()]
     return fields.filter(
       (field) => !fields.some((other) => other !== field && other.number === field.number),
@@ -122,6 +126,7 @@ export class Linker {
       name,
       jsonName: json.jsonName ?? protobuf.util.jsonName(name),
       number: json.id,
+      // `addFields` sets the index, and `linkFields` the oneof.
       index: 0,
       type,
       keyType,
@@ -179,7 +184,7 @@ function addFields(message: MessageType, fields: ProtoField[]): void {
     message.byName.set(field.name, field)
   }
 
-  // If two fields share a name, the later loop decides.
+  // JSON may use any of these three names. If those of two fields collide, the later loop wins.
   for (const field of fields) message.byJsonName.set(toLibraryName(field), field)
   for (const field of fields) message.byJsonName.set(field.name, field)
   for (const field of fields) message.byJsonName.set(field.jsonName, field)
@@ -195,8 +200,10 @@ function toLibraryName({name, type, wireType}: ProtoField): string {
 function createEnum({name, json, features}: Declaration<EnumJson>): ProtoEnum {
   const names = new Map<number, string>()
   const numbers = new Map(Object.entries(json.values))
-  for (const [value, number] of Object.entries(json.values)) {
-    const printed = String(json.valuesOptions?.[value]?.['(pb.enumvalue.json).string'] ?? value)
+  for (const [valueName, number] of Object.entries(json.values)) {
+    const printed = String(
+      json.valuesOptions?.[valueName]?.['(pb.enumvalue.json).string'] ?? valueName,
+    )
     numbers.set(printed, number)
     if (!names.has(number)) names.set(number, printed)
   }

@@ -1,6 +1,10 @@
-// Each field begins with a tag: its number times 8, plus its wire type. The order of calls to the
-// `Reader` matters, also among arguments: after a number is read, `reader.high` has its upper 32
-// bits, and after `advance`, `reader.position` is the end of the skipped bytes.
+// This file reads the bytes of a Protobuf message into `Values`. Each field begins with a tag: its
+// number times 8, plus its wire type. A nested message begins with its length, unless it is a
+// "group", which ends with a tag instead.
+//
+// The order of calls to the `Reader` matters, also among arguments: after a number is read,
+// `reader.high` has its upper 32 bits, and after `advance`, `reader.position` is the end of the
+// skipped bytes.
 import {isUtf8} from 'node:buffer'
 import {
   type FieldType,
@@ -14,15 +18,15 @@ import type {Notes} from './notes.ts'
 import {checkDepth, joinHalves, Reader, type ValueCounter, WireType} from './reader.ts'
 
 /**
- * The values of a message by the names of its fields. Enums are numbers, 64-bit integers numbers or
- * bigints, bytes buffers, and maps have texts as keys.
+ * The values of a message by the names of its fields. An enum is a number, a 64-bit integer is a
+ * number or a bigint, bytes are a Buffer, and a map is a Map with texts as keys.
  */
 export type Values = {[name: string]: unknown}
 
 /** Objects with this prototype inherit nothing, and are faster than those without a prototype. */
-const NOTHING = Object.create(null)
+const EMPTY_PROTOTYPE = Object.create(null)
 
-const createValues = (): Values => Object.create(NOTHING)
+const createValues = (): Values => Object.create(EMPTY_PROTOTYPE)
 
 /** The value of a field that is absent. */
 export function createDefault({kind}: FieldType): unknown {
@@ -52,16 +56,16 @@ export class MessageReader {
   }
 
   /**
-   * @param group the number of the field if the message is a group, otherwise 0
+   * @param groupNumber the number of the field if the message is a group, otherwise 0
    * @param earlier the values of an earlier part of the same message
    */
-  read(type: MessageType, depth: number, group = 0, earlier?: Values): Values {
+  read(type: MessageType, depth: number, groupNumber = 0, earlier?: Values): Values {
     checkDepth(depth)
     const {reader} = this
     const values = earlier ?? createValues()
     let isFirstField = earlier === undefined
 
-    for (let tag = reader.nextTag(group); tag !== 0; tag = reader.nextTag(group)) {
+    for (let tag = reader.nextTag(groupNumber); tag !== 0; tag = reader.nextTag(groupNumber)) {
       this.counter.add()
       const field = type.byNumber.get(tag >>> 3)
       const wasRead = field !== undefined && this.readField(field, tag & 7, values, depth)
@@ -94,8 +98,8 @@ export class MessageReader {
       return isPacked
     }
 
-    if (field.keyType) this.readEntry(field, field.keyType, values, depth)
-    else if (field.isRepeated) this.readItem(field, values, depth)
+    if (field.keyType) this.readMapEntry(field, field.keyType, values, depth)
+    else if (field.isRepeated) this.readListItem(field, values, depth)
     else this.readSingle(field, values, depth)
     return true
   }
@@ -105,7 +109,7 @@ export class MessageReader {
     if (this.acceptOrNote(field, value)) values[field.name] = value
   }
 
-  private readItem(field: ProtoField, values: Values, depth: number): void {
+  private readListItem(field: ProtoField, values: Values, depth: number): void {
     const value = this.readValue(field, depth)
     if (!this.acceptOrNote(field, value)) return
 
@@ -114,7 +118,7 @@ export class MessageReader {
     else values[field.name] = [value]
   }
 
-  /** Lists of numbers are read in both forms, whichever the schema declares. */
+  /** Reads a list of numbers that share one tag. This form is valid whatever the schema says. */
   private readPacked(field: ProtoField, values: Values): void {
     const {reader} = this
     values[field.name] ??= []
@@ -135,8 +139,8 @@ export class MessageReader {
   }
 
   /**
-   * Reads all complete numbers. Such lists are often long, and this loop is faster than the general
-   * one.
+   * Reads a packed list faster than `readScalar` does, because such lists are often long. It leaves
+   * an incomplete number at the end, for which `readScalar` then throws.
    */
   private readFloatingPoints(size: 4 | 8, list: unknown[]): void {
     const {reader} = this
@@ -153,7 +157,7 @@ export class MessageReader {
     }
   }
 
-  private readEntry(
+  private readMapEntry(
     field: ProtoField,
     keyType: {kind: ScalarName},
     values: Values,
@@ -162,7 +166,7 @@ export class MessageReader {
     const {reader} = this
     let key = createDefault(keyType)
     let value: unknown
-    let parts = 0
+    let fieldCount = 0
     // An entry is a message with the key as field 1, and the value as field 2.
     const keyTag = 8 + getWireType(keyType)
     const valueTag = 16 + getWireType(field.type)
@@ -170,7 +174,7 @@ export class MessageReader {
     const outerEnd = reader.enter()
     for (let tag = reader.nextTag(0); tag !== 0; tag = reader.nextTag(0)) {
       // The entry is counted already, but it can repeat its key and value.
-      if (++parts > 2) this.counter.add()
+      if (++fieldCount > 2) this.counter.add()
       if (tag === keyTag) {
         key = this.readScalar(keyType.kind, field)
       } else if (tag === valueTag) {
@@ -267,13 +271,13 @@ export class MessageReader {
   }
 
   /**
-   * All implementations drop the upper bits, which a sender with a 64-bit field in its schema can
-   * have set.
+   * A sender whose schema has a 64-bit field here can set the upper bits. They are dropped, as in
+   * all implementations, and a note says so. `mayBeNegative` allows those of a negative int32.
    */
-  private read32Bits(field: ProtoField, isSigned: boolean): number {
+  private read32Bits(field: ProtoField, mayBeNegative: boolean): number {
     const low = this.reader.readVarint()
     const {high} = this.reader
-    const fits = high === 0 || (isSigned && high === -1 && low < 0)
+    const fits = high === 0 || (mayBeNegative && high === -1 && low < 0)
     if (!fits) {
       this.notes.add(`has a number in ${field.name} that is shown with only its lower 32 bits`)
     }
