@@ -25,7 +25,7 @@ import {
 } from '#core/flags/tokens.ts'
 import {isOutputTerminal} from '#core/output/terminal.ts'
 
-/** A node with an `id` is a command, one with children is a topic; some are both. */
+/** A command, or a topic with children; some nodes are both. Only a command has an `id`. */
 export type Node = {
   id?: string
   summary: string
@@ -37,6 +37,8 @@ export type Node = {
   /** The declarations of the flags that a topic takes before its command. */
   flags?: Record<string, FlagShape & {name: string}>
 }
+
+const isCommand = (node: Node): node is Node & {id: string} => Boolean(node.id)
 
 /**
  * Content of index.json, which scripts/build/describe.mjs writes: what is needed to find a command.
@@ -71,6 +73,8 @@ export const CONNECTION_FLAGS = 'flags'
 /** The ID of `nats help guides`. */
 export const GUIDES = 'guides'
 
+/** The ID of the root, before any name is read. */
+const ROOT = ''
 const RUN_PLUGIN = 'plugins:run'
 const HELP_LLM = '--help-llm'
 const SHORT_HELP = '-h'
@@ -89,7 +93,7 @@ const EARLY_SWITCHES = flagTable({
 type ParseState = {
   /** The command or topic; the root if there is none. */
   node: Node
-  /** The ID of that command or topic; '' for the root. Unlike `node.id`, a topic has one too. */
+  /** The ID of that command or topic. Unlike `node.id`, it is also set for a topic. */
   id: string
   /** Global flags and those of topics, with their values. */
   leading: string[]
@@ -114,7 +118,7 @@ export function interpret(argv: string[], index: Index): Request {
   const {node, id, leading, helpWord, rest} = state
   const [word] = rest
 
-  const versionOrPage = id === '' ? interpretVersionOrPage(argv, state, index.guides) : undefined
+  const versionOrPage = id === ROOT ? interpretVersionOrPage(argv, state, index.guides) : undefined
   if (versionOrPage) return versionOrPage
 
   const tokens = [...readTokens(rest, EARLY_SWITCHES)]
@@ -125,10 +129,12 @@ export function interpret(argv: string[], index: Index): Request {
     tokens.some((token) => token.kind === 'unknown' && OLD_BENCH_FLAGS.includes(token.written))
 
   // An unknown word is an error also with --help, so this comes before the test for help.
-  if (word !== undefined && !node.id && !isOldBench) return interpretUnknown(word, state, tokens)
+  const isUnknownWord = word !== undefined && !isCommand(node) && !isOldBench
+  if (isUnknownWord) return interpretUnknown(word, state, tokens)
 
   // The words after the name of a plugin are passed on, also --help.
-  if (node.id === RUN_PLUGIN && !helpWord && /^[^-]/.test(word ?? '')) {
+  const startsWithName = /^[^-]/.test(word ?? '')
+  if (node.id === RUN_PLUGIN && !helpWord && startsWithName) {
     return {kind: 'run', id: RUN_PLUGIN, argv: [...leading, '--', ...rest]}
   }
 
@@ -136,15 +142,15 @@ export function interpret(argv: string[], index: Index): Request {
     return {kind: chooseHelp(argv, state), id}
   }
   if (isOldBench) return {kind: 'old bench', leading, argv: rest}
-  if (node.id) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
+  if (isCommand(node)) return {kind: 'run', id: node.id, argv: [...leading, ...rest]}
 
-  // The line names no command, and at most a topic.
-  // Help would not say what is wrong with `server check --format connection`.
+  // The line names no command, and at most a topic. In `server check --format connection`, the flag
+  // has taken the command as its value. Help would not say that, so it is an error.
   const hasTopicFlag = [...readTokens(leading, flagTable(node.flags ?? {}))].some(isFlagToken)
   if (hasTopicFlag) throw new UnknownCommand('', state)
   const hasMoreThanFlags = argv.length > leading.length
   if (hasMoreThanFlags) return {kind: 'incomplete', id}
-  return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ''}
+  return {kind: prefersShortHelp(isOutputTerminal()) ? 'short help' : 'help', id: ROOT}
 }
 
 /**
@@ -158,7 +164,7 @@ function interpretUnknown(word: string, state: ParseState, [first]: Token[]): Re
   if (first && 'written' in first) throw new UnknownLeadingFlag(first.written, id)
 
   const unknown = new UnknownCommand(word, state)
-  if (id) throw unknown
+  if (id !== ROOT) throw unknown
   return {kind: 'plugin', leading, argv: helpWord ? [word, '--help'] : rest, unknown}
 }
 
@@ -198,7 +204,7 @@ function interpretVersionOrPage(
   if (!helpWord || word === undefined) return undefined
 
   if (word === 'flags') {
-    return wantsJson(argv) ? {kind: 'help as JSON', id: ''} : {kind: 'help', id: CONNECTION_FLAGS}
+    return wantsJson(argv) ? {kind: 'help as JSON', id: ROOT} : {kind: 'help', id: CONNECTION_FLAGS}
   }
 
   if (word === GUIDES) return {kind: 'help', id: GUIDES}
@@ -211,7 +217,7 @@ function interpretVersionOrPage(
 
 /** Reads words until one belongs to the command, or is unknown. */
 function readUpToArguments(argv: string[], root: Node, globals: FlagTable): ParseState {
-  let state: ParseState = {node: root, id: '', leading: [], rest: argv}
+  let state: ParseState = {node: root, id: ROOT, leading: [], rest: argv}
   for (;;) {
     const next = readHelpOrEarlySwitch(state) ?? readFlag(state, globals) ?? readName(state)
     if (!next) return state
@@ -223,7 +229,7 @@ function readUpToArguments(argv: string[], root: Node, globals: FlagTable): Pars
 function readHelpOrEarlySwitch(state: ParseState): ParseState | undefined {
   const {node, id, leading} = state
   const [word = '', ...rest] = state.rest
-  if (word === 'help' && id === '') return {...state, helpWord: word, rest}
+  if (word === 'help' && id === ROOT) return {...state, helpWord: word, rest}
 
   const [token] = readEarlySwitches([word])
   if (!token) return undefined
@@ -231,10 +237,11 @@ function readHelpOrEarlySwitch(state: ParseState): ParseState | undefined {
   const {name} = token.flag
   if (name === 'json') {
     // Before the name of the command, --json is kept for it like a global flag.
-    return node.id ? undefined : {...state, leading: [...leading, word], lastFlag: name, rest}
+    if (isCommand(node)) return undefined
+    return {...state, leading: [...leading, word], lastFlag: name, rest}
   }
   // `interpret` answers `nats --version`. After a name, --version is left to the command.
-  if (name === 'version' && (token.isOn || id !== '')) return undefined
+  if (name === 'version' && (token.isOn || id !== ROOT)) return undefined
   // This is a help flag, or a switch that is turned off and so is dropped: `--version=false`.
   return token.isOn ? {...state, helpWord: token.written, rest} : {...state, rest}
 }
@@ -245,23 +252,23 @@ function readFlag(state: ParseState, globals: FlagTable): ParseState | undefined
   const flags = node.flags ? new Map([...globals, ...flagTable(node.flags)]) : globals
   const token = readToken(rest, flags)
   // The remaining words are arguments: `nats context -- -`.
-  if (token.kind === '--' && !node.id) return {...state, rest: rest.slice(1)}
+  if (token.kind === '--' && !isCommand(node)) return {...state, rest: rest.slice(1)}
   if (!isFlagToken(token)) return undefined
 
-  // A word can have several flags. In `-as URL` the last letter takes the value, so the last token
-  // of the first word (`at` 0) says how many words are used (`end`).
+  // A word can have several flags. In `-as URL` the last one takes the next word as its value.
   const tokens = [...readTokens(rest.slice(0, 2), flags)].filter(isFlagToken)
-  const {flag, end} = tokens.findLast(({at}) => at === 0) ?? token
-  if (rest.length < end) {
+  const lastOfFirstWord = tokens.findLast(({at}) => at === 0) ?? token
+  const {flag, end: wordCount} = lastOfFirstWord
+  if (rest.length < wordCount) {
     const page = node.flags?.[flag.name] ? `${toTypedCommand(id)} COMMAND --help` : 'help flags'
     throw new UsageError(`--${flag.name} needs a value`, `see: nats ${page}`)
   }
 
   return {
     ...state,
-    leading: [...leading, ...rest.slice(0, end)],
+    leading: [...leading, ...rest.slice(0, wordCount)],
     lastFlag: flag.name,
-    rest: rest.slice(end),
+    rest: rest.slice(wordCount),
   }
 }
 
@@ -348,7 +355,7 @@ export class UnknownCommand extends UsageError {
     this.id = id
     this.following = rest.slice(1)
     this.isSecret = isSecret
-    this.isHelp = helpWord === 'help' && id === ''
+    this.isHelp = helpWord === 'help' && id === ROOT
   }
 }
 

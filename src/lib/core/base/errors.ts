@@ -146,6 +146,7 @@ export const PERMISSION_HINT = `request the permission (\`nats help permissions\
 /** A reply subject: `_INBOX` or another prefix, a nuid, and possibly a token for each request. */
 const INBOX = /^_INBOX\.|\.[\dA-Z]{22}(\.|$)/i
 const MAX_LINE_LENGTH = 500
+const SIGINT_EXIT_CODE = 130
 
 /** Whether this process, or the machine, has too many open files or sockets. */
 export function isOutOfFiles({code}: NodeJS.ErrnoException): boolean {
@@ -219,7 +220,7 @@ function describeLibraryError(error: ErrorWithDetails): ErrorDescription | undef
   switch (name) {
     case 'ExitPromptError':
     case 'AbortPromptError':
-      return {message: 'interrupted', exitCode: 130}
+      return {message: 'interrupted', exitCode: SIGINT_EXIT_CODE}
     case 'PermissionViolationError':
       return describeDenial(error)
     case 'AuthorizationError':
@@ -250,10 +251,10 @@ function describeDenial({message, operation, subject = ''}: ErrorWithDetails): E
       ? 'replies arrive on this inbox; use --inbox-prefix or the context to set a prefix that you may subscribe to'
       : PERMISSION_HINT
   const action = isSubscription ? 'subscribe to' : 'publish to'
-  // Scripts search for the sentence of the server, so it stays. If the server has refused a reply
-  // subject, nats.js reports no subject, and the prefix is empty.
+  // Scripts search for the sentence of the server, so it stays.
   const serverSentence = message.replace(/^'|'$/g, '')
-  const prefix = subject && `not permitted to ${action} "${subject}": `
+  // If the server has refused a reply subject, nats.js reports no subject.
+  const prefix = subject ? `not permitted to ${action} "${subject}": ` : ''
   return {message: prefix + serverSentence, hint, exitCode: ExitCode.Auth}
 }
 

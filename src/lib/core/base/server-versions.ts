@@ -179,7 +179,7 @@ export const knowsField = (serverVersion: string, {since}: {since?: string}): bo
   since === undefined || isAtLeast(serverVersion, since)
 
 export const isNewerThanKnown = (version: string): boolean =>
-  !isAtLeast(NEWEST_SERIES, getSeries(version))
+  compareVersions(getSeries(version), NEWEST_SERIES) > 0
 
 /** The oldest first. */
 export const sortVersions = (versions: string[]): string[] => versions.toSorted(compareVersions)

@@ -130,6 +130,16 @@ const TIME =
 /** More than ten digits are refused, because such a number is probably in milliseconds. */
 const UNIX_TIME = /^@(\d{1,10})(?:\.(\d{1,9}))?$/
 
+let checkLocalTime: ((text: string, time: Date) => void) | undefined
+
+/**
+ * Sets a check that `toRfc3339` calls for each time without a zone. Each command sets its own,
+ * which warns or throws if the runtime and the system disagree about the time zone.
+ */
+export function setLocalTimeCheck(check: typeof checkLocalTime): void {
+  checkLocalTime = check
+}
+
 /**
  * Parses a time and returns it in RFC 3339 and UTC, exact to the nanosecond. Accepts
  * `2026-01-02T03:04:05Z`, other zones, a space instead of the T, and omitted seconds or time.
@@ -155,16 +165,6 @@ export function toRfc3339(text: string): string | undefined {
   if (Number.isNaN(time.getTime())) return undefined
   if (!zone) checkLocalTime?.(text, time)
   return formatUtc(time, fraction)
-}
-
-let checkLocalTime: ((text: string, time: Date) => void) | undefined
-
-/**
- * Sets a check that `toRfc3339` calls for each time without a zone. Each command sets its own,
- * which warns or throws if the runtime and the system disagree about the time zone.
- */
-export function setLocalTimeCheck(check: typeof checkLocalTime): void {
-  checkLocalTime = check
 }
 
 const formatUtc = (wholeSeconds: Date, fraction: string | undefined): string =>
