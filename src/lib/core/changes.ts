@@ -100,14 +100,14 @@ export class Changes {
     if (force || (kind !== 'required' && !shouldAsk(kind))) return false
 
     const text = this.withTarget(question)
-    const isConfirmed =
-      kind === 'timed'
-        ? await (await import('#core/output/prompt/ask-timed.ts')).askTimed(
-            text,
-            flag,
-            this.output.reporter,
-          )
-        : await (await import('#core/output/prompt/ask.ts')).askYes(text, flag)
+    let isConfirmed: boolean
+    if (kind === 'timed') {
+      const {askTimed} = await import('#core/output/prompt/ask-timed.ts')
+      isConfirmed = await askTimed(text, flag, this.output.reporter)
+    } else {
+      const {askYes} = await import('#core/output/prompt/ask.ts')
+      isConfirmed = await askYes(text, flag)
+    }
     if (!isConfirmed) throw new CliError('aborted, nothing changed')
     return true
   }
@@ -117,25 +117,24 @@ export class Changes {
    * A script only gets the warnings.
    */
   async confirmReplacements(replacements: Replacement[], flags: {force?: boolean}): Promise<void> {
-    let hasUnnamed = false
+    let mustAsk = false
     for (const replacement of replacements) {
-      const replacesUnnamed = await this.showReplacement(replacement)
-      hasUnnamed ||= replacesUnnamed
+      const {needsConfirmation} = await this.showReplacement(replacement)
+      mustAsk ||= needsConfirmation
     }
-    if (hasUnnamed) await this.confirm('Replace these settings?', flags, {kind: 'timed'})
+    if (mustAsk) await this.confirm('Replace these settings?', flags, {kind: 'timed'})
   }
 
   /**
-   * Warns with the old and new values of the saved settings that a command replaces, if any.
-   *
-   * @returns whether it replaces a setting that the user did not name
+   * Warns with the old and new values of the replaced settings, if there are any. A confirmation is
+   * needed if one of the new values was not given by the user.
    */
-  async showReplacement(replacement?: Replacement): Promise<boolean> {
-    if (!replacement?.settings.length) return false
+  async showReplacement(replacement?: Replacement): Promise<{needsConfirmation: boolean}> {
+    if (!replacement?.settings.length) return {needsConfirmation: false}
     const {describeReplacement, hasUnnamed} = await import('#core/output/layout/replaced.ts')
     // `isData` keeps the values from being taken for a suggested command, which would get flags.
     this.reporter.report({...toWarning(describeReplacement(replacement)), isData: true})
-    return hasUnnamed(replacement)
+    return {needsConfirmation: hasUnnamed(replacement)}
   }
 
   /**
@@ -147,8 +146,8 @@ export class Changes {
   }
 
   /**
-   * For a change whose loss is only a side effect. If there is a loss, this warns, and in a terminal
-   * it asks. A `replacement` is confirmed with the same question.
+   * For a change whose loss is only a side effect. If there is a loss, this warns, and in a
+   * terminal it asks. A `replacement` is confirmed with the same question.
    *
    * @param plan its `asks` is the kind of question that is asked even if nothing is removed
    * @returns the proof that the user was told, which requests that delete something need
@@ -160,8 +159,8 @@ export class Changes {
     flags: LossFlags,
   ): Promise<Announcement> {
     if (!flags['dry-run']) this.begin()
-    const replacesUnnamed = await this.showReplacement(replacement)
-    if (replacesUnnamed) plan.asks ??= 'timed'
+    const {needsConfirmation} = await this.showReplacement(replacement)
+    if (needsConfirmation) plan.asks ??= 'timed'
     const {Announcement} = await import('#core/jetstream/api/destructive/announcement.ts')
     return Announcement.make(plan, flags, {
       log: (text) => this.output.log(text),

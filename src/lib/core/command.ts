@@ -143,23 +143,25 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     const command = new Class(argv, config)
     command.program = program
     const {interruption} = command
-    // This stays undefined if the time is up while the command still runs.
-    let ending: Ending | undefined
+    // This is set once the command has printed its result or its error.
+    let reportedEnding: Ending | undefined
     const runToEnd = async () => {
-      ending = await command.runAndReport()
+      reportedEnding = await command.runAndReport()
       await command.connections?.close(interruption.isInterrupted)
-      ending = await command.waitForReaders(ending)
+      return {isTimeUp: false, ending: await command.waitForReaders(reportedEnding)} as const
     }
+    const timeUp = interruption.expired.then((exitCode) => ({isTimeUp: true, exitCode}) as const)
+    const outcome = await Promise.race([runToEnd(), timeUp])
 
-    // `signalCode` is undefined unless the time is up.
-    const signalCode = await Promise.race([runToEnd(), interruption.expired])
     // Our own program ends the process now, and a late signal must not change its exit code.
     if (!program) interruption.stopListening()
     const isOutputComplete = closeQueues()
     const {gotSigint} = interruption
-    // If the time ran out, the command's own ending counts only if none of its output was lost.
-    if (ending && (isOutputComplete || signalCode === undefined)) return {...ending, gotSigint}
-    return {goClient: command.ctor.goClient, exitCode: signalCode!}
+    if (!outcome.isTimeUp) return {...outcome.ending, gotSigint}
+
+    // The command keeps its ending if no output was lost. Otherwise it gets the code of the signal.
+    if (reportedEnding && isOutputComplete) return {...reportedEnding, gotSigint}
+    return {goClient: command.ctor.goClient, exitCode: outcome.exitCode}
   }
 
   /** Waits until slow pipes have taken the output, which can still fail. */
@@ -238,7 +240,8 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
     B extends Interfaces.OutputFlags<Loose>,
     A extends Interfaces.OutputArgs<Loose>,
   >(_options: Interfaces.Input<F, B, A>): Promise<Interfaces.ParserOutput<F, B, A>> {
-    await checkLocalTimes(this.argv, this.impact === 'deletes', this.reporter)
+    const deletesData = this.impact === 'deletes'
+    await checkLocalTimes(this.argv, deletesData, this.reporter)
     const loadHints = () => import('#core/jetstream/hints/fields.ts')
     const parsed = await parseWords(this.argv, this.ctor, loadHints)
     this.tokens = parsed.tokens
@@ -255,6 +258,7 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
   private useFlags(flags: GlobalFlags): void {
     const impact = resolveImpact(this, flags)
     const name = `nats ${this.ctor.id.replaceAll(':', ' ')}`
+    const verb = impact === 'writes' ? 'change' : 'delete'
     this.globals = flags
     this.connections = new Connections(flags, {
       version: this.config.version,
@@ -264,11 +268,9 @@ export abstract class NatsCommand<Line extends object = never> extends Command {
         lost: this.interruption.fail,
         trace: flags.trace ? (text) => this.printNotice({text, isData: true}) : undefined,
       },
+      // The session of `nats shell` is a pool: it keeps connections open between its commands.
       pool: this.program?.session,
-      readOnlyRefusal:
-        impact === 'reads'
-          ? undefined
-          : `\`${name}\` can ${impact === 'writes' ? 'change' : 'delete'} data`,
+      readOnlyRefusal: impact === 'reads' ? undefined : `\`${name}\` can ${verb} data`,
     })
   }
 
