@@ -55,6 +55,12 @@ type Decoded = {
   inspect?: () => unknown
 }
 
+/**
+ * The format and compression that --decode names. Both are absent without --decode, when only the
+ * schemas give formats, and for `auto`, which uses the headers and first bytes of each message.
+ */
+type Requested = Decoding & {isAuto: boolean}
+
 type View = 'printed' | 'inspected'
 
 /** Reports of more kinds of problems would hide the output. A `failure` is reported anyway. */
@@ -64,11 +70,7 @@ const NON_TEXT_CHARACTER = /[\0-\x08\x0e-\x1a\x1c-\x1f]/
 
 /** Decodes bodies for `--decode`. */
 export class Decoder {
-  /**
-   * What --decode names. It is undefined for `auto`, which uses the headers of each message, and
-   * empty without --decode, when only the schemas give formats.
-   */
-  private readonly decoding: Decoding | undefined
+  private readonly requested: Requested
   private readonly loaded: Loaded
   private readonly options: Options
   private readonly reportedKinds = new Set<string>()
@@ -78,9 +80,9 @@ export class Decoder {
   /** The number of messages that did not match, and whose body could not be decoded. */
   private undecodedUnmatched = 0
 
-  private constructor(options: Options, decoding: Decoding | undefined, loaded: Loaded) {
+  private constructor(options: Options, requested: Requested, loaded: Loaded) {
     this.options = options
-    this.decoding = decoding
+    this.requested = requested
     this.loaded = loaded
   }
 
@@ -90,23 +92,21 @@ export class Decoder {
     const where =
       decodeContext === undefined ? '--decode' : `decode in the context "${decodeContext}"`
     const decoding = decode === undefined ? {} : parseDecode(decode, where)
+    const requested = {...decoding, isAuto: decoding === undefined}
+    const {format, compression, isAuto} = requested
+
     // The format selects among the schemas only if it comes from --decode, not from the context.
-    const schemas = await Schemas.open(
-      options,
-      decodeContext === undefined ? decoding?.format : undefined,
-    )
+    const schemas = await Schemas.open(options, decodeContext === undefined ? format : undefined)
     const schemaFallbacks = await loadSchemaless(
-      (name) => !decoding || (decoding.format === name && !schemas.has(name)),
+      (name) => isAuto || (format === name && !schemas.has(name)),
     )
-    const selfDescribing = await loadSimpleCodecs((name) => !decoding || decoding.format === name)
+    const selfDescribing = await loadSimpleCodecs((name) => isAuto || format === name)
 
     // If the flag names no compression, all are loaded, because a header can name any of them.
-    const requestedCompression = decoding?.compression
     const compressions = await loadCompressions(
-      (name) =>
-        !isOnlyHinting && (requestedCompression === undefined || requestedCompression === name),
+      (name) => !isOnlyHinting && (compression === undefined || compression === name),
     )
-    return new Decoder(options, decoding, {selfDescribing, compressions, schemas, schemaFallbacks})
+    return new Decoder(options, requested, {selfDescribing, compressions, schemas, schemaFallbacks})
   }
 
   get isOnlyHinting(): boolean {
@@ -125,7 +125,7 @@ export class Decoder {
       ...selfDescribing.values(),
       ...schemaFallbacks.values(),
     ].map(({type}) => type ?? ANY)
-    return types.length > 0 && !this.decoding?.isHex ? union(...types) : ANY
+    return types.length > 0 && !this.requested.isHex ? union(...types) : ANY
   }
 
   /**
@@ -187,7 +187,7 @@ export class Decoder {
    * @param holds gets a function that returns the decoded value; undefined if there is none
    */
   matchesCondition(message: Message, holds: (decoded: () => unknown) => boolean): boolean {
-    const {result, problem} = this.testWithLazyBody(message, holds, 'inspected')
+    const {result, problem} = this.testWithLazyBody(message, 'inspected', holds)
     if (problem) this.reportUnmatched(message, problem)
     return result && !problem
   }
@@ -197,7 +197,7 @@ export class Decoder {
    * it searches the body as it is.
    */
   finds(message: Message, search: (message: Message) => boolean): boolean {
-    const {result, problem} = this.testWithLazyBody(message, (getDecoded) =>
+    const {result, problem} = this.testWithLazyBody(message, 'printed', (getDecoded) =>
       search({
         ...message,
         // A search that does not read the body does not decode it.
@@ -218,8 +218,8 @@ export class Decoder {
    */
   private testWithLazyBody(
     message: Message,
+    view: View,
     holds: (decoded: () => unknown) => boolean,
-    view?: View,
   ): {result: boolean; problem?: Error} {
     let decoded: Decoded | undefined
     let problem: Error | undefined
@@ -264,18 +264,18 @@ export class Decoder {
    * @throws Error that names the format that the body does not have
    */
   private decode(message: Message, view: View = 'printed'): Decoded | undefined {
-    const {decoding, isOnlyHinting} = this
+    const {requested, isOnlyHinting} = this
     if (isOnlyHinting) return undefined
     const {subject, headers, data} = message
     const body = Buffer.from(data.buffer, data.byteOffset, data.byteLength)
-    if (decoding?.isHex) {
-      return this.toHex(decoding.compression ? this.decompress(body, decoding.compression) : body)
+    if (requested.isHex) {
+      return this.toHex(requested.compression ? this.decompress(body, requested.compression) : body)
     }
 
     const inHeaders = readBodyKind(headers)
     const codec = this.chooseCodec(message, inHeaders?.format)
     if (data.length === 0 && !codec?.mayBeEmpty) return undefined
-    const compression = decoding?.compression ?? inHeaders?.compression
+    const compression = requested.compression ?? inHeaders?.compression
     const decompressed = compression
       ? this.decompress(body, compression)
       : this.decompressIfDetected(body, codec)
@@ -297,19 +297,21 @@ export class Decoder {
    */
   private chooseCodec(message: Message, inHeaders: FormatName | undefined): Codec | undefined {
     const {selfDescribing, schemas, schemaFallbacks} = this.loaded
-    const requested = this.decoding?.format
-    const format = requested ?? inHeaders
+    const requestedFormat = this.requested.format
+    const format = requestedFormat ?? inHeaders
     const selfDescribingCodec = selfDescribing.get(format)
     // For JSON, MessagePack and CBOR, a specific schema wins only if the headers do not confirm
     // the format.
-    if (selfDescribingCodec && (!requested || inHeaders === requested)) return selfDescribingCodec
+    if (selfDescribingCodec && (!requestedFormat || inHeaders === requestedFormat)) {
+      return selfDescribingCodec
+    }
     if (selfDescribingCodec) return schemas.findSpecific(message) ?? selfDescribingCodec
 
     return (
       // A schema of the format, or any schema if the format is unknown.
       schemas.find(message, format) ??
       // A specific schema of another format than the requested one.
-      (requested && schemas.findSpecific(message)) ??
+      (requestedFormat && schemas.findSpecific(message)) ??
       schemaFallbacks.get(format)
     )
   }
@@ -320,7 +322,7 @@ export class Decoder {
 
   /** `auto` also recognizes compressions that no header names. */
   private decompressIfDetected(body: Buffer, codec: Codec | undefined): Buffer | undefined {
-    const compression = this.decoding ? undefined : detectCompression(body)
+    const compression = this.requested.isAuto ? detectCompression(body) : undefined
     try {
       return compression && this.decompress(body, compression)
     } catch (error) {
@@ -345,12 +347,8 @@ export class Decoder {
    * @param kind `hint`, `failure`, or the note of a codec
    */
   private reportOnce(kind: string, text: string): void {
-    if (
-      this.reportedKinds.has(kind) ||
-      (this.reportedKinds.size >= MAX_REPORTS && kind !== 'failure')
-    ) {
-      return
-    }
+    const isOverLimit = this.reportedKinds.size >= MAX_REPORTS && kind !== 'failure'
+    if (isOverLimit || this.reportedKinds.has(kind)) return
 
     this.reportedKinds.add(kind)
     this.options.reporter.inform(text)
@@ -363,8 +361,8 @@ export class Decoder {
    * @throws CliError (9) if bodies could not be decoded, except with `auto`
    */
   finish(result?: object): void {
-    const {undecodedPrinted, printedCount, undecodedUnmatched, decoding} = this
-    if (!decoding || undecodedPrinted + undecodedUnmatched === 0) return
+    const {undecodedPrinted, printedCount, undecodedUnmatched} = this
+    if (this.requested.isAuto || undecodedPrinted + undecodedUnmatched === 0) return
     const printed =
       undecodedPrinted > 0
         ? [`${formatNumber(undecodedPrinted)} of ${counted(printedCount, 'message')}`]

@@ -180,9 +180,10 @@ export class MessageFilter {
 
     if (!decoder || !message) {
       const isMatch = this.evaluate(scope)
-      // Observing reads values too. For a missing message, it must not set `isMessageUsed`, which
-      // tells the caller whether the result depends on the message.
-      if (scope.isMessageUsed || message) observer.observe(scope)
+      // The observer reads values too, which sets `isMessageUsed`. If the message is missing, the
+      // caller uses that field to learn whether the result depends on the message.
+      const mustStayUnused = !message && !scope.isMessageUsed
+      if (!mustStayUnused) observer.observe(scope)
       return isMatch
     }
 
@@ -242,8 +243,8 @@ export class MessageFilter {
     const {condition} = this
     const {isStrict, reporter} = this.options
     const {observer} = condition
-    // With `true`, there are no doubts about values that were never observed.
-    const doubts: Doubt[] = [...observer.listDoubts('message', true), ...observer.caveats]
+    const onlyIfObserved = true
+    const doubts: Doubt[] = [...observer.listDoubts('message', onlyIfObserved), ...observer.caveats]
     if (isStrict && condition.listSearch) doubts.push(condition.listSearch)
     for (const doubt of doubts) {
       if (!isStrict) {

@@ -33,6 +33,15 @@ const BIG_UNSIGNED = 2
 const BIG_NEGATIVE = 3
 const SELF_DESCRIBED = 55799
 
+/** The heads of the last major type, which has simple values and floats. */
+const FALSE = 0xf4
+const TRUE = 0xf5
+const NULL = 0xf6
+const UNDEFINED = 0xf7
+const FLOAT_16 = 0xf9
+const FLOAT_32 = 0xfa
+const FLOAT_64 = 0xfb
+
 /**
  * Reads CBOR (RFC 8949). The decoder of the library has no limits, refuses texts and bytes of
  * indefinite length, and does not report repeated keys.
@@ -181,14 +190,13 @@ export class CborReader extends BodyReader {
     return {tag, contents}
   }
 
-  /** Reads false, true, null, undefined, or a float of 16, 32 or 64 bits. */
   private readSimple(head: number): unknown {
-    if (head === 0xf4 || head === 0xf5) return head === 0xf5
+    if (head === FALSE || head === TRUE) return head === TRUE
     // JSON has no undefined.
-    if (head === 0xf6 || head === 0xf7) return null
-    if (head === 0xf9) return toPlainNumber(fromHalf(this.body.readUInt16BE(this.advance(2))))
-    if (head === 0xfa) return toPlainNumber(this.body.readFloatBE(this.advance(4)))
-    if (head === 0xfb) return toPlainNumber(this.body.readDoubleBE(this.advance(8)))
+    if (head === NULL || head === UNDEFINED) return null
+    if (head === FLOAT_16) return toPlainNumber(fromHalf(this.body.readUInt16BE(this.advance(2))))
+    if (head === FLOAT_32) return toPlainNumber(this.body.readFloatBE(this.advance(4)))
+    if (head === FLOAT_64) return toPlainNumber(this.body.readDoubleBE(this.advance(8)))
     throw this.unexpected(head)
   }
 }
@@ -210,8 +218,9 @@ function fromHalf(half: number): number {
   return fraction === 0 ? sign * Infinity : Number.NaN
 }
 
-/** The digits of the nanoseconds of the latest date. */
-const TIME_DIGITS = 22
+const NANOSECOND_DECIMALS = 9
+/** The latest Date has this many digits in nanoseconds since the epoch. */
+const MAX_TIME_DIGITS = 22
 
 /**
  * Formats seconds since the epoch, with at least milliseconds. Undefined if that would lose digits.
@@ -222,7 +231,7 @@ function formatSeconds(seconds: unknown): string | undefined {
     return new Date(Number(seconds) * 1000).toISOString()
   }
 
-  const nanoseconds = Decimal.from(seconds)?.toUnscaled(9, TIME_DIGITS)
+  const nanoseconds = Decimal.from(seconds)?.toUnscaled(NANOSECOND_DECIMALS, MAX_TIME_DIGITS)
   if (nanoseconds === undefined || !canFormatTime(nanoseconds)) return undefined
   return formatNanoTime(nanoseconds).replace(/(000){1,2}Z$/, 'Z')
 }

@@ -99,13 +99,13 @@ export class AvroReader extends BodyReader {
       if (byte < 0x80) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
     }
 
-    // Three more bytes have the upper 15 of the 64 bits. Only the last one can make `high` too
-    // large, and the loop then ends with the error.
+    // Up to three more bytes have the upper 15 of the 64 bits.
     let high = 0
     for (let shift = 0; shift <= 14; shift += 7) {
       const byte = this.readByte()
       high |= (byte & 0x7f) << shift
-      if (byte >= 0x80 || high >= 2 ** 15) continue
+      if (high >= 2 ** 15) break
+      if (byte >= 0x80) continue
       const whole = (BigInt(high) << 49n) | BigInt(zigzag)
       return toPlainInteger((whole >> 1n) ^ -(whole & 1n))
     }
@@ -216,9 +216,9 @@ export class AvroReader extends BodyReader {
     }
 
     const value = this.readValue(branch)
-    // `overlaps` saves the slow test for the branches whose values are never ambiguous.
-    const isAmbiguous =
-      union.overlaps[union.branches.indexOf(branch)] && needsWrapping(union, branch, value)
+    // `needsWrapping` is slow, so it is skipped for a branch whose values fit no other branch.
+    const mayFitOtherBranch = union.overlaps[union.branches.indexOf(branch)]
+    const isAmbiguous = mayFitOtherBranch && needsWrapping(union, branch, value)
     return isAmbiguous ? this.wrap(branch, value) : value
   }
 

@@ -28,11 +28,10 @@ const MAX_SHOWN_KEY_LENGTH = 60
  * @throws Error that names the part that does not fit
  */
 export function writeAvro(type: AvroType, value: unknown): Buffer {
-  const result = new Writer(false).write(type, value, 0)
+  const result = new Writer('input').write(type, value, 0)
   if (result instanceof Mismatch) {
-    throw new Error(
-      `${result.path.map((key) => truncate(key, MAX_SHOWN_KEY_LENGTH)).join('.') || 'it'} ${result.problem}`,
-    )
+    const path = result.path.map((key) => truncate(key, MAX_SHOWN_KEY_LENGTH)).join('.')
+    throw new Error(`${path || 'it'} ${result.problem}`)
   }
   return Buffer.concat(([result] as unknown[]).flat(Infinity) as Buffer[])
 }
@@ -47,8 +46,8 @@ class Writer {
   /** The result for each union and object. Without it, nested unions take exponential time. */
   private readonly unionResults = new Map<UnionType, Map<unknown, Result>>()
 
-  constructor(isWritingDefault: boolean) {
-    this.isWritingDefault = isWritingDefault
+  constructor(valuesFrom: 'input' | 'default') {
+    this.isWritingDefault = valuesFrom === 'default'
   }
 
   write(type: AvroType, value: unknown, depth: number): Result {
@@ -137,20 +136,22 @@ class Writer {
 
     const mismatches: Mismatch[] = []
     const fitting = new Map<string, Parts>()
-    for (const branch of this.isWritingDefault
-      ? union.branches
-      : listCandidateBranches(union, value)) {
+    const candidates = this.isWritingDefault ? union.branches : listCandidateBranches(union, value)
+    for (const branch of candidates) {
       const result = this.writeBranch(union, branch, value, depth)
       if (result instanceof Mismatch) mismatches.push(result)
       else if (this.isWritingDefault || (isScalar(branch) && fitting.size === 0)) return result
       else fitting.set(nameBranch(branch), result)
     }
 
-    const [first, second] = fitting
-    if (first && !second) return first[1]
-    if (first) {
-      return new Mismatch(`fits ${[...fitting.keys()].join(' and ')}: write {"${first[0]}": …}`)
+    if (fitting.size > 1) {
+      const names = [...fitting.keys()]
+      return new Mismatch(`fits ${names.join(' and ')}: write {"${names[0]}": …}`)
     }
+    const [onlyFit] = fitting.values()
+    if (onlyFit) return onlyFit
+
+    // No branch fits. If the value names one, the mismatch of that branch explains most.
     if (wrapped && wrappedResult) return wrappedResult.inside(nameBranch(wrapped.branch))
     return explainUnionMismatch(union, mismatches)
   }
@@ -175,7 +176,7 @@ function explainUnionMismatch(union: UnionType, [first, second]: Mismatch[]): Mi
 function writeDefault(field: AvroField, depth: number): Result {
   if (field.default === undefined) return Mismatch.missing(field.type)
 
-  const result = new Writer(true).write(field.type, field.default, depth)
+  const result = new Writer('default').write(field.type, field.default, depth)
   return result instanceof Mismatch
     ? new Mismatch('is missing, and its default does not match its type')
     : result

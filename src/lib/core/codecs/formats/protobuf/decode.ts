@@ -129,7 +129,8 @@ export class BodyDecoder {
     // The reader has counted only the values in the body, but defaults take up memory too.
     if (value === undefined) this.counter.add()
     if (field.isRepeated) return this.convertList(type, (value ?? []) as unknown[], depth)
-    if (!field.keyType) return this.convertValue(type, value ?? createDefault(type), depth)
+    const isMap = field.keyType !== undefined
+    if (!isMap) return this.convertValue(type, value ?? createDefault(type), depth)
 
     const map: Json = {}
     for (const [key, item] of (value ?? []) as Map<string, unknown>) {

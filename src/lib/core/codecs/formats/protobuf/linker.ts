@@ -81,7 +81,8 @@ export class Linker {
     for (const [key, json] of Object.entries<FieldJson>(message.json.fields)) {
       const name = `${message.name}.${json.protoName ?? key}`
       const features = {...message.features, ...json.options?.features}
-      fields.set(key, this.linkField({...message, name, json, features}))
+      const declaration: Declaration<FieldJson> = {...message, name, json, features}
+      fields.set(key, this.linkField(declaration))
     }
 
     for (const {oneof} of Object.values(message.json.oneofs ?? {})) {

@@ -23,6 +23,11 @@ import {checkDepth, joinHalves, Reader, type ValueCounter, WireType} from './rea
  */
 export type Values = {[name: string]: unknown}
 
+/** `Reader.nextTag` takes NO_GROUP for a message that is no group, and returns END at its end. */
+const NO_GROUP = 0
+const END = 0
+const NO_BYTES = Buffer.alloc(0)
+
 /** Objects with this prototype inherit nothing, and are faster than those without a prototype. */
 const EMPTY_PROTOTYPE = Object.create(null)
 
@@ -35,9 +40,6 @@ export function createDefault({kind}: FieldType): unknown {
   if (kind === 'string') return ''
   return kind === 'bool' ? false : 0
 }
-
-const NO_BYTES = Buffer.alloc(0)
-
 /**
  * Reads the bytes of one message. Unlike the library's decoder, it counts the values and notes all
  * that it drops.
@@ -56,19 +58,21 @@ export class MessageReader {
   }
 
   /**
-   * @param groupNumber the number of the field if the message is a group, otherwise 0
+   * @param groupNumber the number of the field, if the message is a group
    * @param earlier the values of an earlier part of the same message
    */
-  read(type: MessageType, depth: number, groupNumber = 0, earlier?: Values): Values {
+  read(type: MessageType, depth: number, groupNumber = NO_GROUP, earlier?: Values): Values {
     checkDepth(depth)
     const {reader} = this
     const values = earlier ?? createValues()
     let isFirstField = earlier === undefined
 
-    for (let tag = reader.nextTag(groupNumber); tag !== 0; tag = reader.nextTag(groupNumber)) {
+    for (let tag = reader.nextTag(groupNumber); tag !== END; tag = reader.nextTag(groupNumber)) {
       this.counter.add()
-      const field = type.byNumber.get(tag >>> 3)
-      const wasRead = field !== undefined && this.readField(field, tag & 7, values, depth)
+      const fieldNumber = tag >>> 3
+      const wireType = tag & 7
+      const field = type.byNumber.get(fieldNumber)
+      const wasRead = field !== undefined && this.readField(field, wireType, values, depth)
       if (wasRead) {
         // The first field has no other member of its oneof to replace, which saves the loop.
         if (field.oneof && !isFirstField) clearOtherMembers(field, values)
@@ -83,7 +87,7 @@ export class MessageReader {
           `is shown without field ${field.number}, which has another type in ${type.name}`,
         )
       } else {
-        this.notes.addUnknownField(type.name, tag >>> 3)
+        this.notes.addUnknownField(type.name, fieldNumber)
       }
     }
 
@@ -168,13 +172,14 @@ export class MessageReader {
     let value: unknown
     let fieldCount = 0
     // An entry is a message with the key as field 1, and the value as field 2.
-    const keyTag = 8 + getWireType(keyType)
-    const valueTag = 16 + getWireType(field.type)
+    const keyTag = 1 * 8 + getWireType(keyType)
+    const valueTag = 2 * 8 + getWireType(field.type)
 
     const outerEnd = reader.enter()
-    for (let tag = reader.nextTag(0); tag !== 0; tag = reader.nextTag(0)) {
+    for (let tag = reader.nextTag(NO_GROUP); tag !== END; tag = reader.nextTag(NO_GROUP)) {
       // The entry is counted already, but it can repeat its key and value.
-      if (++fieldCount > 2) this.counter.add()
+      fieldCount++
+      if (fieldCount > 2) this.counter.add()
       if (tag === keyTag) {
         key = this.readScalar(keyType.kind, field)
       } else if (tag === valueTag) {
@@ -222,7 +227,7 @@ export class MessageReader {
       return this.read(type, depth + 1, field.number, values)
     }
     const outerEnd = this.reader.enter()
-    const message = this.read(type, depth + 1, 0, values)
+    const message = this.read(type, depth + 1, NO_GROUP, values)
     this.reader.leave(outerEnd)
     return message
   }
@@ -234,7 +239,7 @@ export class MessageReader {
       case 'string':
         return this.readString(field)
       case 'int32':
-        return this.read32Bits(field, true)
+        return this.read32Bits(field, kind)
       case 'int64':
         return joinHalves(reader.readVarint(), reader.high)
       case 'bool':
@@ -246,11 +251,11 @@ export class MessageReader {
       case 'bytes':
         return bytes.subarray(reader.advance(reader.readLength()), reader.position)
       case 'uint32':
-        return this.read32Bits(field, false) >>> 0
+        return this.read32Bits(field, kind) >>> 0
       case 'uint64':
         return joinHalves(reader.readVarint(), reader.high >>> 0)
       case 'sint32': {
-        const bits = this.read32Bits(field, false)
+        const bits = this.read32Bits(field, kind)
         return (bits >>> 1) ^ -(bits & 1)
       }
       case 'sint64': {
@@ -272,12 +277,12 @@ export class MessageReader {
 
   /**
    * A sender whose schema has a 64-bit field here can set the upper bits. They are dropped, as in
-   * all implementations, and a note says so. `mayBeNegative` allows those of a negative int32.
+   * all implementations, and a note says so. Only a negative int32 has them all set by itself.
    */
-  private read32Bits(field: ProtoField, mayBeNegative: boolean): number {
+  private read32Bits(field: ProtoField, kind: 'int32' | 'uint32' | 'sint32'): number {
     const low = this.reader.readVarint()
     const {high} = this.reader
-    const fits = high === 0 || (mayBeNegative && high === -1 && low < 0)
+    const fits = high === 0 || (high === -1 && low < 0 && kind === 'int32')
     if (!fits) {
       this.notes.add(`has a number in ${field.name} that is shown with only its lower 32 bits`)
     }
