@@ -93,8 +93,8 @@ export class Attempts {
 
   /** The addresses that the last server has advertised, without the given ones. */
   private advertised: Target[] = []
-  /** The address of the last connection if that was an advertised one; otherwise empty. */
-  private lastAdvertised: string[] = []
+  /** The address of the last connection, unless that was a given one. */
+  private lastConnectedAddress?: string
   /** Whether advertised addresses seem reachable. Behind a load balancer or NAT, many are not. */
   private advertisedSeemReachable = false
   /** The time that the last server took to send its INFO. */
@@ -143,7 +143,9 @@ export class Attempts {
     const {outage} = this
     this.outage = undefined
     this.advertisedSeemReachable ||= !isGiven(this.current)
-    this.lastAdvertised = isGiven(this.current) ? [] : [formatAddress(this.current.server)]
+    this.lastConnectedAddress = isGiven(this.current)
+      ? undefined
+      : formatAddress(this.current.server)
     return outage && this.now() - outage.since
   }
 
@@ -177,13 +179,16 @@ export class Attempts {
     const givenAddresses = servers.map(formatAddress)
     // nats.js does not list the server that it is connected to as advertised, and a cluster stops
     // advertising a server that is down.
-    const all = [...new Set([...addresses, ...this.lastAdvertised])].map((address) => ({
+    const known = new Set(addresses)
+    if (this.lastConnectedAddress) known.add(this.lastConnectedAddress)
+    const all = [...known].map((address) => ({
       server: {...givenServer, ...hostAndPort(address), address: undefined},
       givenServer,
     }))
     const notGiven = all.filter(({server}) => !givenAddresses.includes(formatAddress(server)))
     // If a given address is advertised, too, the cluster seems to advertise what clients can use.
-    this.advertisedSeemReachable ||= notGiven.length < all.length
+    const advertisesGiven = notGiven.length < all.length
+    this.advertisedSeemReachable ||= advertisesGiven
     this.advertised = shuffled(notGiven, this.random)
   }
 
@@ -242,7 +247,8 @@ export class Attempts {
     for (let targets = firstRound; ; targets = [...this.givenTargets, ...this.advertised]) {
       // The first round of an outage may begin one round early, which usually means at once.
       // `nextRoundAt` still advances, so a connection that is lost again and again has to wait.
-      const headStart = outage.roundNumber === 0 ? findMinRoundTime(targets) * (1 + MAX_JITTER) : 0
+      const maxRoundTime = findMinRoundTime(targets) * (1 + MAX_JITTER)
+      const headStart = outage.roundNumber === 0 ? maxRoundTime : 0
       let wait = Math.max(0, this.nextRoundAt - headStart - this.now())
       this.nextRoundAt = Math.max(this.nextRoundAt, this.now()) + this.chooseRoundTime(targets)
       outage.roundNumber++
@@ -253,11 +259,11 @@ export class Attempts {
         // Silent advertised addresses make a round long. So the given ones are tried again in
         // between, because a load balancer may be back.
         if (!isGiven(target) && this.now() - givenTriedAt >= MIN_ROUND_MS) {
-          for (const given of triedGiven) yield this.withTimeLimits(given, 0, outage)
+          for (const given of triedGiven) yield this.withTimeLimits({...given, wait: 0}, outage)
           givenTriedAt = this.now()
         }
 
-        yield this.withTimeLimits(target, wait, outage)
+        yield this.withTimeLimits({...target, wait}, outage)
         wait = 0
         if (!isGiven(target)) continue
         triedGiven.push(target)
@@ -277,8 +283,7 @@ export class Attempts {
    * It is at least twice what the last INFO has taken.
    */
   private withTimeLimits(
-    target: Target,
-    wait: number,
+    target: Target & {wait: number},
     {since, lostServer, roundNumber}: Outage,
   ): Attempt {
     const {servers, timeout} = this.options
@@ -289,12 +294,12 @@ export class Attempts {
       !this.advertisedSeemReachable &&
       roundNumber % FULL_TIMEOUT_EVERY_ROUNDS !== 0
     if (!hasOthers || !(wasJustLost || mayBeUnreachable)) {
-      return {...target, wait, timeout, responseTimeout: timeout}
+      return {...target, timeout, responseTimeout: timeout}
     }
 
     const limitByOutage = Math.min(MAX_RESPONSE_MS, (this.now() - since) / 2)
     const shortLimit = Math.max(MIN_RESPONSE_MS, 2 * this.lastResponseTime, limitByOutage)
-    return {...target, wait, timeout, responseTimeout: Math.min(timeout, shortLimit)}
+    return {...target, timeout, responseTimeout: Math.min(timeout, shortLimit)}
   }
 
   /**

@@ -118,10 +118,10 @@ export class Connections {
   private async resolveOwnSettings(): Promise<Settings> {
     const settings = await this.resolve(this.flags, process.env, () => this.context)
     const serverAndLogin = ['server', 'creds', 'nkey', 'jwt', 'user', 'token'] as const
-    if (
-      this.context &&
-      serverAndLogin.some((name) => settings[name]?.source.from === 'environment')
-    ) {
+    const isFromVariable = serverAndLogin.some(
+      (name) => settings[name]?.source.from === 'environment',
+    )
+    if (this.context && isFromVariable) {
       const {describeOverruled} = await import('./overruled.ts')
       const warning = describeOverruled(settings, this.context)
       // A user who has asked for the context by its name is warned at once.
@@ -200,7 +200,7 @@ export class Connections {
     }
 
     // Close the unused connection, or reports would count it among the clients of the server.
-    if (ownConnection !== this.mainConnection) await this.release(ownConnection, true)
+    if (ownConnection !== this.mainConnection) await this.release(ownConnection, {isReusable: true})
     return this.connectWithSecondLogin()
   }
 
@@ -218,11 +218,11 @@ export class Connections {
     const {findSystemContext, hasOwnLogin} = await import('./settings/partner.ts')
     const {withLocalSystemLogin} = await import('./login/local-login.ts')
     const settings = await this.settings()
-    const name =
-      hasOwnLogin(settings) || withLocalSystemLogin(settings)
-        ? undefined
-        : findSystemContext(settings)
-    if (!this.options.readOnlyRefusal) return name
+    // The login of a flag or variable, or that of a local server, takes precedence.
+    const hasOtherLogin = hasOwnLogin(settings) || withLocalSystemLogin(settings)
+    const name = hasOtherLogin ? undefined : findSystemContext(settings)
+    const onlyReads = !this.options.readOnlyRefusal
+    if (onlyReads) return name
 
     // A command that changes something never switches to another user by itself.
     this.unusedSystemContext = name
@@ -290,13 +290,13 @@ export class Connections {
    */
   async close(isInterrupted: boolean): Promise<void> {
     const releases = [...this.opened].map(([opened, {isPending}]) => {
-      const released = this.release(opened, !isInterrupted)
+      const released = this.release(opened, {isReusable: !isInterrupted})
       return isPending ? undefined : released
     })
     await Promise.all(releases)
   }
 
-  private async release(opened: Promise<NatsConnection>, isReusable: boolean) {
+  private async release(opened: Promise<NatsConnection>, {isReusable}: {isReusable: boolean}) {
     const connection = await opened.catch(() => undefined)
     if (!connection) return
 

@@ -48,7 +48,7 @@ const FORBIDDEN = 403
 /** Some proxies answer with 401, which is meant for servers. */
 const LOGIN_REQUIRED = [401, 407]
 const CHECK_SERVER_AND_PROXY = 'check the server, and any proxy or load balancer in front of it'
-/** A full server sends its refusal unencrypted and hangs up, which breaks the TLS handshake. */
+/** For a broken TLS handshake: a server sends these refusals unencrypted. */
 const MAY_BE_FULL = 'it may have reached its `max_connections` or `connection_rate_limit`'
 const OTHER_PORTS = 'a monitoring port takes no clients, and a websocket port needs ws://'
 const CHECK_NETWORK = 'check the address, and the network of this machine'
@@ -289,8 +289,10 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
   const reason = error.message.replace(/\b[a-z]/g, (letter) => letter.toUpperCase())
   const notSent = unused.length > 0 ? `; not sent: ${unused.join('; ')}` : ''
   const rejected = `${reason}: the server rejected ${sent.join(' and ')}`
-  const {certainCause, hint} = jwt ? explainJwt(jwt) : {}
-  if (certainCause) return [`${rejected}, which ${certainCause}${notSent}`, hint!, Auth]
+  const aboutJwt = jwt ? explainJwt(jwt) : undefined
+  if (aboutJwt?.certainCause) {
+    return [`${rejected}, which ${aboutJwt.certainCause}${notSent}`, aboutJwt.hint, Auth]
+  }
 
   const remedy = findRemedy(error)
   // The credentials are not named if the problem is a limit or the account.
@@ -315,7 +317,7 @@ function explainRefusedLogin({error, login, certificate}: FailedAttempt): Explan
   // The hint about the JWT fits only if nothing else was sent. Beside a password or a token, the
   // JWT only leads to an auth callout, which checks the password or token.
   const generalHint = 'check the credentials; `nats context explain` shows their sources'
-  return [rejected + notSent, hint && sent.length === 1 ? hint : generalHint, Auth]
+  return [rejected + notSent, aboutJwt && sent.length === 1 ? aboutJwt.hint : generalHint, Auth]
 }
 
 function explainProxy({error, settings, server}: FailedAttempt): Explanation {
@@ -323,7 +325,11 @@ function explainProxy({error, settings, server}: FailedAttempt): Explanation {
   const {flag, setting, kind, scheme} = findProxy(settings)!
   const source = describeSource(setting, flag)
   const httpStatus = error instanceof ProxyRefusal ? error.status : undefined
-  if (httpStatus ? LOGIN_REQUIRED.includes(httpStatus) : /authentication/i.test(message)) {
+  // An HTTP proxy refuses with a status. A SOCKS proxy gives only the message of the error.
+  const rejectsUser = httpStatus
+    ? LOGIN_REQUIRED.includes(httpStatus)
+    : /authentication/i.test(message)
+  if (rejectsUser) {
     return [
       `the ${kind} proxy rejected the user`,
       `use ${scheme}://USER:PASSWORD@HOST:PORT (${source})`,

@@ -10,7 +10,7 @@ import {closeConnection} from './connect.ts'
 import {type ConnectionFailure, connectionError} from './errors.ts'
 import {explainFailure, type FailedAttempt} from './failure.ts'
 import {type Prepared, prepare} from './prepare.ts'
-import {Session} from './session.ts'
+import {Session, type SessionOptions} from './session.ts'
 import type {Settings} from './settings/settings.ts'
 
 export type ProbeStep = {
@@ -70,17 +70,16 @@ async function probeServer(prepared: Prepared, server: Server): Promise<Probe> {
     failure,
   })
 
-  const passed = (stage: ConnectStage, result: StageResult) =>
-    finishStep(stage, 'ok', describeStage(result))
   let failedAttempt: FailedAttempt | undefined
-  const failed = (attempt: FailedAttempt) => {
-    failedAttempt = attempt
+  const options: SessionOptions = {
+    servers: [server],
+    onlyGiven: true,
+    passed: (stage, result) => finishStep(stage, 'ok', describeStage(result)),
+    failed: (attempt) => {
+      failedAttempt = attempt
+    },
   }
-  const session = new Session(
-    prepared,
-    {reporter: SILENT},
-    {servers: [server], onlyGiven: true, passed, failed},
-  )
+  const session = new Session(prepared, {reporter: SILENT}, options)
   let connection: NatsConnection
 
   try {
@@ -189,22 +188,15 @@ async function askJetStream(
     throw error
   }
 
-  const {
-    domain: reportedDomain,
-    streams,
-    storage,
-    memory,
-    limits,
-    tiers,
-    error,
-  } = parseAccountInfo(answer)
+  const info = parseAccountInfo(answer)
+  const {streams, storage, memory, limits, tiers, error} = info
   if (error) return handleMissingJetStream(error.description ?? 'refused')
 
   // An account with tiers has its limits in them, and reports 0 as its own. So no limit is shown.
   const formatUsage = (used = 0, limit = -1) =>
     tiers ? bytes(used) : `${bytes(used)} of ${limit < 0 ? 'unlimited' : bytes(limit)}`
   const detail = omitEmpty({
-    domain: reportedDomain,
+    domain: info.domain,
     streams,
     storage: formatUsage(storage, limits?.max_storage),
     memory: formatUsage(memory, limits?.max_memory),

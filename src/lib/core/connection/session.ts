@@ -55,6 +55,21 @@ const HTTP_HINT_MS = 300
 /** An error from the server is the reason for a disconnect that follows within this time. */
 const REASON_MS = 1000
 
+/** What has gone wrong on a connection. It is kept during the outage, until the next login. */
+type Problems = {
+  /** It may be the reason for a disconnect. */
+  lastError?: {reason: string; at: number}
+  /** Whether the server has hung, or is shutting down. */
+  isUnhealthy?: boolean
+  /** For how long the server had hung before the disconnect, which counts as part of the outage. */
+  hungForMs?: number
+  /**
+   * The server has said that the login has expired or was revoked. It does not repeat that reason
+   * when it refuses the next login.
+   */
+  expiryError?: Error
+}
+
 /** A connection from its first attempt to its end. */
 export class Session implements Dialer, Watcher {
   private readonly client: Client
@@ -64,17 +79,7 @@ export class Session implements Dialer, Watcher {
   private readonly options: SessionOptions
   private wasConnected = false
   private httpHintTimer?: NodeJS.Timeout
-  /** The last error of the current connection, which may be the reason for a disconnect. */
-  private lastError = {reason: '', at: -Infinity}
-  /** Whether the server of the current connection has hung, or is shutting down. */
-  private isUnhealthy = false
-  /** For how long the server had hung before the disconnect, which counts as part of the outage. */
-  private hungForMs = 0
-  /**
-   * The server has ended the last connection because the login has expired or was revoked. It does
-   * not repeat that reason when it refuses the next login.
-   */
-  private expiryError?: Error
+  private problems: Problems = {}
 
   constructor(prepared: Prepared, events: ConnectionEvents, options: SessionOptions) {
     const {settings, tls} = prepared
@@ -160,8 +165,9 @@ export class Session implements Dialer, Watcher {
     const attempt = this.toFailedAttempt(error, transport)
     const {classifyFailure, explainFailure} = await import('./failure.ts')
     const kind = classifyFailure(attempt)
+    // A CliError is our own, and does not come from the server.
     const isRefusedByServer = kind === 'login' && !(error instanceof CliError)
-    const cause = isRefusedByServer ? (this.expiryError ?? error) : error
+    const cause = isRefusedByServer ? (this.problems.expiryError ?? error) : error
     this.attempts.failed(explainFailure({...attempt, error: cause}), kind)
     this.options.failed?.(attempt)
   }
@@ -189,15 +195,13 @@ export class Session implements Dialer, Watcher {
   connected(): void {
     clearTimeout(this.httpHintTimer)
     this.wasConnected = true
-    this.isUnhealthy = false
-    this.expiryError = undefined
-    this.lastError = {reason: '', at: -Infinity}
+    const {hungForMs = 0} = this.problems
+    this.problems = {}
+
     const outageMs = this.attempts.connected()
-    if (outageMs === undefined) return
-    this.reporter.inform(
-      `>>> Reconnected to ${this.url} after ${duration(this.hungForMs + outageMs)}`,
-    )
-    this.hungForMs = 0
+    const isFirstConnection = outageMs === undefined
+    if (isFirstConnection) return
+    this.reporter.inform(`>>> Reconnected to ${this.url} after ${duration(hungForMs + outageMs)}`)
   }
 
   status(status: Status): void {
@@ -208,22 +212,23 @@ export class Session implements Dialer, Watcher {
     if (status.type === 'error') {
       this.handleServerError(status.error)
     } else if (status.type === 'ldm') {
-      this.isUnhealthy = true
+      this.problems.isUnhealthy = true
       this.reporter.inform(`>>> ${this.url} is shutting down (lame duck mode)`)
     } else if (status.type === 'slowConsumer') {
       const pending = counted(status.pending, 'unprocessed message')
       this.reporter.inform(`>>> Slow consumer: ${pending} of "${status.sub.getSubject()}"`)
     } else if (status.type === 'staleConnection' && !this.recentReason) {
       // nats.js also sends this status when it disconnects because of an error.
-      this.isUnhealthy = true
-      this.hungForMs = getLink(this.client.connection).timeSinceData
-      this.lastError = {reason: 'the server does not answer pings', at: performance.now()}
+      this.problems.isUnhealthy = true
+      this.problems.hungForMs = getLink(this.client.connection).timeSinceData
+      this.problems.lastError = {reason: 'the server does not answer pings', at: performance.now()}
     }
   }
 
   private get recentReason(): string | undefined {
-    const {reason, at} = this.lastError
-    return performance.now() - at < REASON_MS ? reason : undefined
+    const {lastError} = this.problems
+    const isRecent = lastError && performance.now() - lastError.at < REASON_MS
+    return isRecent ? lastError.reason : undefined
   }
 
   private handleServerError(error: Error): void {
@@ -239,8 +244,8 @@ export class Session implements Dialer, Watcher {
       return
     }
 
-    this.lastError = {reason: error.message, at: performance.now()}
-    if (/authentication (expired|revoked)/i.test(error.message)) this.expiryError = error
+    this.problems.lastError = {reason: error.message, at: performance.now()}
+    if (/authentication (expired|revoked)/i.test(error.message)) this.problems.expiryError = error
     // A server disconnects after it rejects a login, and the line for the disconnect has the error.
     if (!rejectsCredentialsOrAccount(error)) {
       this.reporter.inform(`>>> The server reports: ${error.message}`)
@@ -253,7 +258,7 @@ export class Session implements Dialer, Watcher {
 
     const advertised = connection.getServers().filter(({gossiped}) => gossiped)
     const addresses = advertised.map(({listen}) => listen)
-    this.attempts.lost(addresses, this.isUnhealthy)
+    this.attempts.lost(addresses, this.problems.isUnhealthy === true)
     const reason = this.recentReason ?? closeReason(connection)
     this.reporter.inform(`>>> Disconnected due to: ${reason}, will attempt reconnect`)
   }
@@ -277,9 +282,9 @@ export class Session implements Dialer, Watcher {
       this.events.lost?.(lostError({server, problem, hint, exitCode: ExitCode.Unreachable}))
     } else {
       // nats.js wraps the error with which the attempts ended, but not a fatal error of the client.
-      this.events.lost?.(
-        error.cause instanceof CliError && !this.client.fatalError ? error.cause : error,
-      )
+      const {cause} = error
+      const isWrapped = cause instanceof CliError && !this.client.fatalError
+      this.events.lost?.(isWrapped ? cause : error)
     }
   }
 }

@@ -84,7 +84,8 @@ export function findContext(nameOrPath: string): SavedContext {
     : undefined
 
   if (fileText === undefined) {
-    if (/[/\\].*\.json$/is.test(nameOrPath)) {
+    const isPathWithFolder = /[/\\].*\.json$/is.test(nameOrPath)
+    if (isPathWithFolder) {
       throw new NotFoundError(`context not found: there is no file ${quote(nameOrPath)}`)
     }
     return {name: nameOrPath, path: contextPath(nameOrPath), context: readContext(nameOrPath)}
@@ -107,7 +108,8 @@ export function contextInUse(flags: {
   if (flags.context) return findContext(flags.context)
   const {NATS_CONTEXT: nameInVariable = '', [KEPT_CONTEXT_VARIABLE]: keptJson} = process.env
   const kept = keptJson ? (parsePlainJson(keptJson) as KeptContext) : undefined
-  if (kept?.named === nameInVariable) return kept.saved
+  const keptStillApplies = kept?.named === nameInVariable
+  if (keptStillApplies) return kept.saved
   return nameInVariable ? findContext(nameInVariable) : readSelectedContext()
 }
 

@@ -40,7 +40,8 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
   const [, scheme] = value.match(/^(data|env(?=:\/\/)|op|nsc):/) ?? []
 
   // The setting `nsc` always names a user of nsc, even without the scheme.
-  switch (name === 'nsc' ? name : scheme) {
+  const store = name === 'nsc' ? 'nsc' : scheme
+  switch (store) {
     case 'data':
       return () => decodeDataUrl(value, where)
     case 'env': {
@@ -66,8 +67,10 @@ export async function openSecret(setting: Setting, name: SettingName): Promise<(
       const pathOrReader = await credsOfNsc(where, setting)
       return typeof pathOrReader === 'string' ? openFile(pathOrReader, where) : pathOrReader
     }
-    default:
-      return openFile(value, where, name === 'jwt' || name === 'seed')
+    default: {
+      const mayBeSecretItself = name === 'jwt' || name === 'seed'
+      return openFile(value, where, mayBeSecretItself)
+    }
   }
 }
 
@@ -166,7 +169,8 @@ export function readLocation(location: string, where: string, mayBeSecretItself 
     return readFileOrPipe(filePath(location), shown)
   } catch (error) {
     if (error instanceof CliError) throw new UsageError(`${where}: ${error.message}`)
-    if (shown !== MASK) {
+    const looksLikePath = shown !== MASK
+    if (looksLikePath) {
       throw new UsageError(`${where}: cannot read ${shown}: ${describeReadError(error)}`)
     }
     throw new UsageError(`${where}: ${NOT_A_FILE}`, 'give the secret in a file, or as env://NAME')
@@ -178,7 +182,7 @@ const pipeContents = new Map<string, string>()
 
 function readFileOrPipe(path: string, shown: string): string {
   const pipeId = identifyReadOnceFile(path)
-  const known = pipeId && pipeContents.get(pipeId)
+  const known = pipeId ? pipeContents.get(pipeId) : undefined
   if (known !== undefined) return known
 
   const text = decodeSecret(readWhole(path, undefined, shown))

@@ -93,14 +93,17 @@ export function resolveSettings(
   context?: NamedContext,
   version = 'dev',
 ): Settings {
-  // `key` and `variable` are undefined for a setting that has none, and then give no value.
+  const fromVariable = (name?: string) =>
+    name ? toSettingIfSet(env[name], {from: 'environment', name}) : undefined
   const fromContext = (key?: string) =>
-    toSettingIfSet(key && context?.context[key], {from: 'context', name: context?.name ?? ''})
+    key && context
+      ? toSettingIfSet(context.context[key], {from: 'context', name: context.name})
+      : undefined
   const findText = (flag: TextSetting): Setting | undefined => {
     const {env: variable, key} = textSettings[flag] as {env?: string; key?: string}
     return (
       toSettingIfSet(flags[flag], {from: 'flag', name: `--${flag}`}) ??
-      toSettingIfSet(variable && env[variable], {from: 'environment', name: variable ?? ''}) ??
+      fromVariable(variable) ??
       fromContext(key)
     )
   }
@@ -120,11 +123,9 @@ export function resolveSettings(
 
   const findPrefix = (flag: TextSetting) =>
     findValidText(flag, SUBJECT_PREFIX, 'a subject prefix, such as my.prefix')
-  const texts = Object.fromEntries(
-    Object.keys(textSettings).map((flag) => [flag, findText(flag as TextSetting)]),
-  ) as {
-    [flag in TextSetting]?: Setting
-  }
+
+  const texts: {[flag in TextSetting]?: Setting} = {}
+  for (const flag of Object.keys(textSettings) as TextSetting[]) texts[flag] = findText(flag)
   if (!texts.tlscert && context?.context.windows_cert_store) {
     throw new UsageError(
       `context "${context.name}" (windows_cert_store): certificates in the Windows certificate store are not supported`,
@@ -220,11 +221,10 @@ function treatLoneUserAsToken(
 
 /** How long to wait for connections and responses. Contexts have no timeout. */
 export function resolveTimeout(flags: GivenFlags, env: NodeJS.ProcessEnv): Setting<number> {
-  const {value: text, source} = toSettingIfSet(flags.timeout, {from: 'flag', name: '--timeout'}) ??
-    toSettingIfSet(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'}) ?? {
-      value: DEFAULT_TIMEOUT,
-      source: byDefault,
-    }
+  const given =
+    toSettingIfSet(flags.timeout, {from: 'flag', name: '--timeout'}) ??
+    toSettingIfSet(env.NATS_TIMEOUT, {from: 'environment', name: 'NATS_TIMEOUT'})
+  const {value: text, source} = given ?? {value: DEFAULT_TIMEOUT, source: byDefault}
 
   const value = parseMilliseconds(text)
   if (value !== undefined && value > 0) {
