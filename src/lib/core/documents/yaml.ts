@@ -1,6 +1,6 @@
 // Reads the YAML files that users write. `parseYaml` makes the library safe for any text, and
-// `YamlDocument` checks the structure and collects faults. A fault is an error in the file; `at` is
-// always an offset in its text.
+// `YamlDocument` checks the structure and collects faults. A fault is a mistake in the file, which
+// is thrown later, together with all others. `at` is always an offset in the text of the file.
 import {
   Composer,
   Document,
@@ -71,17 +71,17 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
     .replace(/\r(?!\n)/g, '\n')
     .replace(/^\uFEFF/gm, '')
     .replace(BETWEEN_OBJECTS, `}$1${INSERTED_SEPARATOR}{`)
-  const firstCharacter = text.search(/\S/)
-  if (text.startsWith('```', firstCharacter)) {
-    return [createFailedDocument(firstCharacter, 'remove the lines with ``` around the YAML')]
+  const firstCharacterAt = text.search(/\S/)
+  if (text.startsWith('```', firstCharacterAt)) {
+    return [createFailedDocument(firstCharacterAt, 'remove the lines with ``` around the YAML')]
   }
 
   // Columns in errors do not count the inserted separator.
-  const addLine = (start: number) =>
+  const recordLineStart = (start: number) =>
     options.lineCounter?.addNewLine(
       text.startsWith(INSERTED_SEPARATOR, start) ? start + INSERTED_SEPARATOR.length : start,
     )
-  const parser = new LimitedParser(addLine)
+  const parser = new LimitedParser(recordLineStart)
 
   try {
     // `replaceAliases` reports repeated keys, much faster than the library.
@@ -97,10 +97,10 @@ function parseYamlDocuments(written: string, options: Options): Document.Parsed[
       }
 
       replaceAliases(document, (at, message) => document.errors.push(createParseError(at, message)))
-      const noBreakSpace = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
-      if (noBreakSpace >= 0) {
+      const noBreakSpaceAt = document.errors.length > 0 ? text.search(NO_BREAK_SPACE) : -1
+      if (noBreakSpaceAt >= 0) {
         document.errors.unshift(
-          createParseError(noBreakSpace, 'replace this no-break space with an ordinary one'),
+          createParseError(noBreakSpaceAt, 'replace this no-break space with an ordinary one'),
         )
       }
     }
@@ -140,11 +140,11 @@ export type YamlValue = {node: Node | null; at: number}
 /** `keyAt` is the offset of the key. */
 export type YamlEntry = YamlValue & {key: string; keyAt: number}
 
-/** Further errors are only counted. */
-const MAX_SHOWN = 10
+/** Further faults are only counted. */
+const MAX_SHOWN_FAULTS = 10
 
 /**
- * A YAML document that collects errors, so that one run reports all of them. Values are read as
+ * A YAML document that collects faults, so that one run reports all of them. Values are read as
  * written (YAML's failsafe schema): `010`, `1e6` and `no` mean the same as for a flag. Anchors and
  * aliases work.
  */
@@ -167,7 +167,7 @@ export class YamlDocument {
     text: string,
     file: string,
     hint: string,
-    parse: (text: string, options: Options) => Parsed = parseYaml,
+    parse: (text: string, options: Options) => Document.Parsed | Document.Parsed[] = parseYaml,
   ) {
     this.source = text
     this.file = file
@@ -224,14 +224,14 @@ export class YamlDocument {
   throwFaults(): void {
     const sorted = this.faults
     if (sorted.length === 0) return
-    const more = sorted.length - MAX_SHOWN
-    const shown = more > 0 ? [...sorted.slice(0, MAX_SHOWN), `and ${more} more`] : sorted
+    const more = sorted.length - MAX_SHOWN_FAULTS
+    const shown = more > 0 ? [...sorted.slice(0, MAX_SHOWN_FAULTS), `and ${more} more`] : sorted
     throw new UsageError(shown.join('\n'), this.hint)
   }
 
   /**
    * Returns the entries of a mapping, including those that it merges (`<<: *base`). If the value is
-   * not a mapping, adds an error and returns none.
+   * not a mapping, adds a fault and returns none.
    *
    * @param what names the mapping
    */
@@ -250,7 +250,7 @@ export class YamlDocument {
         key,
         keyAt,
         node: value,
-        at: isEmpty(value) ? keyAt : (value?.range?.[0] ?? keyAt),
+        at: isBlankNode(value) ? keyAt : (value?.range?.[0] ?? keyAt),
       }
 
       if (key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN') merged.push(entry)
@@ -270,9 +270,9 @@ export class YamlDocument {
   }
 
   /**
-   * Returns the items of a list. If the value is not a list, adds an error and returns none.
+   * Returns the items of a list. If the value is not a list, adds a fault and returns none.
    *
-   * @param example a valid list, for the error. If it is given, an empty list is an error too.
+   * @param example a valid list, for the message. If it is given, an empty list is a fault too.
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
     if (!isSeq<Node | null>(node)) {
@@ -303,12 +303,10 @@ export class YamlDocument {
 
   /** Whether the value is missing or an empty text. */
   isBlank({node}: YamlValue): boolean {
-    return isEmpty(node)
+    return isBlankNode(node)
   }
 
-  /**
-   * Returns the text of a single value. For any other value, adds an error and returns undefined.
-   */
+  /** Returns the text of a single value. For any other, adds a fault and returns undefined. */
   text({node, at}: YamlValue, name: string, {mayBeEmpty = false} = {}): string | undefined {
     const tag = node?.tag
     if (isSeq(node)) {
@@ -327,44 +325,44 @@ export class YamlDocument {
     return undefined
   }
 
-  /** Returns the value if it is one of `known`. Otherwise adds an error and returns undefined. */
+  /** Returns the value if it is one of `known`. Otherwise adds a fault and returns undefined. */
   oneOf<T extends string>(value: YamlValue, name: string, known: readonly T[]): T | undefined {
     const text = this.text(value, name)
     const found = known.find((one) => one === text)
     if (found || text === undefined) return found
 
-    const near = findSimilarWord(text, [...known])
+    const similar = findSimilarWord(text, [...known])
     this.addFault(
       value.at,
-      `${name}: ${quote(text)} is not valid; ${near ? `did you mean ${near}?` : `the choices are ${joinWithAnd(known)}`}`,
+      `${name}: ${quote(text)} is not valid; ${similar ? `did you mean ${similar}?` : `the choices are ${joinWithAnd(known)}`}`,
     )
     return undefined
   }
 
   /**
-   * Adds an error for each unknown key, with the closest known one.
+   * Adds a fault for each unknown key, with the closest known one.
    *
    * @param what the owner of the keys: `a stage`
    * @param knownText lists the known keys if none is similar; pass '' if there are too many
-   * @param findMeant finds a known key with the same meaning
+   * @param findSynonym finds a known key with the same meaning
    */
   checkKeys(
     entries: Map<string, YamlEntry>,
     known: readonly string[],
     what: string,
     knownText = joinWithAnd(known),
-    findMeant?: (key: string) => string | undefined,
+    findSynonym?: (key: string) => string | undefined,
   ): void {
     for (const {key, keyAt} of entries.values()) {
       if (known.includes(key)) continue
-      const near = findMeant?.(key) ?? findSimilarWord(key, [...known])
-      const advice = near ? `did you mean ${near}?` : knownText && `it has ${knownText}`
+      const similar = findSynonym?.(key) ?? findSimilarWord(key, [...known])
+      const advice = similar ? `did you mean ${similar}?` : knownText && `it has ${knownText}`
       this.addFault(keyAt, [`${what} has no ${quote(key)}`, advice].filter(Boolean).join('; '))
     }
   }
 
   /**
-   * Adds an error for each duplicate name.
+   * Adds a fault for each duplicate name.
    *
    * @param what the kind of the named things: `stages`
    */
@@ -396,6 +394,4 @@ function isJson(text: string): boolean {
   }
 }
 
-type Parsed = Document.Parsed | Document.Parsed[]
-
-const isEmpty = (node: Node | null) => node === null || (isScalar(node) && node.value === '')
+const isBlankNode = (node: Node | null) => node === null || (isScalar(node) && node.value === '')

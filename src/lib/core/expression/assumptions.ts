@@ -1,7 +1,9 @@
 // Types cannot show every mistake in an expression, because headers and JSON bodies can have any
 // field. So the type check notes what the expression assumes. An `Observer` then sees each message,
-// stream or other item, and drops the assumptions that the item confirms. Those that are left at
-// the end become doubts, which are reported together with the caveats.
+// stream or other item as a `Scope`, and drops the assumptions that the item confirms.
+//
+// The user gets two kinds of warnings from it. A `Doubt` says that no item has confirmed an
+// assumption. A `Caveat` is about a comparison that is valid, but easy to misunderstand.
 
 import {isEqual} from './compare.ts'
 import {compileTree, type Evaluate, type Scope} from './evaluate.ts'
@@ -15,7 +17,7 @@ import {findNumber, isNil, listEntries, listKeys, readField, toText, unwrap} fro
  * the data can confirm. If no message confirms it, it is probably a typing error.
  */
 export type Assumption = {
-  /** Computes the value that the claim is about. Undefined if the claim is about the scope. */
+  /** The value that the claim is about: `a`, if `a.b` must exist. Undefined for the item itself. */
   tree: Tree | undefined
   /** The lists whose entries `#` stands for, from the outermost. */
   lists: Tree[]
@@ -25,6 +27,7 @@ export type Assumption = {
   at: number
 } & Claim
 
+/** What an assumption says about its value. */
 export type Claim =
   /** The value has the field `name`. `known` has the fields of its type, for suggestions. */
   | {
@@ -78,7 +81,7 @@ class UnconfirmedAssumption {
   /** The fields, names or types that the data has instead. */
   private readonly seenInstead = new Set<string>()
   private sampleCount = 0
-  private hasObserved = false
+  private wasTried = false
 
   constructor(assumption: Assumption) {
     const {tree, lists} = assumption
@@ -90,7 +93,7 @@ class UnconfirmedAssumption {
 
   /** Returns whether the scope confirms the assumption. If not, notes what it has instead. */
   tryToConfirm(scope: Scope): boolean {
-    this.hasObserved = true
+    this.wasTried = true
     try {
       return this.search(scope, undefined, 0)
     } catch {
@@ -101,9 +104,11 @@ class UnconfirmedAssumption {
 
   /** Tries each entry of the enclosing lists as `#`. `depth` counts the lists that are entered. */
   private search(scope: Scope, entry: unknown, depth: number): boolean {
-    const list = this.evaluateLists[depth]
-    if (list) {
-      return listEntries(list(scope, entry)).some((inner) => this.search(scope, inner, depth + 1))
+    const evaluateList = this.evaluateLists[depth]
+    if (evaluateList) {
+      return listEntries(evaluateList(scope, entry)).some((inner) =>
+        this.search(scope, inner, depth + 1),
+      )
     }
 
     const value = this.evaluateValue(scope, entry)
@@ -119,12 +124,16 @@ class UnconfirmedAssumption {
     return false
   }
 
-  /** Undefined if there was no data to judge by. The parameters are those of `listDoubts`. */
+  /**
+   * Undefined if there was no data to judge by.
+   *
+   * @param noun what was observed: `stream`
+   */
   toDoubt(noun: string, onlyIfObserved: boolean): Doubt | undefined {
     const {assumption} = this
     const {path, at} = assumption
     const seen = [...this.seenInstead]
-    if (onlyIfObserved && !this.hasObserved) return undefined
+    if (onlyIfObserved && !this.wasTried) return undefined
 
     if (assumption.kind === 'comparable') {
       if (seen.length === 0) return undefined
@@ -192,12 +201,12 @@ export class Observer {
   readonly caveats: Caveat[]
   private unconfirmed: UnconfirmedAssumption[]
   /** The caveats whose special value has not occurred yet. */
-  private conditionalCaveats: {caveat: Caveat; value: Evaluate}[]
+  private inactiveCaveats: {caveat: Caveat; evaluateField: Evaluate}[]
 
   constructor(assumptions: Assumption[], caveats: Caveat[]) {
     this.caveats = caveats.filter(({special}) => !special)
-    this.conditionalCaveats = caveats.flatMap((caveat) =>
-      caveat.special ? [{caveat, value: compileTree(caveat.special.tree)}] : [],
+    this.inactiveCaveats = caveats.flatMap((caveat) =>
+      caveat.special ? [{caveat, evaluateField: compileTree(caveat.special.tree)}] : [],
     )
     this.unconfirmed = assumptions.map((assumption) => new UnconfirmedAssumption(assumption))
   }
@@ -213,7 +222,7 @@ export class Observer {
    * @param hasBody false if the body was not decoded. Decoding only for this check is too slow.
    */
   observe(scope: Scope, hasBody = true): void {
-    if (hasBody && this.conditionalCaveats.length > 0) this.activateCaveats(scope)
+    if (hasBody && this.inactiveCaveats.length > 0) this.activateCaveats(scope)
     if (this.unconfirmed.length === 0) return
     this.unconfirmed = this.unconfirmed.filter((assumption) => {
       if (assumption.needsBody && !hasBody) return true
@@ -223,16 +232,16 @@ export class Observer {
   }
 
   private activateCaveats(scope: Scope): void {
-    const found = this.conditionalCaveats.filter(({caveat, value}) => {
+    const activated = this.inactiveCaveats.filter(({caveat, evaluateField}) => {
       try {
-        return caveat.special?.isSpecial(value(scope))
+        return caveat.special?.isSpecial(evaluateField(scope))
       } catch {
         // The filter reports such an error itself, if the result depends on this part.
         return false
       }
     })
-    this.caveats.push(...found.map(({caveat}) => caveat))
-    this.conditionalCaveats = this.conditionalCaveats.filter((one) => !found.includes(one))
+    this.caveats.push(...activated.map(({caveat}) => caveat))
+    this.inactiveCaveats = this.inactiveCaveats.filter((one) => !activated.includes(one))
   }
 
   /**
@@ -244,15 +253,15 @@ export class Observer {
   listDoubts(noun: string, onlyIfObserved: boolean): Doubt[] {
     const doubts: Doubt[] = []
     const reportedPaths: string[] = []
-    for (const observation of this.unconfirmed) {
-      const {path} = observation.assumption
-      const doubt = observation.toDoubt(noun, onlyIfObserved)
+    for (const unconfirmed of this.unconfirmed) {
+      const {path} = unconfirmed.assumption
+      const doubt = unconfirmed.toDoubt(noun, onlyIfObserved)
 
       // Everything below a missing field is missing, too.
-      const isReported = reportedPaths.some(
+      const isCoveredByEarlier = reportedPaths.some(
         (other) => path.startsWith(other) && /^($|[.[])/.test(path.slice(other.length)),
       )
-      if (!doubt || isReported) continue
+      if (!doubt || isCoveredByEarlier) continue
 
       doubts.push(doubt)
       reportedPaths.push(path)

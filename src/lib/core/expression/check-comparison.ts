@@ -1,5 +1,8 @@
-// A value can have one of several types. `hasKind` tests whether one of these has a kind, and
-// `isOnly` whether all have it. `mayBe` is like `hasKind`, but is also true if the type is unknown.
+// Checks the operands of `==`, `<` and similar operators. It refuses comparisons that can never
+// hold, and converts operands where the meaning is clear, such as "1h" beside a duration.
+//
+// A type can be a union. `hasKind` tests whether one of its members has a kind, and `isOnly`
+// whether all have it. `mayBe` is like `hasKind`, but is also true if the type is unknown.
 
 import {parseNanoseconds} from '#core/base/units.ts'
 import {noteBareNumber, noteSpecialValue} from './caveats.ts'
@@ -31,17 +34,17 @@ import {
 } from './types.ts'
 import {isNil, toText} from './values.ts'
 
-type Pair = [Checked, Checked]
+type Operands = [Checked, Checked]
 
 /**
  * Checks the operands of `==`, and converts them to the same unit.
  *
  * @throws UsageError if they are never equal
  */
-export function checkEquality(context: CheckContext, left: Checked, right: Checked): Pair {
-  const [a, b] = convertPair(context, left, right)
-  checkConstant(context, a, b)
-  checkConstant(context, b, a)
+export function checkEquality(context: CheckContext, left: Checked, right: Checked): Operands {
+  const [a, b] = convertOperands(context, left, right)
+  checkFieldCanEqual(context, a, b)
+  checkFieldCanEqual(context, b, a)
   if (mayBeEqual(a.type, b.type)) return [a, b]
 
   const list = [a, b].find(({type}) => isOnly(type, 'list'))
@@ -62,7 +65,7 @@ export function checkOrder(
   operator: string,
   left: Checked,
   right: Checked,
-): Pair {
+): Operands {
   for (const operand of [left, right]) {
     if (readConstant(operand) === null) {
       throw fault(context, operand.tree, 'nil can only be compared with == or !=')
@@ -71,7 +74,7 @@ export function checkOrder(
   }
   noteSpecialValue(context, left, right)
   noteSpecialValue(context, right, left)
-  return convertPair(context, left, right)
+  return convertOperands(context, left, right)
 }
 
 /**
@@ -99,7 +102,7 @@ export function assumeComparable(
 const incomparableError = (context: CheckContext, a: Checked, b: Checked, hint?: string) =>
   fault(context, b.tree, `${describe(a)} and ${describe(b)}, so they cannot be compared`, hint)
 
-function convertPair(context: CheckContext, left: Checked, right: Checked): Pair {
+function convertOperands(context: CheckContext, left: Checked, right: Checked): Operands {
   // Times and durations in text are compared with "" to see whether they are set.
   if (readConstant(right) === '' && mayBe(left.type, 'text')) return [left, right]
   if (readConstant(left) === '' && mayBe(right.type, 'text')) return [left, right]
@@ -115,7 +118,7 @@ function convertOperand(context: CheckContext, operand: Checked, other: Checked)
   const constant = readConstant(operand)
   if (hasFormat(other.type, 'time')) {
     // Times stay text, and are parsed when they are compared.
-    checkTime(context, operand, other)
+    checkComparableWithTime(context, operand, other)
     return operand
   }
 
@@ -143,11 +146,12 @@ function convertOperand(context: CheckContext, operand: Checked, other: Checked)
   return operand
 }
 
-function checkTime(context: CheckContext, operand: Checked, time: Checked): void {
+/** @throws UsageError unless the operand can be a time or the start of one, such as "2026-01" */
+function checkComparableWithTime(context: CheckContext, operand: Checked, time: Checked): void {
   const constant = readConstant(operand)
-  const isTime =
+  const mayBeTime =
     typeof constant !== 'string' || isPartOfTime(constant) || parseInstant(constant) !== undefined
-  if (isTime && mayBe(operand.type, 'text')) return
+  if (mayBeTime && mayBe(operand.type, 'text')) return
 
   throw incomparableError(
     context,
@@ -178,15 +182,15 @@ export function toDuration(context: CheckContext, operand: Checked): Checked {
 }
 
 /** @throws UsageError if a field never has the value of a constant */
-function checkConstant(context: CheckContext, field: Checked, constant: Checked): void {
+function checkFieldCanEqual(context: CheckContext, field: Checked, constant: Checked): void {
   const value = readConstant(constant)
   const written = formatTree(constant.tree)
   if (isNil(value)) return
 
   if (hasKind(field.type, 'enum')) checkEnumValue(context, field, constant)
 
-  const isIncomplete = typeof value === 'string' && (isDate(value) || isPartOfTime(value))
-  if (isIncomplete && hasFormat(field.type, 'time')) {
+  const isIncompleteTime = typeof value === 'string' && (isDate(value) || isPartOfTime(value))
+  if (isIncompleteTime && hasFormat(field.type, 'time')) {
     const hint = `write ${formatTree(field.tree)} startsWith ${written}`
     throw fault(context, constant.tree, `${describe(field)}, but ${written} is incomplete`, hint)
   }
@@ -224,8 +228,8 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
   throw fault(context, constant.tree, message, suggestSimilar(String(value), known))
 }
 
-/** Kinds that can be equal to each other. */
-const FAMILIES: ValueType['kind'][][] = [
+/** The kinds in each of these lists can be equal to each other. */
+const COMPARABLE_KINDS: ValueType['kind'][][] = [
   ['text', 'number', 'enum'],
   ['boolean'],
   ['list'],
@@ -233,5 +237,5 @@ const FAMILIES: ValueType['kind'][][] = [
 ]
 
 function mayBeEqual(a: ValueType, b: ValueType): boolean {
-  return FAMILIES.some((kinds) => mayBe(a, ...kinds) && mayBe(b, ...kinds))
+  return COMPARABLE_KINDS.some((kinds) => mayBe(a, ...kinds) && mayBe(b, ...kinds))
 }

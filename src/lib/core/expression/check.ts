@@ -1,6 +1,9 @@
-// `check` returns each part of an expression with its type, and rewrites its tree for evaluation.
-// A field that the data omits normally has its default value, such as 0 or []. `nilIfOmitted` and
-// `asPrinted` turn that off where the expression asks about what the user sees in the output.
+// The type check of an expression. `check` walks the tree, and returns each part as `Checked`: its
+// type, and a tree that is rewritten for evaluation. `combine` joins two such parts again.
+//
+// A field that the data omits is normally read as its default value, such as 0 or []. Where the
+// expression asks about what the user sees in the output, `nilIfOmitted` makes such a field nil,
+// and `asPrinted` makes an object lack it.
 
 import type {Assumption, Caveat} from './assumptions.ts'
 import {checkArithmetic, checkNumericOperand} from './check-arithmetic.ts'
@@ -43,7 +46,7 @@ import {
  * Checks a filter against the types of its names, and adds the conversions that these need.
  *
  * @param root an object whose fields are the names
- * @returns also what the types cannot show
+ * @returns the rewritten tree, and the assumptions and caveats for an `Observer` of the data
  * @throws UsageError for names that do not exist, and for comparisons that never hold
  */
 export function checkFilter(
@@ -170,8 +173,8 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
         tree,
         checkEquality(
           context,
-          nilIfComparedWithNil(left, [right]),
-          nilIfComparedWithNil(right, [left]),
+          prepareForNilComparison(left, [right]),
+          prepareForNilComparison(right, [left]),
         ),
         BOOLEAN,
       )
@@ -195,8 +198,8 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
   }
 }
 
-/** A comparison with nil asks whether a field is set. */
-function nilIfComparedWithNil(operand: Checked, others: Checked[]): Checked {
+/** A comparison with nil asks whether a field is set, so an omitted field must then be nil. */
+function prepareForNilComparison(operand: Checked, others: Checked[]): Checked {
   return others.some((other) => readConstant(other) === null) ? nilIfOmitted(operand) : operand
 }
 
@@ -206,7 +209,7 @@ function checkInList(context: CheckContext, tree: Binary, value: Checked, trees:
   for (const item of items) refuseWildcards(context, 'in', value, item)
   assumeComparable(context, value, items)
 
-  const left = nilIfComparedWithNil(value, items)
+  const left = prepareForNilComparison(value, items)
   const pairs = items.map((item) => checkEquality(context, left, item))
   // Each comparison may convert the value, such as to nanoseconds. The first conversion is used.
   const converted = pairs.map(([operand]) => operand).find((operand) => operand !== left) ?? left
@@ -299,7 +302,9 @@ function checkCall(context: CheckContext, tree: Call): Checked {
 function checkPlainArguments(context: CheckContext, tree: Call, called: PlainFunction): Checked[] {
   const args = tree.args.map((arg) => asPrinted(check(context, arg)))
   const [first] = args
-  if (first && called.takes) requireKind(context, first, tree.name, called.takes)
+  if (first && called.firstArgumentKinds) {
+    requireKind(context, first, tree.name, called.firstArgumentKinds)
+  }
   called.checkConstants?.(...args.map(readConstant))
   return args
 }
@@ -307,10 +312,10 @@ function checkPlainArguments(context: CheckContext, tree: Call, called: PlainFun
 /** Checks the arguments of a function such as `any(list, # > 5)`. The second defaults to `#`. */
 function checkListArguments(context: CheckContext, tree: Call, called: ListFunction): Checked[] {
   const list = asPrinted(check(context, tree.args[0]!))
-  if (called.takes) requireKind(context, list, tree.name, called.takes)
+  if (called.firstArgumentKinds) requireKind(context, list, tree.name, called.firstArgumentKinds)
 
   const inner = {...context, lists: [...context.lists, list]}
-  const each = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
-  if (!called.isPredicate) return [list, check(inner, each)]
-  return [list, {tree: checkCondition(inner, each), type: BOOLEAN}]
+  const perEntry = tree.args[1] ?? {type: 'name', name: '#', at: tree.at}
+  if (!called.isPredicate) return [list, check(inner, perEntry)]
+  return [list, {tree: checkCondition(inner, perEntry), type: BOOLEAN}]
 }

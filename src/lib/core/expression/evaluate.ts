@@ -1,8 +1,9 @@
 // A checked tree is compiled once, to nested functions that run for each message or other item.
 //
-// A body with a schema has two forms. Filters read the one that also has the fields with default
-// values, which the printed form omits. A tree asks for the printed form with `presence` (is this
-// field set?) or with a `printed` node, and the scope provides it under the key `PRINTED`.
+// Data often omits fields that have their default value. The tree of such a field has that value as
+// `fallback`. A body with a Protobuf schema already has its default values, and omits them only
+// when it is printed. The scope provides that printed form under the key `PRINTED`. It is used for
+// a `printed` node, and for a field with `presence`, where the expression asks whether it is set.
 
 import {FUNCTIONS} from './functions.ts'
 import {NOW} from './now.ts'
@@ -27,11 +28,9 @@ export const PRINTED = Symbol('printed')
 
 /** The values of the names in an expression. */
 export type Scope = object & {
+  /** The time for `now()`, in milliseconds since the epoch. By default it is the present. */
   [NOW]?: number
-  /**
-   * Returns an object as it is printed, or one of its fields. A field that is left out is
-   * undefined.
-   */
+  /** Returns an object as it is printed, or one of its fields. An omitted field is undefined. */
   [PRINTED]?(object: object, field?: string): unknown
 }
 
@@ -84,15 +83,15 @@ function compileMember(tree: Tree & {type: 'member'}): Evaluate {
   const key = compileTree(tree.key)
 
   return (scope, entry) => {
-    const from = object(scope, entry)
+    const container = object(scope, entry)
     // A field of a missing object, such as the mirror of a stream without one, is nil.
-    if (!isContainer(from)) return undefined
+    if (!isContainer(container)) return undefined
 
     const name = key(scope, entry)
-    const value = readField(from, name)
+    const value = readField(container, name)
     const mayBeOmitted =
-      presence && scope[PRINTED] && !Array.isArray(from) && mayBeDefault(value, presence)
-    if (mayBeOmitted && scope[PRINTED]?.(from, toText(name)) === undefined) return undefined
+      presence && scope[PRINTED] && !Array.isArray(container) && mayBeDefault(value, presence)
+    if (mayBeOmitted && scope[PRINTED]?.(container, toText(name)) === undefined) return undefined
     return value ?? fallback
   }
 }
@@ -181,9 +180,9 @@ function compileCall(tree: Tree & {type: 'call'}): Evaluate {
     return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))
   }
 
-  const [list, each] = args
+  const [list, perEntry] = args
   return (scope, entry) =>
     called.applyToEntries(listEntries(list?.(scope, entry)), (inner) =>
-      each ? each(scope, inner) : inner,
+      perEntry ? perEntry(scope, inner) : inner,
     )
 }

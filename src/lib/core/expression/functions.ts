@@ -1,3 +1,6 @@
+// The functions that an expression can call. Each entry of `FUNCTIONS` has a signature for the type
+// check, and the code that runs for each item: `apply`, or `applyToEntries` if it goes over a list.
+
 import {toInteger} from '#core/base/integers.ts'
 import {formatIsoTime, parseNanoseconds} from '#core/base/units.ts'
 import {checkSubject, covers, refusePartialWildcards} from '#core/message/subject.ts'
@@ -32,8 +35,8 @@ type Signature = {
   /** The least and the greatest number of arguments. */
   arity: [number, number]
   /** The kinds that the first argument can have, if not all. */
-  takes?: ValueType['kind'][]
-  /** @param args for a function of a list: its type, and that of the results for its entries */
+  firstArgumentKinds?: ValueType['kind'][]
+  /** @param args their types; for a `ListFunction`, those of the list and of its expression */
   result: ValueType | ((args: ValueType[]) => ValueType)
 }
 
@@ -50,11 +53,11 @@ export type ListFunction = Signature & {
   applyToEntries(entries: unknown[], evaluate: (entry: unknown) => unknown): unknown
 }
 
-const CONTAINERS: Signature['takes'] = ['list', 'map', 'object']
-const TEXTS: ValueType = {kind: 'list', item: TEXT_OR_NUMBER}
+const CONTAINER_KINDS: Signature['firstArgumentKinds'] = ['list', 'map', 'object']
+const LIST_OF_TEXTS: ValueType = {kind: 'list', item: TEXT_OR_NUMBER}
 
 /** A function that changes a text, or each value of a header. */
-const changeText = (change: (text: string) => string): PlainFunction => ({
+const defineTextFunction = (change: (text: string) => string): PlainFunction => ({
   arity: [1, 1],
   result: TEXT_OR_NUMBER,
   apply: (value) =>
@@ -64,14 +67,19 @@ const changeText = (change: (text: string) => string): PlainFunction => ({
 })
 
 /** A function of one value, which leaves nil as it is. */
-const convert = (result: ValueType, apply: (value: unknown) => unknown): PlainFunction => ({
+const defineConversion = (
+  result: ValueType,
+  apply: (value: unknown) => unknown,
+): PlainFunction => ({
   arity: [1, 1],
   result,
   apply: (value) => (isNil(value) ? undefined : apply(toSingle(value))),
 })
 
-const convertNumber = (apply: (value: Numeric) => unknown): PlainFunction =>
-  convert(NUMBER, (value) => apply(typeof value === 'boolean' ? Number(value) : toNumber(value)))
+const defineNumberFunction = (apply: (value: Numeric) => unknown): PlainFunction =>
+  defineConversion(NUMBER, (value) =>
+    apply(typeof value === 'boolean' ? Number(value) : toNumber(value)),
+  )
 
 function truncate(value: Numeric): Numeric {
   if (typeof value === 'number') return Math.trunc(value)
@@ -94,14 +102,14 @@ function toTime(value: unknown): unknown {
   return value
 }
 
-function measure(value: unknown): number {
+function measureLength(value: unknown): number {
   if (typeof value !== 'string') return listEntries(value).length
   // A character outside of the first plane has two code units.
   return value.length - (value.match(/[\ud800-\udbff][\udc00-\udfff]/g)?.length ?? 0)
 }
 
-/** `min` or `max` of values and of the items of lists. */
-const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
+/** @param isBetter gets the result of comparing a value with the best one so far */
+const defineMinOrMax = (isBetter: (order: number) => boolean): PlainFunction => ({
   arity: [1, Infinity],
   result: (args) =>
     union(
@@ -118,18 +126,18 @@ const choose = (isBetter: (order: number) => boolean): PlainFunction => ({
   },
 })
 
-const withPredicate = (
+const definePredicateFunction = (
   result: Signature['result'],
   applyToEntries: ListFunction['applyToEntries'],
 ): ListFunction => ({
   arity: [1, 2],
-  takes: CONTAINERS,
+  firstArgumentKinds: CONTAINER_KINDS,
   result,
   isPredicate: true,
   applyToEntries,
 })
 
-const listOfEntries = (args: ValueType[]): ValueType => ({
+const toEntryListType = (args: ValueType[]): ValueType => ({
   kind: 'list',
   item: findEntryType(union(...args.slice(0, 1))),
 })
@@ -140,7 +148,7 @@ function sum(entries: unknown[], evaluate: (entry: unknown) => unknown): Numeric
 
 const subjectMatches: PlainFunction = {
   arity: [2, 2],
-  takes: ['text'],
+  firstArgumentKinds: ['text'],
   result: BOOLEAN,
   apply: (subject, pattern) => Boolean(subject) && covers(toText(pattern), toText(subject)),
   checkConstants(_, pattern) {
@@ -153,43 +161,58 @@ const subjectMatches: PlainFunction = {
 /** The functions of expressions. They throw a UsageError for values that they cannot use. */
 export const FUNCTIONS = new Map<string, PlainFunction | ListFunction>(
   Object.entries({
-    len: {arity: [1, 1], takes: ['text', 'enum', ...CONTAINERS], result: NUMBER, apply: measure},
-    lower: changeText((text) => text.toLowerCase()),
-    upper: changeText((text) => text.toUpperCase()),
-    trim: changeText((text) => text.trim()),
+    len: {
+      arity: [1, 1],
+      firstArgumentKinds: ['text', 'enum', ...CONTAINER_KINDS],
+      result: NUMBER,
+      apply: measureLength,
+    },
+    lower: defineTextFunction((text) => text.toLowerCase()),
+    upper: defineTextFunction((text) => text.toUpperCase()),
+    trim: defineTextFunction((text) => text.trim()),
     split: {
       arity: [2, 2],
-      result: TEXTS,
+      result: LIST_OF_TEXTS,
       apply: (text, separator) => toText(text).split(toText(separator)),
     },
     subjectMatches,
     string: {arity: [1, 1], result: TEXT_OR_NUMBER, apply: toText},
-    abs: convertNumber((value) => (Number(value) < 0 ? negate(value) : value)),
-    int: convertNumber(truncate),
-    float: convertNumber(Number),
-    min: choose((order) => order < 0),
-    max: choose((order) => order > 0),
-    keys: {arity: [1, 1], takes: CONTAINERS, result: TEXTS, apply: listKeys},
-    values: {arity: [1, 1], takes: CONTAINERS, result: listOfEntries, apply: listEntries},
+    abs: defineNumberFunction((value) => (Number(value) < 0 ? negate(value) : value)),
+    int: defineNumberFunction(truncate),
+    float: defineNumberFunction(Number),
+    min: defineMinOrMax((order) => order < 0),
+    max: defineMinOrMax((order) => order > 0),
+    keys: {
+      arity: [1, 1],
+      firstArgumentKinds: CONTAINER_KINDS,
+      result: LIST_OF_TEXTS,
+      apply: listKeys,
+    },
+    values: {
+      arity: [1, 1],
+      firstArgumentKinds: CONTAINER_KINDS,
+      result: toEntryListType,
+      apply: listEntries,
+    },
     now: {arity: [0, 0], result: TIME, apply: (time) => formatIsoTime(Number(time ?? Date.now()))},
-    date: convert(TIME, toTime),
-    duration: convert(DURATION, toDuration),
-    all: withPredicate(BOOLEAN, (entries, holds) => entries.every(holds)),
-    any: withPredicate(BOOLEAN, (entries, holds) => entries.some(holds)),
-    none: withPredicate(BOOLEAN, (entries, holds) => !entries.some(holds)),
-    one: withPredicate(BOOLEAN, (entries, holds) => entries.filter(holds).length === 1),
-    count: withPredicate(NUMBER, (entries, holds) => entries.filter(holds).length),
-    filter: withPredicate(listOfEntries, (entries, holds) => entries.filter(holds)),
+    date: defineConversion(TIME, toTime),
+    duration: defineConversion(DURATION, toDuration),
+    all: definePredicateFunction(BOOLEAN, (entries, holds) => entries.every(holds)),
+    any: definePredicateFunction(BOOLEAN, (entries, holds) => entries.some(holds)),
+    none: definePredicateFunction(BOOLEAN, (entries, holds) => !entries.some(holds)),
+    one: definePredicateFunction(BOOLEAN, (entries, holds) => entries.filter(holds).length === 1),
+    count: definePredicateFunction(NUMBER, (entries, holds) => entries.filter(holds).length),
+    filter: definePredicateFunction(toEntryListType, (entries, holds) => entries.filter(holds)),
     map: {
       arity: [1, 2],
-      takes: CONTAINERS,
+      firstArgumentKinds: CONTAINER_KINDS,
       result: (args) => ({kind: 'list', item: union(...args.slice(1))}),
       isPredicate: false,
       applyToEntries: (entries, evaluate) => entries.map(evaluate),
     },
     sum: {
       arity: [1, 2],
-      takes: CONTAINERS,
+      firstArgumentKinds: CONTAINER_KINDS,
       result: NUMBER,
       isPredicate: false,
       applyToEntries: sum,

@@ -20,7 +20,7 @@ import type {Token} from './tokens.ts'
  * - `pattern`: a subject that is expected to have wildcards
  * - `subject`: any other subject, or the key of a bucket
  * - `setting`: a name, a number or a choice, which never begins with a quote
- * - `surplus`: an argument that the command does not take
+ * - `surplus`: an argument after the last one that the command takes
  * - `text`: anything else, such as a body
  */
 type Role = 'pattern' | 'subject' | 'setting' | 'surplus' | 'text'
@@ -29,11 +29,11 @@ type Word = {text: string; role: Role; isArgument: boolean}
 /** A word that the user has probably typed differently. */
 type Alteration = {
   word: string
-  /** Makes sense without the word, which may be a secret. */
+  /** It does not quote the word, so that it can be shown alone if the word may be a secret. */
   advice: string
   /** What to type instead. */
   meant?: string
-  /** The subject ends in a dot and is invalid, so the advice is for the error that follows. */
+  /** The shell has probably removed the `>` at the end of a subject, which is now invalid. */
   isLostWildcard?: boolean
 }
 
@@ -79,11 +79,11 @@ export const describeAlteration = ({word, advice, meant}: Alteration): string =>
 
 function listWords(tokens: Token[], {id, args = {}, flags = {}}: Syntax): Word[] {
   const names = Object.keys(args)
-  const repeated = names.find((name) => args[name]?.multiple)
+  const repeatableName = names.find((name) => args[name]?.multiple)
   let position = 0
   return tokens.flatMap((token): Word[] => {
     if (token.kind === 'argument') {
-      const name = names[position++] ?? repeated
+      const name = names[position++] ?? repeatableName
       return [{text: token.value, role: findArgumentRole(id, name), isArgument: true}]
     }
     if (token.kind !== 'option' || token.value === undefined) return []
@@ -119,9 +119,9 @@ function findFlagRole(
   return options || SETTING_PLACEHOLDER.test(String(helpValue)) ? 'setting' : 'text'
 }
 
-const isSubject = ({role}: Word) => role === 'subject' || role === 'pattern'
+const isSubjectOrPattern = ({role}: Word) => role === 'subject' || role === 'pattern'
 
-/** `—count` and `–s`. Other text may begin with a dash. */
+/** Finds `—count` and `–s`. Only known flags count, because other text may begin with a dash. */
 function findTypographicDash({text, isArgument}: Word, table: FlagTable): Alteration | undefined {
   if (!isArgument || !TYPOGRAPHIC_DASH.test(text)) return undefined
   const [name = ''] = text.replace(TYPOGRAPHIC_DASH, '').split('=')
@@ -129,7 +129,10 @@ function findTypographicDash({text, isArgument}: Word, table: FlagTable): Altera
   return meant ? {word: text.split('=')[0]!, advice: ASCII_DASH_HINT, meant} : undefined
 }
 
-/** A text in such quotes is split at its spaces, and its end is then a surplus argument. */
+/**
+ * Finds “ and similar quotes. The shell splits a text in them at its spaces, so the first word has
+ * the opening quote, and a surplus argument has the closing one.
+ */
 function findTypographicQuote(word: Word): Alteration | undefined {
   const {text, role} = word
   const isQuoted = (role === 'surplus' ? CLOSING_QUOTE : OPENING_QUOTE).test(text)
@@ -140,14 +143,16 @@ function findTypographicQuote(word: Word): Alteration | undefined {
   return {
     word: text,
     advice: "the shell does not recognize typographic quotes; type ' instead",
-    meant: isSubject(word) && /[*>]/.test(plain) ? quoteForShell(plain) : undefined,
+    meant: isSubjectOrPattern(word) && /[*>]/.test(plain) ? quoteForShell(plain) : undefined,
   }
 }
 
-/** `orders.>` arrives as `orders.`, and so does `orders.$ID` if the variable is not set. */
+/** Finds `orders.`, which is what the shell leaves of `orders.>`, or of an unset `orders.$ID`. */
 function findLostWildcard(word: Word): Alteration | undefined {
   const {text} = word
-  if (!isSubject(word) || !/[^.]\.$/.test(text) || OPENING_QUOTE.test(text)) return undefined
+  if (!isSubjectOrPattern(word) || !/[^.]\.$/.test(text) || OPENING_QUOTE.test(text)) {
+    return undefined
+  }
   return {
     word: text,
     advice: 'if you typed > after the dot, the shell read it as a redirection; put it in quotes',
@@ -163,18 +168,18 @@ function findLostWildcard(word: Word): Alteration | undefined {
  */
 function findExpandedStar(words: Word[], start: number): Alteration | undefined {
   const first = words[start]!
-  if (!isSubject(first) || !isFileName(first.text)) return undefined
+  if (!isSubjectOrPattern(first) || !isFileName(first.text)) return undefined
 
   const rest = words.slice(start + 1)
   const end = rest.findIndex(({text, isArgument}) => !isArgument || !isFileName(text))
   const names = [first, ...(end < 0 ? rest : rest.slice(0, end))].map(({text}) => text)
-  const count = new Set(names).size
+  const nameCount = new Set(names).size
   // Names such as `orders.json` can come from `orders.*`. Even one is suspect if wildcards are
   // expected. Other names are suspect only if they are the whole folder, as after a lone `*`.
   const haveDots = names.slice(0, 2).every((name) => /[^.]\.[^.]/.test(name))
   const isExpanded = haveDots
-    ? count > 1 || first.role === 'pattern'
-    : count > 1 && count === listFolder().filter((name) => name[0] !== '.').length
+    ? nameCount > 1 || first.role === 'pattern'
+    : nameCount > 1 && nameCount === listWorkingDirectory().filter((name) => name[0] !== '.').length
   if (!isExpanded) return undefined
 
   const advice = 'if you typed a *, the shell replaced it with file names; put it in quotes'
@@ -183,7 +188,7 @@ function findExpandedStar(words: Word[], start: number): Alteration | undefined 
 
 const isFileName = (text: string) => !/[\\/]/.test(text) && existsSync(text)
 
-function listFolder(): string[] {
+function listWorkingDirectory(): string[] {
   try {
     return readdirSync('.')
   } catch {
@@ -196,7 +201,7 @@ function listFolder(): string[] {
  * from the line, and takes the next word for a file: `sub > --count 1` writes to `--count`.
  */
 export function explainRedirection(): string | undefined {
-  const files = listFolder().filter((name) => /^--?[a-z]/i.test(name))
+  const files = listWorkingDirectory().filter((name) => /^--?[a-z]/i.test(name))
   const file = files.find(
     (name) => statSync(name, {throwIfNoEntry: false})?.ino === fstatSync(1).ino,
   )

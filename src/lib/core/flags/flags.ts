@@ -35,18 +35,20 @@ export const mayBeEmpty = {mayBeEmpty: true}
 /** Spread into a flag that counts as not given if its value is empty. */
 export const emptyMeansNotGiven = {emptyMeansNotGiven: true}
 
-/** Adds declarations that the types of oclif do not allow. */
+/** Adds facts to a flag: our own settings, which the types of oclif do not allow. */
 export const withFacts = <F extends object>(flag: F, facts: FlagFacts): F => ({...flag, ...facts})
 
-/** Adds to the help of a flag the variable that applies without it. The command must read it. */
+/**
+ * Names an environment variable in the help of a flag. The command must read the variable itself.
+ */
 export const withVariable = <F extends {summary?: string}>(
   variable: string,
   flag: F,
-  value = '',
+  exampleValue = '',
 ): F => ({
   ...flag,
   variable,
-  summary: `${flag.summary} [env: ${variable}${value && `=${value}`}]`,
+  summary: `${flag.summary} [env: ${variable}${exampleValue && `=${exampleValue}`}]`,
 })
 
 const DURATION_FACTS = {quantity: 'duration'} as const
@@ -58,36 +60,36 @@ type Named = {name: string}
  * Creates the `parse` function of oclif for a flag or argument.
  *
  * @param dashes `--` for a flag; empty for an argument, whose error also gets the usage line
- * @param wanted describes valid values, and continues `"x" is not …`
+ * @param expected describes valid values, and continues `"x" is not …`
  * @param read returns undefined for invalid text
  */
 const createParser =
-  <T>(dashes: '--' | '', wanted: string, read: (text: string) => T | undefined) =>
+  <T>(dashes: '--' | '', expected: string, read: (text: string) => T | undefined) =>
   async (input: string, _context: unknown, options: unknown): Promise<T> => {
     const value = read(input)
     if (value !== undefined) return value
-    const error = createInvalidValueError(`${dashes}${(options as Named).name}`, input, wanted)
+    const error = createInvalidValueError(`${dashes}${(options as Named).name}`, input, expected)
     throw dashes ? error : new InvalidArgument(error.detail)
   }
 
-/** Defines a kind of flag with a numeric value. `wanted` and `read` are as for `createParser`. */
+/** Defines a kind of flag with a numeric value. `expected` and `read` are as for `createParser`. */
 export const numberFlag = (
   helpValue: string,
-  wanted: string,
+  expected: string,
   read: (text: string) => number | undefined,
   facts?: FlagFacts,
-) => custom<number>({...facts, helpValue, parse: createParser('--', wanted, read)})
+) => custom<number>({...facts, helpValue, parse: createParser('--', expected, read)})
 
 /** A flag for whole numbers of any size. */
 const integerFlag = (
   helpValue: string,
-  wanted: string,
+  expected: string,
   read: (text: string) => Integer | undefined,
   facts: FlagFacts,
-) => custom<Integer>({...facts, helpValue, parse: createParser('--', wanted, read)})
+) => custom<Integer>({...facts, helpValue, parse: createParser('--', expected, read)})
 
-function createInvalidValueError(where: string, input: string, wanted: string): UsageError {
-  return new UsageError(`${where}: ${quote(input)} is not ${wanted}`)
+function createInvalidValueError(where: string, input: string, expected: string): UsageError {
+  return new UsageError(`${where}: ${quote(input)} is not ${expected}`)
 }
 
 const A_DURATION = 'a duration; give a number with a unit, for example 500ms, 5s, 1h30m or 7d'
@@ -102,10 +104,10 @@ const fromZeroTo =
     const value = read(text)
     return value !== undefined && value >= 0 && value <= largest ? value : undefined
   }
-const parseNumber = fromZeroTo(Number.MAX_SAFE_INTEGER, parseCount) as (
+const readCount = fromZeroTo(Number.MAX_SAFE_INTEGER, parseCount) as (
   text: string,
 ) => number | undefined
-const parseSequence = fromZeroTo(MAX_UINT64, parseCount)
+const readSequence = fromZeroTo(MAX_UINT64, parseCount)
 /** Reads a duration in nanoseconds. */
 export const readNanoseconds = fromZeroTo(MAX_INT64, parseNanoseconds)
 
@@ -133,7 +135,7 @@ export const positiveDuration = custom<number>({
 export const bytesFlag = numberFlag(
   'BYTES',
   A_SIZE,
-  fromZeroTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof parseNumber,
+  fromZeroTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof readCount,
   NUMBER_FACTS,
 )
 
@@ -141,18 +143,18 @@ export const bytesFlag = numberFlag(
 export const durationNsFlag = integerFlag('DURATION', A_DURATION, readNanoseconds, DURATION_FACTS)
 
 /** A whole number from 0; accepts `10k` and `1M`. */
-export const countFlag = numberFlag('COUNT', A_COUNT, parseNumber, NUMBER_FACTS)
+export const countFlag = numberFlag('COUNT', A_COUNT, readCount, NUMBER_FACTS)
 
 /** A stream sequence, exact to 64 bits. */
-export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, parseSequence, NUMBER_FACTS)
+export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, readSequence, NUMBER_FACTS)
 
-export const countArg = customArg<number>({parse: createParser('', A_COUNT, parseNumber)})
+export const countArg = customArg<number>({parse: createParser('', A_COUNT, readCount)})
 
 export const durationArg = customArg<number>({
   parse: createParser('', A_DURATION, fromZeroTo(Infinity, parseMilliseconds)),
 })
 
-export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENCE, parseSequence)})
+export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENCE, readSequence)})
 
 /**
  * The summary of a flag as the description of a setting. It removes the remarks that `toLimitFlag`,
@@ -162,12 +164,12 @@ export const summaryWithoutRemarks = (flag: {summary?: string} | undefined): str
   flag?.summary?.replace(/ \((-1 for [^)]*|repeatable|default [^)]*)\)/g, '')
 
 /**
- * Spread into an option to show a default in its help only: unlike oclif's `default`, it does not
- * set the flag. oclif requires `defaultHelp` to be a function.
+ * Spread into an option (a flag with a value) to show a default in its help. Unlike oclif's
+ * `default`, it does not set the flag. oclif requires `defaultHelp` to be a function.
  */
 const defaultInHelp = (value: string) => ({defaultHelp: async () => value})
 
-/** The same for a switch. oclif shows defaults of options only. */
+/** Shows the default of a switch (a flag without a value) in its help, which oclif does not do. */
 export const withDefaultInHelp = <F extends {summary?: string}>(value: string, flag: F): F => ({
   ...flag,
   fallback: value,
@@ -177,9 +179,9 @@ export const withDefaultInHelp = <F extends {summary?: string}>(value: string, f
 /** Shows defaults in the help of several options and switches, without setting them. */
 export function withDefaultsInHelp<F extends Interfaces.FlagInput>(
   flags: F,
-  fallbacks: {[name in keyof F]?: string},
+  defaults: {[name in keyof F]?: string},
 ): F {
-  const entries = Object.entries(fallbacks).map(([name, value = '']) => {
+  const entries = Object.entries(defaults).map(([name, value = '']) => {
     const flag = flags[name]!
     return [
       name,
@@ -192,7 +194,7 @@ export function withDefaultsInHelp<F extends Interfaces.FlagInput>(
 /** The names of flags by their heading in help. */
 type FlagGroups = {[heading: string]: string[]}
 
-/** Puts flags under headings. Commands can share groups, so these may name further flags. */
+/** Puts flags under headings. Commands share groups, so a name that `flags` lacks is ignored. */
 export function withGroups<F extends Interfaces.FlagInput>(groups: FlagGroups, flags: F): F {
   const grouped: Interfaces.FlagInput = {...flags}
   for (const [helpGroup, names] of Object.entries(groups)) {
@@ -343,20 +345,20 @@ export const globalFlags = {
 }
 
 /** Extends `read`, so that `-1` gives `noLimitValue`. Other negative numbers are refused. */
-const orUnlimited =
+const withMinusOneAs =
   (noLimitValue: -1 | 0, read: (text: string) => Integer | undefined) => (text: string) =>
     text === '-1' ? noLimitValue : fromZeroTo(MAX_INT64, read)(text)
 const OR_NO_LIMIT = ', or -1 for no limit'
 
 /** Returns a reader of a limit, exact to 64 bits. `noLimitValue` is the API's value for -1. */
-export const readLimit = (noLimitValue: -1 | 0) => orUnlimited(noLimitValue, parseCount)
+export const readLimit = (noLimitValue: -1 | 0) => withMinusOneAs(noLimitValue, parseCount)
 
 /** Like `readLimit`, in bytes; `10k`, `1MB` and `2GiB` are powers of 1024. */
-export const readSizeLimit = (noLimitValue: -1 | 0) => orUnlimited(noLimitValue, parseBytes)
+export const readSizeLimit = (noLimitValue: -1 | 0) => withMinusOneAs(noLimitValue, parseBytes)
 
 /** Reads a limit in nanoseconds; no limit is 0 in the API. `-1s` is a default of the Go client. */
 export const readDurationLimit = (text: string): Integer | undefined =>
-  text === '-1s' ? 0 : orUnlimited(0, parseNanoseconds)(text.replaceAll(' ', ''))
+  text === '-1s' ? 0 : withMinusOneAs(0, parseNanoseconds)(text.replaceAll(' ', ''))
 
 type LimitOptions = FlagFacts & {
   summary: string
@@ -391,7 +393,7 @@ export const durationLimit = toLimitFlag(
   integerFlag('DURATION', A_DURATION + OR_NO_LIMIT, readDurationLimit, DURATION_FACTS),
 )
 
-/** Like `durationLimit`, for settings where -1 and 0 differ. */
+/** Like `durationLimit`, but -1 stays -1, so that the command can tell it from 0. */
 export const durationOrDefault = toLimitFlag(
   integerFlag(
     'DURATION',

@@ -1,3 +1,7 @@
+// Turns an error from parsing a command line into a usage error with advice and without secrets.
+// An option is a flag with a value, and a switch is one without. A surplus argument is a word after
+// the last argument that the command takes.
+
 import {InvalidArgument, MissingArgument, UsageError} from '#core/base/errors.ts'
 import {
   type FlagTable,
@@ -73,9 +77,10 @@ export function toUsageError(
   const usageError =
     error instanceof UsageError ? error : describeOclifError(error, command, line.tokens)
   addUsage(usageError, command)
-  const isSurplus = typeof error.args?.[0] === 'string'
+  const hasSurplusArgument = typeof error.args?.[0] === 'string'
   // An alteration explains a surplus argument better than the guess of `adviseOnSurplus`.
-  const hint = alterationHints.length > 0 && isSurplus ? withUsage(command) : usageError.hint
+  const hint =
+    alterationHints.length > 0 && hasSurplusArgument ? withUsage(command) : usageError.hint
   const maskedMessage = secretParts.reduce(
     (text, word) => text.replaceAll(quote(word), `"${MASK}"`),
     withTypedNames(usageError.detail, line.tokens),
@@ -136,7 +141,7 @@ function createUnknownFlagError(
   return new UsageError(`unknown flag '${shownFlag(written)}'`, joinHints(hints))
 }
 
-/** Guesses why there is a surplus argument, mainly from the flag that it may belong to. */
+/** Guesses why there is a surplus argument, mainly from the flag before it. */
 function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string | undefined {
   const {flags = {}} = command
   const position = tokens.findLastIndex(
@@ -158,9 +163,9 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
     return `--${suspectedFlag.flag.name} takes one value: ${canRepeat ? 'repeat the flag for each value' : 'put it in quotes if it has spaces'}`
   }
 
-  const text = findTextArg(command)
-  return text
-    ? `put ${text} in quotes if it has spaces`
+  const textArgument = findTextArg(command)
+  return textArgument
+    ? `put ${textArgument} in quotes if it has spaces`
     : (command.argumentAdvice?.invalid ?? suggestCommonFlags(command))
 }
 

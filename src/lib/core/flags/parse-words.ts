@@ -1,3 +1,7 @@
+// Parses the words after the name of a command. It splits them into tokens: arguments, options
+// (flags with a value) and switches (flags without one). oclif then parses the values. Code that
+// only some command lines need is imported late, so that the others start faster.
+
 import {existsSync} from 'node:fs'
 import type {Interfaces} from '@oclif/core'
 import {parse} from '@oclif/core/parser'
@@ -55,7 +59,7 @@ export async function parseWords(
   const table = flagTableWithAliases(flags)
   const typedTokens = [...readTokens(words, table)].filter((token) => !isHelpOff(token))
   let tokens = typedTokens
-  // The result has this list and not a copy, so it also gets the warnings that are added later.
+  // `parsed` gets this list and not a copy, so it also has the warnings that are added after it.
   const warnings: Notice[] = []
   const reporter = forwardTo((notice) => warnings.push(notice))
 
@@ -66,7 +70,9 @@ export async function parseWords(
       tokens = readPrintedValues(tokens, flags, command, reporter)
     }
 
-    warnings.push(...tokens.flatMap((token) => findValueWarning(token, flags) ?? []).map(toWarning))
+    warnings.push(
+      ...tokens.flatMap((token) => checkForMisreadValue(token, flags) ?? []).map(toWarning),
+    )
     const parsed = {...(await parseValues(tokens, command, flags)), tokens, warnings}
     if (hasEmptyPlacement(command, parsed)) reporter.warn(EMPTY_PLACEMENT)
     if (command.keepsSettings && followsGoClient()) {
@@ -88,7 +94,7 @@ export async function parseWords(
 const EMPTY_PLACEMENT =
   'an empty --tag or --cluster is ignored; to remove the placement, run `nats stream edit STREAM --config FILE` with {"placement": null} in the file. The stream of a bucket is KV_NAME or OBJ_NAME'
 
-/** Whether an edit has `--tag ''` or `--cluster ''`. Only `raw` still has these empty values. */
+/** Whether an edit has `--tag ''` or `--cluster ''`. `dropEmpty` leaves these only in `raw`. */
 const hasEmptyPlacement = ({id}: Declaration, {raw}: Interfaces.ParserOutput): boolean =>
   /^(stream|kv|object):edit$/.test(id) &&
   raw.some((one) => one.type === 'flag' && /^(tags?|cluster)$/.test(one.flag) && one.input === '')
@@ -170,9 +176,9 @@ function hasValue(token: OptionToken, table: FlagTable): boolean {
 /**
  * Returns a warning if a value is probably not read as it is meant. The value may be a secret.
  *
- * @throws UsageError for a stray value of a short switch or hidden alias
+ * @throws UsageError for `-f=text`, and for `=text` after a hidden alias of a switch
  */
-function findValueWarning(token: Token, flags: DeclaredFlags): string | undefined {
+function checkForMisreadValue(token: Token, flags: DeclaredFlags): string | undefined {
   if (
     token.kind === 'option' &&
     flags[token.flag.name]?.isOneSubject &&

@@ -29,7 +29,7 @@ const STRONG_SIGNATURES = [
 const STRONG_CURVES = ['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']
 const MIN_RSA_BITS = 1024
 
-/** One command may connect many times: to reconnect, to probe a link, or for each page. */
+/** Each host gets one warning, because a command may connect to it many times. */
 const warnedHosts = new Set<string>()
 
 /**
@@ -81,14 +81,14 @@ function chooseChain(peer: DetailedPeerCertificate, trusted: Buffer[]): Chain {
 function findWeakness({certificates, reachesTrusted}: Chain): string | undefined {
   for (const [index, certificate] of certificates.entries()) {
     const {x509, signatureAlgorithm} = certificate
-    const whose = index === 0 ? 'has' : 'has an authority with'
-    if (!hasStrongKey(certificate)) return `${whose} a weak or unsupported key`
+    const messageStart = index === 0 ? 'has' : 'has an authority with'
+    if (!hasStrongKey(certificate)) return `${messageStart} a weak or unsupported key`
 
     // Nothing depends on the signature of the trusted certificate, and old roots have SHA-1.
     const isTrusted =
       index === certificates.length - 1 && (reachesTrusted || x509.subject === x509.issuer)
     const isStrong = STRONG_SIGNATURES.some((pattern) => pattern.test(signatureAlgorithm))
-    if (!isStrong && !isTrusted) return `${whose} a weak or unsupported signature`
+    if (!isStrong && !isTrusted) return `${messageStart} a weak or unsupported signature`
   }
 }
 
@@ -112,13 +112,13 @@ function checkHost(host: string, chain: Chain, reporter: Reporter): void {
     ? addresses.some((address) => formatIp(address) === normalizeIp(host))
     : hosts.some((pattern) => matchesHost(pattern, host))
   if (!isForHost) {
-    throw notForHost(host, x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
+    throw wrongHostError(host, x509.subjectAltName?.replace(/(DNS|IP Address):/g, '') ?? '')
   }
 
   // The runtimes check the constraints, but compare a wildcard as it is written. So they let
   // `*.a.test` pass for `n.a.test`, even if that host is excluded.
   const constraints = listConstraints(chain)
-  if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => isWithin(one, host)))) {
+  if (constraints.some(({excludedHosts}) => excludedHosts.some((one) => coversHost(one, host)))) {
     throw certificateError(
       `has an authority that is not allowed to sign for ${host}`,
       'use another certificate authority',
@@ -132,7 +132,7 @@ function checkCommonName(host: string, chain: Chain, reporter: Reporter): void {
   const commonNames = [...(x509.subject ?? '').matchAll(/^CN=(.*)$/gm)].map(([, name]) => name!)
   // A wildcard for a whole top-level domain, such as `*.com`, matches nothing.
   const isForHost = (name: string) => !/^\*\.[^.]*$/.test(name) && matchesHost(name, host)
-  if (isIP(host) || !commonNames.some(isForHost)) throw notForHost(host, commonNames.join(', '))
+  if (isIP(host) || !commonNames.some(isForHost)) throw wrongHostError(host, commonNames.join(', '))
 
   const remedy = `reissue it with the subject alternative name DNS:${host}`
   // Constraints apply to alternative names, so a common name would get around them.
@@ -158,25 +158,25 @@ function checkCommonName(host: string, chain: Chain, reporter: Reporter): void {
 const listConstraints = ({certificates}: Chain) =>
   certificates.flatMap(({nameConstraints}) => nameConstraints ?? [])
 
-const notForHost = (host: string, names: string): CliError =>
+const wrongHostError = (host: string, names: string): CliError =>
   certificateError(
     `is not valid for ${host}, only for ${names || 'another name'}`,
     'use one of its names in the URL; behind a port-forward or an IP address, pass that name as --tlsname HOST',
   )
 
 /** Only ASCII, because some other letters become ASCII in lower case. */
-const toLowerCase = (name: string) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
-const normalizeHost = (host: string) => toLowerCase(host).replace(/\.$/, '')
+const toAsciiLowerCase = (name: string) => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+const normalizeHost = (host: string) => toAsciiLowerCase(host).replace(/\.$/, '')
 
-/** A wildcard stands for the whole first label. */
+/** The pattern may be the host with or without its final dot, or with `*` as its first label. */
 function matchesHost(pattern: string, host: string): boolean {
-  const [wanted, name] = [toLowerCase(pattern), normalizeHost(host)]
-  return [toLowerCase(host), name, name.replace(/^\w[\w-]*\./, '*.')].includes(wanted)
+  const [wanted, name] = [toAsciiLowerCase(pattern), normalizeHost(host)]
+  return [toAsciiLowerCase(host), name, name.replace(/^\w[\w-]*\./, '*.')].includes(wanted)
 }
 
-/** A constraint with a leading dot covers only the names below it. */
-function isWithin(constraint: string, host: string): boolean {
-  const domain = toLowerCase(constraint)
+/** A constraint covers its domain and the names below it; with a leading dot, only the latter. */
+function coversHost(constraint: string, host: string): boolean {
+  const domain = toAsciiLowerCase(constraint)
   const name = normalizeHost(host)
   return name === domain || name.endsWith(domain.startsWith('.') ? domain : `.${domain}`)
 }

@@ -1,7 +1,10 @@
-// A request can be sent again in two ways, both within its timeout. It is repeated if no response
-// arrives (`repeat.ts`), and retried if the response is a temporary error, as during an election.
-// Work that a command can do without runs in `optional`, `safetyCheck` or `ifPermitted`. These pass
-// it a copy of the API with a lower `Need`, by which `Permissions` may omit its requests.
+// `JetStreamApi` sends requests to JetStream, and parses the responses. It can send a request again
+// in two ways, both within the timeout. It *repeats* one that gets no response (`repeat.ts`), and
+// it *retries* one whose response is a temporary error, as during an election.
+//
+// Each instance has a `Need`, which says how much the command needs its requests: `required` (the
+// default), `ifPermitted`, `safetyCheck` or `optional`. The methods with the last three names run
+// work with such a copy of the API. By the need, `Permissions` decides whether to omit a request.
 
 import type {Msg, NatsConnection, ServerInfo} from '@nats-io/nats-core'
 import {
@@ -55,7 +58,7 @@ export const CHECK_HUB = 'this server seems to be a leaf node: check its connect
 export type FailedRequest = {
   api: JetStreamApi
   subject?: string
-  /** Instead of the subject, for the error of a dry run, an upload or a message. */
+  /** Replaces `subject` if the error is not from a request: in a dry run, upload or publish. */
   change?: {action: 'create' | 'update' | 'restore' | 'consumer' | 'store'; stream: string}
   payload?: object
   /** Whether it was a message for a stream. */
@@ -74,7 +77,10 @@ export function withRequest<T>(error: T, request: FailedRequest): T {
 export const findFailedRequest = (error: CliError): FailedRequest | undefined =>
   failedRequests.get(error)
 
-/** Whether to repeat an unanswered request. A function says whether the request was lost. */
+/**
+ * Whether to repeat an unanswered request. A request that is expensive for the server passes a
+ * function, which returns true if the request was lost, and false if it is only slow.
+ */
 type CanRepeat = boolean | (() => Promise<boolean>)
 
 type ApiOptions = {
@@ -151,7 +157,10 @@ export class JetStreamApi {
     return !this.isForeign && info?.jetstream ? info : undefined
   }
 
-  /** A single leaf node uses its own name as that of its cluster. Others cannot be recognized. */
+  /**
+   * Whether the connected server seems to be a leaf node. A single one uses its own name as that of
+   * its cluster. A cluster of leaf nodes cannot be recognized.
+   */
   get seemsOnLeaf(): boolean {
     const {cluster, server_name: name, connect_urls: others} = this.connection.info ?? {}
     return Boolean(cluster) && cluster === name && !others?.length
@@ -203,7 +212,7 @@ export class JetStreamApi {
     return this.need === 'required' ? this.with({need: 'ifPermitted'}) : this
   }
 
-  /** Like `isDenied`, but also if the other account or domain does not export the subject. */
+  /** Whether the user lacks permission, or another account or domain does not export a subject. */
   readonly isDeniedOrNotImported = (error: unknown): boolean => {
     if (!this.isForeign || !hasNoResponders(error)) return isDenied(error)
     if (readDomain(this.prefix) === undefined) return true
@@ -262,10 +271,10 @@ export class JetStreamApi {
   /**
    * The error with which a request ends. It warns if the server may still carry out the change.
    *
-   * @param earlier a temporary error, which says more than the timeout of the last attempt
+   * @param lastTemporaryError is preferred, because it says more than the last attempt's timeout
    */
-  private toFailure(subject: string, error: unknown, earlier?: ApiError): unknown {
-    const shown = earlier ?? error
+  private toFailure(subject: string, error: unknown, lastTemporaryError?: ApiError): unknown {
+    const shown = lastTemporaryError ?? error
     const isChange = !READ_ONLY.test(subject) && !this.options.hasOnlyInternalChanges
     // A server that is cut off reports 10008, but the request can still reach the leader.
     const isOutcomeUnknown = isUnanswered(error) || hasErrorCode(shown, ErrorCode.ClusterNotAvail)
@@ -335,24 +344,24 @@ export class JetStreamApi {
     const names = [error.name, cause.name]
     if (isDenied(error)) return toCliError(error)
 
-    const unanswered = (message: string, exitCode: number, hint: string) =>
+    const createError = (message: string, exitCode: number, hint: string) =>
       withRequest(new CliError(message, {exitCode, hint, cause: error}), {api: this, subject})
     if (names.includes('NoResponders')) {
       // A cluster of leaf nodes looks like any other.
-      const ifLeaf = this.connection.info?.cluster
+      const leafHint = this.connection.info?.cluster
         ? '; on a leaf node, check its connection to the hub instead'
         : ''
-      return unanswered(
+      return createError(
         `JetStream is not available: nothing answers on ${this.prefix}`,
         ExitCode.NoResponders,
         // Its own JetStream would hide the streams of the hub.
         this.seemsOnLeaf
           ? `${CHECK_HUB}, or name the domain of JetStream with --js-domain`
-          : `enable JetStream on the server, or name its domain with --js-domain${ifLeaf}`,
+          : `enable JetStream on the server, or name its domain with --js-domain${leafHint}`,
       )
     }
     if (names.includes('TimeoutError')) {
-      return unanswered(
+      return createError(
         `no answer to ${this.prefix}.${subject} within ${waited}`,
         ExitCode.Timeout,
         'raise --timeout to wait longer',
@@ -368,12 +377,12 @@ export const readDomain = (prefix: string): string | undefined =>
   /^\$JS\.([^.]+)\.API$/.exec(prefix)?.[1]
 
 /** Each command has its own settings, also where `nats shell` gives it a used connection. */
-const knownPermissions = new WeakMap<Settings, Permissions>()
+const permissionsBySettings = new WeakMap<Settings, Permissions>()
 
 export function createApi(connection: NatsConnection, settings: Settings): JetStreamApi {
   const {'js-domain': domain, 'js-api-prefix': prefix, timeout} = settings
-  const permissions = knownPermissions.get(settings) ?? new Permissions(settings)
-  knownPermissions.set(settings, permissions)
+  const permissions = permissionsBySettings.get(settings) ?? new Permissions(settings)
+  permissionsBySettings.set(settings, permissions)
   return new JetStreamApi(connection, {
     domain: domain?.value,
     prefix: prefix?.value,

@@ -1,3 +1,8 @@
+// Requests for information about consumers, and the types of the responses.
+//
+// A listing has the names of the consumers that cannot be reached in `missing`. Some of these are
+// also among its items, with only their configuration. Such an item is called offline.
+
 import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import type {Integer} from '#core/base/integers.ts'
 import {isObject, type Json} from '#core/base/json.ts'
@@ -63,8 +68,8 @@ export async function consumerInfo(
 }
 
 /**
- * In most versions, a server that is adding or removing its replica responds too. Its response is a
- * placeholder: it has no leader, counts of 0, and a configuration that can be outdated.
+ * In most versions, not only the leader responds, but also a server that is adding or removing its
+ * replica. Its response is a placeholder: no leader, counts of 0, and maybe an old configuration.
  */
 function isPlaceholder(api: JetStreamApi, info: ConsumerInfo): boolean {
   const isEmpty = !info.num_pending && !info.delivered?.stream_seq
@@ -127,13 +132,17 @@ export async function listReachableConsumers(
 const findListedName = ({name, config}: ConsumerInfo) => name || config.name || config.durable_name
 
 /**
- * `missing` has the names of the consumers that are listed without one, but also those of consumers
- * whose server has crashed. So the names are assigned, in order, only if the numbers are equal.
+ * Finds names for the offline consumers that are listed without any. `missingNames` has them, but
+ * also those of consumers whose server has crashed. So the names are assigned, in order, only if
+ * there are as many of them as nameless consumers.
  */
-function inferOfflineNames(infos: ConsumerInfo[], missing: string[]): Map<ConsumerInfo, string> {
-  const listedNames = new Set(infos.map(findListedName))
-  const otherNames = missing.filter((name) => !listedNames.has(name))
-  const nameless = infos.filter((info) => !findListedName(info))
+function inferOfflineNames(
+  listed: ConsumerInfo[],
+  missingNames: string[],
+): Map<ConsumerInfo, string> {
+  const listedNames = new Set(listed.map(findListedName))
+  const otherNames = missingNames.filter((name) => !listedNames.has(name))
+  const nameless = listed.filter((info) => !findListedName(info))
   if (otherNames.length !== nameless.length) return new Map()
   return new Map(nameless.map((info, i) => [info, otherNames[i]!]))
 }

@@ -1,7 +1,10 @@
-// Refuses what the JetStream servers are too old for. A `Behaviour` is a name in the table of
-// server versions, and a `Requirement` is a flag or setting with the version that it needs.
-// A server tells its version only to its own clients. For other servers, the account information
-// has their API level (ADR-44), which rises with each series (2.11, 2.12) and sometimes within one.
+// Finds out the version of the JetStream servers, and refuses what they are too old for. A feature
+// is a flag or setting of the user, and its `Requirement` has the version that it needs. A
+// `Behaviour` is something that servers do since some version, by its name in server-versions.ts.
+//
+// A server tells its version only to its own clients. For other servers, the version is inferred
+// from the API level (ADR-44) in the account information, which this file therefore requests too.
+// The level rises with each series (2.11, 2.12), and sometimes within one.
 
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -36,22 +39,27 @@ export async function jetstreamVersion(
   api: JetStreamApi,
   need: Need = 'optional',
 ): Promise<string> {
-  const connected = getServerInfo(api.connection).version
-  if (isAnsweredByConnected(api)) return connected
+  const connectedVersion = getServerInfo(api.connection).version
+  if (isAnsweredByConnected(api)) return connectedVersion
 
   try {
     const info = await accountInfo(api.with({need}))
     // Servers before 2.11 report no level. Of these, only 2.10 reports `reserved_memory`.
     const version =
       findLevelVersion(info.api?.level ?? 0) ?? inferOldVersion(info.reserved_memory !== undefined)
-    return isSameLevel(version, connected) ? connected : version
+    return isSameLevel(version, connectedVersion) ? connectedVersion : version
   } catch (error) {
-    if (isDenied(error) || (error as CliError).exitCode === ExitCode.NoResponders) return connected
+    if (isDenied(error) || (error as CliError).exitCode === ExitCode.NoResponders) {
+      return connectedVersion
+    }
     throw error
   }
 }
 
-/** A server with a domain can pass the requests of an account on to another domain. */
+/**
+ * Whether the connected server certainly answers the API itself. One with a domain may not, because
+ * it can pass the requests of an account on to another domain.
+ */
 export function isAnsweredByConnected({connection, isForeign}: JetStreamApi): boolean {
   const {jetstream, cluster, domain} = (connection.info ?? {}) as Json
   return Boolean(jetstream) && !cluster && !domain && !isForeign
@@ -92,13 +100,13 @@ export async function requireBehaviour(
 
 /** As requireBehaviour, for a known version. */
 export function requireBehaviourOfVersion(
-  server: string,
+  serverVersion: string,
   action: string,
   behaviour: Behaviour,
 ): void {
-  if (serverHas(server, behaviour)) return
+  if (serverHas(serverVersion, behaviour)) return
   throw new CliError(
-    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${server.replace(/\.0$/, '')}`,
+    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${serverVersion.replace(/\.0$/, '')}`,
     {
       hint: 'update the servers; nothing was changed',
     },
@@ -106,13 +114,13 @@ export function requireBehaviourOfVersion(
 }
 
 /** As checkFeatures, for a known version. */
-export function checkFeaturesOfVersion(server: string, requirements: Requirement[]): void {
-  const tooNew = listMissingFeatures(server, requirements)
+export function checkFeaturesOfVersion(serverVersion: string, requirements: Requirement[]): void {
+  const tooNew = listMissingFeatures(serverVersion, requirements)
   if (tooNew.length === 0) return
 
   // `2.10.0` can stand for any version of that series.
   throw new CliError(
-    `the server, version ${server.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
+    `the server, version ${serverVersion.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
     {
       hint: 'the required version is in parentheses; upgrade the server, or omit these features',
     },
@@ -122,9 +130,9 @@ export function checkFeaturesOfVersion(server: string, requirements: Requirement
 /**
  * The features that a server version lacks, with the version they need: `--compression (2.10.0)`.
  */
-export const listMissingFeatures = (server: string, requirements: Requirement[]): string[] =>
+export const listMissingFeatures = (serverVersion: string, requirements: Requirement[]): string[] =>
   requirements
-    .filter((requirement) => !meetsRequirement(server, requirement))
+    .filter((requirement) => !meetsRequirement(serverVersion, requirement))
     .map(({what, version}) => `${what} (${version})`)
 
 /**

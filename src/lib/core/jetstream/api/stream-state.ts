@@ -1,7 +1,9 @@
-// The state of a stream for readers, as a `StreamSummary`. A replica without a leader answers
-// STREAM.INFO too, with a state that may be old, and `streamInfo` returns any answer. So take the
-// end of a stream only from here: `stateFromLeader` fails for such an answer, and `waitForState`
-// and `waitForLeader` wait for a leader for up to a minute.
+// Requests the state of a stream for code that reads its messages. Here, "info" is the whole
+// response to STREAM.INFO, and "state" is the `StreamSummary` that is made from it.
+//
+// A replica without a leader responds too, with a state that may be old, and `streamInfo` accepts
+// that. So take the last sequence of a stream only from this file: `stateFromLeader` fails for such
+// a response, and `waitForState` and `waitForLeader` wait for a leader for up to a minute.
 
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, integerOrZero, minus, plus} from '#core/base/integers.ts'
@@ -66,7 +68,7 @@ export const streamServerHas = (
 ): boolean =>
   [state, getServerInfo(api.connection)].every((server) => serverHas(server.version, behaviour))
 
-/** Whether a time is certainly after the last message: `lastTime` lacks the microseconds. */
+/** Whether a time is certainly after the last message, whose `lastTime` is rounded down to 1 ms. */
 export const isAfterLast = (time: number, {lastTime}: StreamSummary): boolean =>
   time >= lastTime + 1
 
@@ -98,8 +100,8 @@ export function requireLeader(info: StreamInfo): StreamInfo {
  */
 export function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<StreamInfo> {
   const {name} = given.config
-  return retryInOutage(api, name, async (isRepeated) =>
-    requireLeader(isRepeated ? await streamInfo(api, name) : given),
+  return retryInOutage(api, name, async (isRetry) =>
+    requireLeader(isRetry ? await streamInfo(api, name) : given),
   )
 }
 
@@ -107,7 +109,7 @@ export function waitForLeader(api: JetStreamApi, given: StreamInfo): Promise<Str
 export async function retryInOutage<T>(
   api: JetStreamApi,
   stream: string,
-  read: (isRepeated: boolean) => Promise<T>,
+  read: (isRetry: boolean) => Promise<T>,
 ): Promise<T> {
   const outage = new Outage({source: `stream ${stream}`, isLimited: true, reporter: api.reporter})
   for (;;) {
@@ -142,8 +144,8 @@ export const waitForState = async (api: JetStreamApi, stream: string): Promise<S
 export function toStreamSummary({config, state, cluster, created, ts}: Json): StreamSummary {
   const {messages, bytes, first_seq, first_ts, last_seq, last_ts} = isObject(state) ? state : {}
   const {retention = 'limits', num_replicas = 1, allow_direct} = isObject(config) ? config : {}
-  const limits = isObject(config) ? config.consumer_limits : undefined
-  const {name, leader, replicas: followers} = isObject(cluster) ? cluster : {}
+  const consumerLimits = isObject(config) ? config.consumer_limits : undefined
+  const {name: clusterName, leader, replicas: followers} = isObject(cluster) ? cluster : {}
   const metadata = isObject(config) && isObject(config.metadata) ? config.metadata : {}
   const readTime = (text: unknown) => Date.parse(String(text)) || 0
   return {
@@ -163,16 +165,17 @@ export function toStreamSummary({config, state, cluster, created, ts}: Json): St
     leader: leader ? String(leader) : undefined,
     // Servers before 2.11 put no version into the metadata. Of these, only 2.10 sends `ts`.
     version: String(metadata['_nats.ver'] ?? inferOldVersion(Boolean(ts))),
-    isClustered: Boolean(name),
-    cluster: name ? String(name) : undefined,
+    isClustered: Boolean(clusterName),
+    cluster: clusterName ? String(clusterName) : undefined,
     allowsDirect: allow_direct === true,
-    limitsInactivity: isObject(limits) && Boolean(limits.inactive_threshold),
+    limitsInactivity: isObject(consumerLimits) && Boolean(consumerLimits.inactive_threshold),
   }
 }
 
 /**
- * The state of a stream and its last sequence, as the `end` of a read. If this user may not ask for
- * the state, it warns, and the end is `pending`: when the consumer has no more pending messages.
+ * Returns the state of a stream, and its last sequence as the `end` of a read. If this user may not
+ * request the state, it prints a note and returns the end `pending`. The read then ends when its
+ * consumer has no more pending messages.
  */
 export async function currentEnd(api: JetStreamApi, stream: string, reporter: Reporter) {
   try {

@@ -164,18 +164,21 @@ export async function streamInfo(
 /** Other accounts often export only what a mirror needs, and a leaf node may be offline. */
 const MAX_ORIGIN_WAIT_MS = 1000
 
-/** The origin of a mirror or source; undefined if there is none, or if it cannot be seen from here. */
+/**
+ * Requests the origin of a mirror or source, which is the stream that it copies from. Returns
+ * undefined if there is none, or if the request fails.
+ */
 export async function readOrigin(
   api: JetStreamApi,
   {config}: StreamInfo,
-  origin = config.mirror,
+  mirrorOrSource = config.mirror,
   timeout = Math.min(api.timeout, MAX_ORIGIN_WAIT_MS),
 ): Promise<StreamInfo | undefined> {
-  if (!isNamed(origin)) return undefined
+  if (!isNamed(mirrorOrSource)) return undefined
 
-  const prefix = origin.external?.api || api.prefix
+  const prefix = mirrorOrSource.external?.api || api.prefix
   try {
-    return await streamInfo(api.asOptional.with({prefix, timeout}), origin.name)
+    return await streamInfo(api.asOptional.with({prefix, timeout}), mirrorOrSource.name)
   } catch (error) {
     if (!(error instanceof CliError)) throw error
     return undefined
@@ -225,7 +228,10 @@ export async function listStreams(
   return {...listing, items: listing.items.filter(isOnline)}
 }
 
-/** Like `listStreams`, for callers that report the streams that cannot be reached themselves. */
+/**
+ * Like `listStreams`, but does not fail if the listing is incomplete: the caller reports that. The
+ * items include offline streams, whose state is not known (`isOnline`).
+ */
 export async function listReachableStreams(
   api: JetStreamApi,
   subject?: string,
@@ -234,10 +240,10 @@ export async function listReachableStreams(
     'could not list streams',
     api.list<Json>('STREAM.LIST', 'streams', {subject}),
   )
-  const missing = new Map(listUnreachable(listing))
+  const unreachable = new Map(listUnreachable(listing))
   const items = listing.items
     .filter(isObject)
     .map(readStreamInfo)
-    .map((info) => (missing.has(info.config.name) ? markOffline(info) : info))
+    .map((info) => (unreachable.has(info.config.name) ? markOffline(info) : info))
   return {...listing, items}
 }

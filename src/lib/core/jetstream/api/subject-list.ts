@@ -1,6 +1,8 @@
-// The server lists up to 100,000 subjects in a response. A request cannot limit them, but only skip
-// the first ones. So a list of unknown size is read from its end, in growing samples, and each
-// sample shows whether the whole list would fit into a response.
+// Lists the subjects of a stream. The server puts up to 100,000 of them into a response, or page,
+// which can be too large. A request cannot limit them, but only skip the first ones with an offset.
+// So a list of unknown size is read in growing samples, each of which has the last subjects of the
+// list. A sample shows whether the whole list would fit into a response.
+//
 // For each request the server sorts all matching subjects, while the API requests of all accounts
 // may wait. So pages are requested one at a time, and again only if they were lost: after a
 // reconnect or a leader change, and in a cluster also once if a page is overdue.
@@ -17,7 +19,7 @@ import {toStreamSummary} from './stream-state.ts'
 import {readStreamInfo, type StreamInfo} from './streams.ts'
 
 /** With this offset, the server counts the subjects and lists none. */
-const AFTER_LAST = 2 ** 31 - 1
+const COUNT_ONLY_OFFSET = 2 ** 31 - 1
 /** Each sample has this many times the subjects of the one before. */
 const SAMPLE_GROWTH = 4
 /** How much longer than those of a sample the other subjects are assumed to be. */
@@ -57,7 +59,7 @@ export async function requestSubjectsIfSmall(
   if (!hasWildcard(filter)) return listAll()
   if (typeof stream !== 'string' && isListCertainToFit(api, stream)) return listAll()
 
-  let page = parsePage(await requestPage(api, stream, filter, AFTER_LAST))
+  let page = parsePage(await requestPage(api, stream, filter, COUNT_ONLY_OFFSET))
   // The count is enough if no subject matches, or if the server has listed them despite the offset.
   if (page.total <= page.subjects.length) return page
   if (isListCertainToFit(api, page.info)) return listAll()
@@ -81,7 +83,7 @@ export async function requestSubjectsIfSmall(
 
 /** The information about a stream, and the number of its subjects that match a filter. */
 export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
-  const {info, total} = parsePage(await requestPage(api, stream, filter, AFTER_LAST))
+  const {info, total} = parsePage(await requestPage(api, stream, filter, COUNT_ONLY_OFFSET))
   return {info, total}
 }
 
@@ -101,15 +103,15 @@ export async function requestAllSubjects(
 
 /** The information in the result is that of the first page. */
 async function requestAllPages(request: (offset: number) => Promise<Json>): Promise<Page> {
-  let info!: StreamInfo
+  let firstPageInfo!: StreamInfo
   const fetch = async (offset: number) => {
     const answer = await request(offset)
     const page = parsePage(answer)
-    if (offset === 0) info = page.info
+    if (offset === 0) firstPageInfo = page.info
     return {total: page.total, limit: answer.limit, offset, subjects: page.subjects}
   }
   const {items} = await collectPages<Subject>(fetch, 'subjects', 1)
-  return {info, total: items.length, subjects: items}
+  return {info: firstPageInfo, total: items.length, subjects: items}
 }
 
 /** Through a leaf node the request is not repeated, because each response could disconnect it. */
@@ -143,8 +145,8 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
   const name = typeof stream === 'string' ? stream : stream.config.name
   checkName('stream', name)
   const subject = `STREAM.INFO.${name}`
-  const known = typeof stream === 'string' ? undefined : stream
-  const canRepeat = hasWildcard(filter) ? createLostResponseCheck(api, subject, known) : true
+  const knownInfo = typeof stream === 'string' ? undefined : stream
+  const canRepeat = hasWildcard(filter) ? createLostResponseCheck(api, subject, knownInfo) : true
   return api.request(subject, {offset, subjects_filter: filter}, api.timeout, canRepeat)
 }
 
@@ -153,12 +155,12 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
  * leader than before, or answers again. A quick restart of its server shows neither, so a list that
  * is overdue counts as lost too, but only once.
  */
-function createLostResponseCheck(api: JetStreamApi, subject: string, known?: StreamInfo) {
+function createLostResponseCheck(api: JetStreamApi, subject: string, knownInfo?: StreamInfo) {
   const identifyLeader = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
   const start = performance.now()
   /** Undefined if it is not known, or the last check got no response. Any leader is then new. */
-  let lastLeader = known && identifyLeader(known)
-  let wasLost = false
+  let lastLeader = knownInfo && identifyLeader(knownInfo)
+  let hasReportedLoss = false
 
   return async (): Promise<boolean> => {
     // Without a cluster or a leaf node, a response is only lost together with the connection.
@@ -174,8 +176,8 @@ function createLostResponseCheck(api: JetStreamApi, subject: string, known?: Str
 
     const expectedMs = Number(info.state.num_subjects ?? 0) * LIST_MS_PER_SUBJECT
     const isLost =
-      lastLeader !== leaderBefore || (!wasLost && performance.now() - start > expectedMs)
-    wasLost ||= isLost
+      lastLeader !== leaderBefore || (!hasReportedLoss && performance.now() - start > expectedMs)
+    hasReportedLoss ||= isLost
     return isLost
   }
 }

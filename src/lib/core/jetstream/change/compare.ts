@@ -1,4 +1,7 @@
-// Compares what is wanted with what exists.
+// Compares the stream or consumer that a user wants with the existing one of that name, and
+// describes the differences. In a `Difference`, `old` is the existing value, and `new` the wanted
+// one. Differences that only come from defaults of the server do not count.
+
 import {CliError, ExitCode} from '#core/base/errors.ts'
 import {type Integer, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -24,9 +27,9 @@ import {toRefusal} from './refusal.ts'
 import {getFields, type WantedConsumer, type WantedStream} from './wanted.ts'
 
 /** Whether a difference may only be due to the client library that has created the bucket. */
-function isHarmlessInBucket({field, old, new: fresh}: Difference): boolean {
+function isHarmlessInBucket({field, old, new: wantedValue}: Difference): boolean {
   // Java lists the subjects of an object store in another order, and Python always allows TTLs.
-  if (field === 'subjects') return sameValue([old].flat().sort(), [fresh].flat().sort())
+  if (field === 'subjects') return sameValue([old].flat().sort(), [wantedValue].flat().sort())
   if (field === 'allow_msg_ttl') return old === true
   return ['deny_delete', 'allow_direct', 'duplicate_window'].includes(field)
 }
@@ -60,13 +63,14 @@ export async function checkSameStream(
 
   // If the server has refused the stream, the differences that we ignore are the only explanation.
   const reported = relevant.length > 0 ? relevant : all
-  const obstacle = describeImmutableFields(api, 'stream', reported, config)
+  const immutableAdvice = describeImmutableFields(api, 'stream', reported, config)
   if (bucket) {
     const name = toBucketName(bucket, config.name)
     const flags = reported.map(({field}) =>
       fields[field]?.flag ? `--${fields[field].flag}` : field,
     )
-    const remedy = obstacle ?? `change them: ${shellLine`nats ${bucket.topic} edit ${name!}`}`
+    const remedy =
+      immutableAdvice ?? `change them: ${shellLine`nats ${bucket.topic} edit ${name!}`}`
     throw new CliError(
       `bucket ${name} already exists, with other settings: ${[...new Set(flags)].join(', ')}`,
       {
@@ -80,7 +84,8 @@ export async function checkSameStream(
   const lines = reported.map((one) =>
     describeSetting(formatSettingChange(one, fields, before, config)),
   )
-  const remedy = obstacle ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
+  const remedy =
+    immutableAdvice ?? `change them with \`${shellLine`nats stream edit ${config.name}`}\``
   throw toRefusal(
     ErrorCode.StreamNameExist,
     'stream name already in use with a different configuration',
@@ -116,13 +121,13 @@ const CHOSEN_BY_SERVER = [
 ]
 
 /** Whether the wanted consumer has no value for the field, so that the server chooses one. */
-export const isLeftToServer = ({field, new: fresh}: Difference): boolean =>
-  fresh === undefined && CHOSEN_BY_SERVER.includes(field)
+export const isLeftToServer = ({field, new: wantedValue}: Difference): boolean =>
+  wantedValue === undefined && CHOSEN_BY_SERVER.includes(field)
 
 /** The default inactive threshold of an ephemeral consumer, in nanoseconds. */
-const EPHEMERAL_THRESHOLD = 5e9
+const DEFAULT_INACTIVE_THRESHOLD = 5e9
 /** The default of --pinned-ttl, in nanoseconds. */
-const PINNED_TTL = 120e9
+const DEFAULT_PRIORITY_TIMEOUT = 120e9
 
 /**
  * The fields that saving a consumer changes. A field that is left to the server does not count if
@@ -136,12 +141,14 @@ export async function compareConsumer(
   const {name} = existing
   const before = {...withoutServerMetadata(existing.config), name}
   const after = {...withoutServerMetadata(deriveConsumer(config)), name}
-  const hasServerDefault = async ({field, old: value}: Difference) => {
-    if (field === 'priority_timeout') return value === PINNED_TTL && Boolean(after.priority_groups)
+  const wouldServerChooseSame = async ({field, old: value}: Difference) => {
+    if (field === 'priority_timeout') {
+      return value === DEFAULT_PRIORITY_TIMEOUT && Boolean(after.priority_groups)
+    }
     if (field === 'max_ack_pending') return value === (await proposeMaxPending(api, stream))
     if (field === 'inactive_threshold') {
-      const limit = (await readStream(api, stream))?.consumer_limits?.inactive_threshold
-      return value === limit || (!config.durable_name && value === EPHEMERAL_THRESHOLD)
+      const limit = (await readStreamConfig(api, stream))?.consumer_limits?.inactive_threshold
+      return value === limit || (!config.durable_name && value === DEFAULT_INACTIVE_THRESHOLD)
     }
     // The ack policy flow_control makes the server set flow_control and idle_heartbeat. With other
     // policies, these and max_batch count as changed: users cannot see the default of max_batch.
@@ -150,20 +157,22 @@ export async function compareConsumer(
 
   const found: Difference[] = []
   for (const difference of listDifferences(before, after, CONSUMER_FIELDS)) {
-    if (!isLeftToServer(difference) || !(await hasServerDefault(difference))) found.push(difference)
+    if (!isLeftToServer(difference) || !(await wouldServerChooseSame(difference))) {
+      found.push(difference)
+    }
   }
   return found
 }
 
-const readStream = async (api: JetStreamApi, name: string) =>
+const readStreamConfig = async (api: JetStreamApi, name: string) =>
   (await api.ifPermitted((api) => ifOnline(streamInfo(api, name))))?.config
 
 /**
- * The max ack pending that a consumer gets without a flag: the limit of its stream, or else the
+ * The `max_ack_pending` that a consumer gets without a flag: the limit of its stream, or else the
  * default, as far as the account allows. A lower limit of the server is not visible to its users.
  */
-export async function proposeMaxPending(api: JetStreamApi, name: string): Promise<Integer> {
-  const stream = await readStream(api, name)
+export async function proposeMaxPending(api: JetStreamApi, streamName: string): Promise<Integer> {
+  const stream = await readStreamConfig(api, streamName)
   const ofStream = stream?.consumer_limits?.max_ack_pending
   if (ofStream) return ofStream
 
@@ -174,7 +183,7 @@ export async function proposeMaxPending(api: JetStreamApi, name: string): Promis
 }
 
 /** How far the clocks of client and server may differ, in milliseconds. */
-const CLOCK_TOLERANCE = 60_000
+const CLOCK_TOLERANCE_MS = 60_000
 
 /**
  * A time that is given as a duration from now differs in each run. If the existing consumer was
@@ -191,7 +200,7 @@ export async function keepRelativeTimes(
     const existingOffset = Date.parse(existing.config[field] ?? '') - Date.parse(existing.created)
     // A restore moves `created` to a later time, which makes the existing offset smaller.
     const isSame =
-      Math.abs(wantedOffset - existingOffset) < CLOCK_TOLERANCE ||
+      Math.abs(wantedOffset - existingOffset) < CLOCK_TOLERANCE_MS ||
       (existingOffset < wantedOffset && (await isRestored(api, existing)))
     if (isSame) config[field] = existing.config[field]
   }
@@ -205,20 +214,20 @@ export async function keepRelativeTimes(
 async function isRestored(api: JetStreamApi, consumer: ConsumerInfo): Promise<boolean> {
   const stream = await api.optional((api) => streamInfo(api, consumer.stream_name))
   if (!stream || stream.config.mirror || !hasOlderMessages(stream)) return false
-  return Date.parse(consumer.created) - Date.parse(stream.created ?? '') < CLOCK_TOLERANCE
+  return Date.parse(consumer.created) - Date.parse(stream.created ?? '') < CLOCK_TOLERANCE_MS
 }
 
-const formatEdit = (stream: string, name = ''): string =>
+const formatEditCommand = (stream: string, name = ''): string =>
   shellLine`nats consumer edit ${stream} ${name}`
 
 /** The hint if defaults that nobody chose differ from an existing consumer. */
-export const suggestChange = (
+export const adviseOnExistingConsumer = (
   api: JetStreamApi,
   {stream, config}: WantedConsumer,
   differences: Difference[],
 ): string =>
   describeImmutableFields(api, 'consumer', differences, config) ??
-  `change single settings with \`${formatEdit(stream, config.name)}\`, or add --defaults to replace all`
+  `change single settings with \`${formatEditCommand(stream, config.name)}\`, or add --defaults to replace all`
 
 /**
  * Creating a consumer that exists replaces its whole configuration. This lists the replaced
@@ -230,10 +239,10 @@ export function toReplacement(
   {name, config: before}: ConsumerInfo,
   differences: Difference[],
 ): Replacement {
-  const isGivenByUser = ({field, new: fresh}: Difference) => {
-    // Giving one entry of the metadata does not name the others.
+  const isGivenByUser = ({field, new: wantedValue}: Difference) => {
+    // An entry of the metadata that is removed is one that the user has not given.
     const [outer = field, entry] = field.split('.')
-    if (entry !== undefined && fresh === undefined) return false
+    if (entry !== undefined && wantedValue === undefined) return false
     if (field !== 'ack_wait') return named.includes(outer)
     // Without acknowledgements the ack wait has no effect, and a backoff replaces it.
     return (
@@ -250,7 +259,7 @@ export function toReplacement(
   return {
     title: `the existing Consumer ${stream} > ${name}`,
     settings,
-    hint: `To change individual settings: ${formatEdit(stream, name)}`,
+    hint: `To change individual settings: ${formatEditCommand(stream, name)}`,
     obstacle: describeImmutableFields(api, 'consumer', differences, config),
   }
 }

@@ -1,6 +1,8 @@
 // An account can require a size limit, or allow only some numbers of replicas: those of its tiers,
 // which are named `R1`, `R3` and so on. This file chooses values that the account accepts, but only
-// for the open fields, which are those that the user did not give.
+// for the open fields, which are those that the user did not give. "Size" always means the limit
+// `max_bytes`, which reserves storage in the account. An open size can already have a value that
+// the program has proposed.
 
 import {maxInteger, maxOfList, minInteger, minOfList} from '#core/base/integers.ts'
 import {bytes, counted} from '#core/output/human.ts'
@@ -24,13 +26,14 @@ const MIB = 1024 * 1024
 export type Chosen = Pick<StreamConfig, 'max_bytes' | 'num_replicas'>
 
 /**
- * Reads the account once. The storage that it gives to one stream is no longer free for later ones.
+ * Chooses values for one or several new streams, and reads the account only once. None of them is
+ * on the server yet, so each choice leaves room for the `handled` and the `upcoming` streams.
  */
 export class AccountDefaults {
   private readonly api: JetStreamApi
   private accountRequest: Promise<AccountInfo | undefined> | undefined
   /** The streams that `choose` has handled, with their chosen values. */
-  private readonly planned: ConfigForLimits[] = []
+  private readonly handled: ConfigForLimits[] = []
   /**
    * The caller adds the streams that it will pass to `choose` later, by name, so that room is left
    * for them. One without a size limit needs room for `stored` bytes.
@@ -47,20 +50,20 @@ export class AccountDefaults {
     return this.accountRequest
   }
 
-  /** The configuration with the values of `choose`, which a note names. */
-  async complete(wanted: WantedStream, stored?: number): Promise<StreamConfig> {
-    const chosen = await this.choose(wanted, stored)
+  /** Calls `choose`, prints a note about the chosen values, and returns the whole configuration. */
+  async complete(wanted: WantedStream, storedBytes?: number): Promise<StreamConfig> {
+    const chosen = await this.choose(wanted, storedBytes)
     reportChosen(wanted, chosen, this.api.reporter)
     return {...wanted.config, ...chosen}
   }
 
   /**
-   * Returns the open fields that need another value. From now on the stream counts as `planned`
+   * Returns the open fields that need another value. From now on the stream counts as `handled`
    * instead of `upcoming`.
    *
-   * @param stored the bytes that the size must hold
+   * @param storedBytes what the stream has from the start, as after a restore
    */
-  async choose({config, open = []}: WantedStream, stored = 0): Promise<Chosen> {
+  async choose({config, open = []}: WantedStream, storedBytes = 0): Promise<Chosen> {
     this.upcoming.delete(config.name)
     const needsAccount = open.includes('max_bytes') || open.includes('num_replicas')
     const account = needsAccount ? await this.readAccount() : undefined
@@ -73,53 +76,57 @@ export class AccountDefaults {
       chosen.num_replicas = fewer.length > 0 ? maxOfList(fewer) : minOfList(tierReplicas)
     }
     if (account && open.includes('max_bytes')) {
-      const size = await this.chooseSize(account, {...config, ...chosen}, stored)
+      const size = await this.chooseSize(account, {...config, ...chosen}, storedBytes)
       if (size !== undefined && size !== config.max_bytes) chosen.max_bytes = size
     }
 
-    this.planned.push({...config, ...chosen})
+    this.handled.push({...config, ...chosen})
     return chosen
   }
 
   /**
-   * The proposed or default size, reduced to `stored` plus at most half of the storage that is free
-   * beyond that. Upcoming streams get equal shares. The result is never below `stored`, and is
-   * undefined if the stream needs no size limit.
+   * The proposed or default size, reduced if storage is short. The stream then gets `storedBytes`,
+   * and one share of the remaining storage. An equal share is left for each upcoming stream without
+   * a size, and one stays free. Returns undefined if the stream needs no size.
    */
-  private async chooseSize(account: AccountInfo, config: ConfigForLimits, stored: number) {
+  private async chooseSize(account: AccountInfo, config: ConfigForLimits, storedBytes: number) {
     const {limits} = findTierOrAccount(account, config)
     const proposedSize = config.max_bytes ?? 0
     if (proposedSize <= 0 && !limits?.max_bytes_required) return undefined
 
-    const fullSize = proposedSize > 0 ? proposedSize : Math.max(DEFAULT_MAX_BYTES, 2 * stored)
+    const fullSize = proposedSize > 0 ? proposedSize : Math.max(DEFAULT_MAX_BYTES, 2 * storedBytes)
     const limitPerStream = limits?.[`${findStorageKind(config)}_max_stream_bytes`] ?? 0
     const allowedSize = limitPerStream > 0 ? minInteger(fullSize, limitPerStream) : fullSize
-    // `readFree` already subtracts the upcoming streams that have a size limit.
+    // `readFreeBytes` already subtracts the upcoming streams that have a size limit.
     const needsShare = ({config: other}: {config: ConfigForLimits}) =>
       !(Number(other.max_bytes) > 0) &&
       findTierOrAccount(account, other) === findTierOrAccount(account, config) &&
       findStorageKind(other) === findStorageKind(config)
     // One more share is for this stream, and one stays free.
     const shareCount = [...this.upcoming.values()].filter(needsShare).length + 2
-    const free = await this.readFree(account, config, stored + shareCount * Number(allowedSize))
-    const share = (free - stored) / shareCount
-    const fairSize = stored + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
+    const free = await this.readFreeBytes(
+      account,
+      config,
+      storedBytes + shareCount * Number(allowedSize),
+    )
+    const share = (free - storedBytes) / shareCount
+    const fairSize = storedBytes + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
     // If nothing is free, the size is not reduced to 0, which servers would read as no limit.
-    return maxInteger(fairSize > 0 && fairSize < allowedSize ? fairSize : allowedSize, stored)
+    return maxInteger(fairSize > 0 && fairSize < allowedSize ? fairSize : allowedSize, storedBytes)
   }
 
   /**
    * The largest size limit with which all replicas of the stream fit into the account.
    *
-   * @param enough the caller needs no more bytes than this. If they are certainly free, the streams
-   *   are not listed, and the result is only a lower bound.
+   * @param neededBytes if these are certainly free, the streams of the account are not listed, and
+   *   the result is only a lower bound
    */
-  private async readFree(
+  private async readFreeBytes(
     account: AccountInfo,
     config: ConfigForLimits,
-    enough: number,
+    neededBytes: number,
   ): Promise<number> {
-    const {api, planned} = this
+    const {api, handled} = this
     if (lacksTier(account, config) || findStorageLimit(account, config) === Infinity) {
       return Infinity
     }
@@ -131,7 +138,7 @@ export class AccountDefaults {
       max_bytes: maxInteger(config.max_bytes ?? 0, stored),
     }))
     const findFreeBeside = (streams: ConfigForLimits[]) =>
-      findReservable(account, version, config, [...streams, ...planned, ...upcoming], 'strict')
+      findReservable(account, version, config, [...streams, ...handled, ...upcoming], 'strict')
 
     // The account reports the sum of all size limits, but not how many replicas each of them has.
     // So one imaginary stream `*` stands for all existing ones. In a tier, it has the replicas of
@@ -146,10 +153,12 @@ export class AccountDefaults {
           num_replicas: account.tiers ? config.num_replicas : replicas,
         },
       ])
-    const isSingle =
+    const isSingleServer =
       !api.isForeign && api.connection.info?.jetstream && !api.connection.info.cluster
-    const [leastFree, mostFree] = [estimateFree(isSingle ? 1 : MAX_REPLICAS), estimateFree(1)]
-    if (reserved !== undefined && (leastFree === mostFree || leastFree >= enough)) return leastFree
+    const [leastFree, mostFree] = [estimateFree(isSingleServer ? 1 : MAX_REPLICAS), estimateFree(1)]
+    if (reserved !== undefined && (leastFree === mostFree || leastFree >= neededBytes)) {
+      return leastFree
+    }
 
     const listing = await api.optional((api) => listReachableStreams(api))
     return listing ? findFreeBeside(listing.items.map((info) => info.config)) : mostFree
@@ -173,12 +182,12 @@ export async function keepSizeAndReplicas(
 ): Promise<StreamConfig> {
   const config = {...wanted.config}
   // A field that has the wanted value already needs no request for the account.
-  const open = wanted.open?.filter((field) => {
+  const openAndDifferent = wanted.open?.filter((field) => {
     const wantedValue = config[field] ?? (field === 'num_replicas' ? 1 : -1)
     return existing[field] !== wantedValue
   })
   // Only whether a value is chosen matters here, not which one.
-  const chosen = await new AccountDefaults(api).choose({config, open})
+  const chosen = await new AccountDefaults(api).choose({config, open: openAndDifferent})
   if (chosen.max_bytes && Number(existing.max_bytes) > 0) config.max_bytes = existing.max_bytes
   if (chosen.num_replicas) config.num_replicas = existing.num_replicas
   return config

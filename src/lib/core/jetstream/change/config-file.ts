@@ -28,8 +28,8 @@ import {changeStream} from '../config/stream-fields.ts'
 import {suggestFields} from '../hints/fields.ts'
 
 /**
- * `nameFields` identify a stream or consumer. A file with one of them and with all `completeFields`
- * is a complete configuration.
+ * Tells a complete configuration from a partial one. A complete file has one of the `nameFields`,
+ * which hold the name of the stream or consumer, and all of the `completeFields`.
  */
 export type Identity = {nameFields: string[]; completeFields: string[]}
 
@@ -43,12 +43,12 @@ export const CONSUMER_IDENTITY: Identity = {
 }
 
 /** A consumer can only have one of these. */
-const FILTERS = ['filter_subject', 'filter_subjects']
+const FILTER_FIELDS = ['filter_subject', 'filter_subjects']
 
 /**
- * Applies a file to a configuration. A file with a name and the main policies replaces everything;
- * a partial one changes only its own fields. Null removes a field. The name never changes, so that
- * one file can be applied to several streams.
+ * Applies a file to a configuration. A complete file replaces everything, and a partial one changes
+ * only its own fields. Null removes a field. The name never changes, so that one file can be
+ * applied to several streams.
  *
  * @returns the configuration, and the fields that the partial file left unchanged
  */
@@ -61,10 +61,10 @@ export function applyFileToConfig<T extends Json>(
   const isComplete =
     nameFields.some((name) => file[name]) && completeFields.every((name) => file[name])
   const base: Json = isComplete ? {} : {...before}
-  if (FILTERS.some((name) => file[name])) for (const name of FILTERS) delete base[name]
+  if (FILTER_FIELDS.some((name) => file[name])) for (const name of FILTER_FIELDS) delete base[name]
 
   const config: Json = {...base, ...file}
-  // The window must follow a new maximum age, as after --max-age. Only streams have these fields.
+  // A new maximum age of a stream can change its duplicate window, as it does with --max-age.
   if (!isComplete && 'max_age' in file && !('duplicate_window' in file)) {
     config.duplicate_window = changeStream(before as Json as StreamConfig, {
       max_age: file.max_age,
@@ -72,10 +72,10 @@ export function applyFileToConfig<T extends Json>(
   }
 
   for (const name of nameFields) config[name] = before[name]
-  // For a file without this field, `apply` allows direct gets and `add` does not. Keeping the
-  // present value lets both kinds of file be used again without a difference.
-  const keepsDirect = !('allow_direct' in file) && !(isComplete && followsGoClient())
-  if (keepsDirect) config.allow_direct = before.allow_direct
+  // From a file without `allow_direct`, `nats apply` creates a stream with it, and `stream add` one
+  // without it. So the value is kept, and an edit with the same file changes neither stream.
+  const keepsAllowDirect = !('allow_direct' in file) && !(isComplete && followsGoClient())
+  if (keepsAllowDirect) config.allow_direct = before.allow_direct
   // Not even a complete file ends a pause that it does not mention.
   if (!('pause_until' in file)) config.pause_until = before.pause_until
   // A file never removes the metadata that the server has added.
@@ -83,10 +83,10 @@ export function applyFileToConfig<T extends Json>(
     config.metadata = {...serverMetadata(before), ...(file.metadata as object | undefined)}
   }
 
-  const isSet = (name: string) =>
+  const hasValueInBase = (name: string) =>
     !isZero(base[name]) && !sameValue(base[name], fields[name] && unsetValue(fields[name], before))
   const kept = Object.keys(withoutServerMetadata(base)).filter(
-    (name) => isSet(name) && !nameFields.includes(name) && !(name in file),
+    (name) => hasValueInBase(name) && !nameFields.includes(name) && !(name in file),
   )
   const present = Object.entries(config).filter(
     ([, value]) => value !== null && value !== undefined,
@@ -98,7 +98,7 @@ export function applyFileToConfig<T extends Json>(
 export type ConfigFile = {
   path: string
   config: Json
-  /** The name beside the `config` of the file. */
+  /** The `name` at the top level of a file whose configuration is in `config`. */
   name?: string
   /** The stream of a consumer, if the file names it. */
   stream?: string
@@ -110,23 +110,28 @@ export type ConfigFile = {
  * @throws CliError (2) if the file does not exist or has no configuration
  */
 export function readConfigFile(path: string, fields: Fields, reporter: Reporter): ConfigFile {
-  const name = `--config: ${path}`
+  const fileLabel = `--config: ${path}`
   const hint = /\.ya?ml$/i.test(path)
     ? `for a YAML manifest, preview the changes with \`${shellLine`nats diff -f ${path}`}\` and apply them with \`${shellLine`nats apply -f ${path}`}\``
     : undefined
-  const document = parseJsonDocument(name, readNamedText(path, {name}), hint, ExitCode.Usage)
-  if (!isObject(document)) throw new UsageError(`${name} is not a JSON object`)
+  const document = parseJsonDocument(
+    fileLabel,
+    readNamedText(path, {name: fileLabel}),
+    hint,
+    ExitCode.Usage,
+  )
+  if (!isObject(document)) throw new UsageError(`${fileLabel} is not a JSON object`)
 
   // The document is the configuration itself, or has it in `config`, as that of `info --json` does.
   // The files of consumers may name their stream, like the requests of the API.
   const {stream_name: stream, ...rest} = document
-  const hasStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
-  const withoutStream = hasStream ? rest : document
+  const namesStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
+  const withoutStream = namesStream ? rest : document
   const nested = isObject(document.config) ? document.config : undefined
   const {config, dropped} = dropIgnoredFields(nested ?? withoutStream, fields)
   if (dropped.length > 0) {
     reporter.inform(
-      `${name}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`,
+      `${fileLabel}: unknown fields are ignored, as in the Go client: ${dropped.join(', ')}`,
     )
   }
 
@@ -136,7 +141,7 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
     config: withoutPastPause(withoutServerMetadata(toApiValues(config, fields))),
     name: hasName ? (document.name as string) : undefined,
     // The output of `consumer info --json` can be used for any stream.
-    stream: hasStream && !nested && !followsGoClient() ? stream : undefined,
+    stream: namesStream && !nested && !followsGoClient() ? stream : undefined,
   }
 }
 

@@ -1,4 +1,6 @@
-// Creates and edits consumers, in steps 2 to 5 of save-stream.ts: compare, check, review and send.
+// Creates and edits consumers. Both functions compare the wanted configuration with the existing
+// one, forecast what the server will delete, let the user review the change, and send it with the
+// `Announcement` that proves this review. save-stream.ts describes these steps.
 //
 // The request that creates a consumer also replaces the configuration of an existing one. So `add`
 // looks for that consumer, and shows what it would replace. If it uses defaults that nobody chose
@@ -17,10 +19,10 @@ import {CONSUMER_FIELDS} from '../config/consumer-fields.ts'
 import {type Difference, listDifferences} from '../config/fields.ts'
 import {forecastLoss, forecastSavedConsumer, isRiskyConfig} from '../loss/forecast.ts'
 import {
+  adviseOnExistingConsumer,
   compareConsumer,
   isLeftToServer,
   keepRelativeTimes,
-  suggestChange,
   toReplacement,
 } from './compare.ts'
 import {readStreamForFilters} from './plausibility.ts'
@@ -51,9 +53,9 @@ export async function addConsumer(
   // The response to a creation does not show whether the consumer existed.
   const mustLookUpFirst = flags['dry-run'] || dialog.isWatched() || assumesDefaults
   // If this succeeds, nothing is lost or replaced, and the steps below only print warnings.
-  const created = mustLookUpFirst ? undefined : await tryToCreateWithoutLookup(api, given)
-  const [existing, parent] = await Promise.all([
-    created ? undefined : findExisting(api, given),
+  const alreadyCreated = mustLookUpFirst ? undefined : await tryToCreateWithoutLookup(api, given)
+  const [existing, streamConfig] = await Promise.all([
+    alreadyCreated ? undefined : findExisting(api, given),
     readStreamForFilters(api, stream, given.config),
   ])
 
@@ -71,13 +73,13 @@ export async function addConsumer(
     // Only a dry run uses the operation, and it takes the name of the consumer from `after`.
     operation: {kind: 'consumer', stream, consumer: '', action: 'create', after: config} as const,
     fields: CONSUMER_FIELDS,
-    warnings: findConsumerWarnings(forecast.title, config, undefined, parent),
+    warnings: findConsumerWarnings(forecast.title, config, undefined, streamConfig),
     forecast,
     replacement:
       existing && isChanged ? toReplacement(api, wanted, existing, differences) : undefined,
   }
   const announcement = await reviewAddition(dialog, api, plan, flags)
-  if (created) return {info: created, isNew: true}
+  if (alreadyCreated) return {info: alreadyCreated, isNew: true}
 
   const info = await sendCreation(api, wanted, announcement, assumesDefaults)
   return {info, isNew: !existing, isChanged}
@@ -101,7 +103,7 @@ function sendCreation(
   return withErrorPrefix('Consumer creation failed', sending).catch((error) => {
     if (hasErrorCode(error, ErrorCode.ConsumerAlreadyExists)) {
       // The server does not say which fields differ.
-      error.hint = suggestChange(api, wanted, [])
+      error.hint = adviseOnExistingConsumer(api, wanted, [])
     }
     throw error
   })
@@ -125,16 +127,16 @@ async function tryToCreateWithoutLookup(api: JetStreamApi, wanted: WantedConsume
   })
 }
 
-/** Undefined if the consumer does not exist, or cannot be read and we can go on without it. */
+/** Undefined if the consumer does not exist, or if it cannot be read and that is no obstacle. */
 async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}: WantedConsumer) {
   const name = config.name || config.durable_name
   if (!name) return undefined
 
-  const isEssential = assumesDefaults || isRiskyConfig(config)
+  const isLookupRequired = assumesDefaults || isRiskyConfig(config)
   // --minimal-requests omits a `safetyCheck`, but sends an `ifPermitted` request.
-  const asking = api.with({need: isEssential ? 'ifPermitted' : 'safetyCheck'})
-  return ifFound(consumerInfo(asking, stream, name)).catch(async (error) => {
-    if (isEssential && !api.isDeniedOrNotImported(error)) throw error
+  const lookupApi = api.with({need: isLookupRequired ? 'ifPermitted' : 'safetyCheck'})
+  return ifFound(consumerInfo(lookupApi, stream, name)).catch(async (error) => {
+    if (isLookupRequired && !api.isDeniedOrNotImported(error)) throw error
     // Assumed defaults must replace nothing, so they need a server that refuses a replacement.
     if (!assumesDefaults) {
       api.reporter.inform(
@@ -165,7 +167,7 @@ async function refuseIfDifferent(
   const fields = certain.map(({field}) => field).join(', ')
   throw new CliError(
     `consumer ${wanted.stream} > ${wanted.config.name} already exists with other settings: ${fields}`,
-    {exitCode: ExitCode.Conflict, hint: suggestChange(api, wanted, certain)},
+    {exitCode: ExitCode.Conflict, hint: adviseOnExistingConsumer(api, wanted, certain)},
   )
 }
 
@@ -178,7 +180,10 @@ async function refuseIfDifferent(
 export async function editConsumer(
   dialog: ChangeDialog,
   api: JetStreamApi,
-  {info: existing, parent}: {info: ConsumerInfo; parent?: Promise<StreamInfo | undefined>},
+  {
+    info: existing,
+    parent: streamRequest,
+  }: {info: ConsumerInfo; parent?: Promise<StreamInfo | undefined>},
   wanted: WantedConsumer,
   flags: LossFlags & {interactive?: boolean},
 ): Promise<Edited<ConsumerInfo>> {
@@ -192,10 +197,10 @@ export async function editConsumer(
   if (differences.length === 0) return {info: existing, differences: []}
 
   const operation = {kind: 'consumer', stream, consumer, action: 'update', before, after} as const
-  const current = await parent
+  const streamInfo = await streamRequest
   const [forecast, streamConfig] = await Promise.all([
-    forecastLoss(api, title, operation, current),
-    current?.config ?? readStreamForFilters(api, stream, after, before),
+    forecastLoss(api, title, operation, streamInfo),
+    streamInfo?.config ?? readStreamForFilters(api, stream, after, before),
   ])
   const plan = {
     operation,

@@ -59,20 +59,20 @@ export async function addStream(
 ): Promise<Added<StreamInfo>> {
   const title = formatTitle(given)
   const {name: stream, sources, max_bytes: size = -1} = given.config
-  const isDry = flags['dry-run']
+  const isDryRun = flags['dry-run']
   const reportsIfNew = dialog.isWatched() || given.assumesDefaults
-  const existing = await findExisting(api, given.config, isDry, reportsIfNew)
+  const existing = await findExisting(api, given.config, isDryRun, reportsIfNew)
   // Usually the server compares an existing stream. But a dry run sends nothing, and clusters
   // before 2.15 do not respond if a stream with sources is created again.
-  const skipsRequest = existing && (isDry || (sources?.length && !isAnsweredByConnected(api)))
-  if (skipsRequest) await compareWithoutRequest(api, given, existing, isDry)
+  const comparesLocally = existing && (isDryRun || (sources?.length && !isAnsweredByConnected(api)))
+  if (comparesLocally) await compareLocally(api, given, existing, isDryRun)
 
   // Usually we try the creation, and choose a size or replicas after the server has refused it. But
   // a dry run gets no refusal. And the server would accept a size that we have proposed (it is set,
   // but `open`) even if that took all the free storage.
-  const needsAccount = !existing && (isDry || (size > 0 && given.open?.includes('max_bytes')))
-  const defaults = new AccountDefaults(isDry ? api.asOptional : api)
-  const config = needsAccount ? await defaults.complete(given) : given.config
+  const completesFirst = !existing && (isDryRun || (size > 0 && given.open?.includes('max_bytes')))
+  const defaults = new AccountDefaults(isDryRun ? api.asOptional : api)
+  const config = completesFirst ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
   const warningFinders = existing
@@ -93,7 +93,7 @@ export async function addStream(
     forecast,
   }
   const announcement = await reviewAddition(dialog, api, plan, flags)
-  if (skipsRequest) return {info: existing, isNew: false}
+  if (comparesLocally) return {info: existing, isNew: false}
 
   const {info, isExisting} = await createStream(api, {...given, config}, announcement)
   const isNew = !existing && !isExisting
@@ -102,21 +102,21 @@ export async function addStream(
 }
 
 /**
- * Compares a stream that is not sent to the server again.
+ * Compares the wanted stream with the existing one, in place of the server.
  *
  * @throws as checkSameStream; Exit (0) in the dry run of a bucket
  */
-async function compareWithoutRequest(
+async function compareLocally(
   api: JetStreamApi,
   given: WantedStream,
   existing: StreamInfo,
-  isDry = false,
+  isDryRun = false,
 ) {
   const title = formatTitle(given)
-  const prefix = isDry ? `${title} would be refused` : 'could not create Stream'
+  const prefix = isDryRun ? `${title} would be refused` : 'could not create Stream'
   const comparing = checkSameStream(api, given, existing.config)
   await (given.bucket ? comparing : withErrorPrefix(prefix, comparing))
-  if (!isDry) return
+  if (!isDryRun) return
 
   api.reporter.inform(`${title} exists with this configuration, and would not change`)
   // For a stream, the dry run goes on and ends with exit code 10, because scripts rely on that.
@@ -131,11 +131,11 @@ async function compareWithoutRequest(
 function findExisting(
   api: JetStreamApi,
   config: StreamConfig,
-  isDry = false,
+  isDryRun = false,
   reportsIfNew = false,
 ) {
   const find = (api: JetStreamApi) => ifFound(streamInfo(api, config.name))
-  if (isDry) return tryDryRunRequest(`Stream ${config.name}`, find(api.asOptional), api.reporter)
+  if (isDryRun) return tryDryRunRequest(`Stream ${config.name}`, find(api.asOptional), api.reporter)
   if (listOrigins(config).length > 0) return api.safetyCheck(find)
   return reportsIfNew ? ifSuccessful(streamInfo(api.asOptional, config.name)) : undefined
 }
@@ -162,9 +162,12 @@ export async function editStream(
   const title = formatTitle(wanted)
   const fields = getFields(wanted)
   const completed = await keepSizeAndReplicas(api.asOptional, wanted, before)
-  // `expected` is what the server will probably save, so it decides on the loss. `after` is sent.
-  const expected = deriveStream(completed, before)
-  const after = {...expected, ...pickChangedByUser(before, completed, flags.file !== undefined)}
+  // The loss depends on what the server will probably save. The request has `after`.
+  const expectedOnServer = deriveStream(completed, before)
+  const after = {
+    ...expectedOnServer,
+    ...pickChangedByUser(before, completed, flags.file !== undefined),
+  }
   const differences = keepEffectiveDifferences(
     listDifferences(before, wanted.config, fields),
     listDifferences(before, after, fields),
@@ -183,7 +186,7 @@ export async function editStream(
     forecastLoss(
       api,
       title,
-      {...operation, after: expected},
+      {...operation, after: expectedOnServer},
       flags.interactive ? undefined : existing,
     ),
     findHarmedConsumers(api, title, existing, after),

@@ -183,21 +183,21 @@ export function deleteConsumer(
 /** Removes a server from the JetStream cluster, with its replicas. Needs the system account. */
 export async function removeServer(
   api: JetStreamApi,
-  {name, peer}: {name: string; peer: string},
+  {name, peer: peerId}: {name: string; peer: string},
   announcement: Announcement,
 ): Promise<void> {
   announcement.check(ALL_STREAMS)
-  await api.request('SERVER.REMOVE', {peer: name, peer_id: peer})
+  await api.request('SERVER.REMOVE', {peer: name, peer_id: peerId})
 }
 
 /** Also drops replicas that no other server can take. Needs the system account. */
 export async function evacuateServer(
   api: JetStreamApi,
-  {name, peer}: {name: string; peer: string},
+  {name, peer: peerId}: {name: string; peer: string},
   announcement: Announcement,
 ): Promise<void> {
   announcement.check(ALL_STREAMS)
-  await api.request('SERVER.EVACUATE', {peer: name, peer_id: peer})
+  await api.request('SERVER.EVACUATE', {peer: name, peer_id: peerId})
 }
 
 /** Deletes all streams of an account. Needs the system account. */

@@ -1,3 +1,7 @@
+// What servers refuse in the configuration of a consumer. Each rule has the error code and the
+// description of the refusal, and a test whose result is truthy if the configuration is refused.
+// `exceeds(value, limit)` is false if the limit is missing, 0 or -1.
+
 import {covers, hasWildcard, overlap} from '#core/message/subject.ts'
 import {type ConsumerConfig, isPush, listFilters} from '../../api/consumers.ts'
 import {ErrorCode} from '../../api/error-codes.ts'
@@ -7,14 +11,14 @@ import {exceeds, hasPair, isTooShort, type RefusalRule, type RulesByVersion} fro
 export type ConsumerRequest = {
   config: ConsumerConfig
   stream: StreamConfig
-  /** The other consumers of a work queue. */
+  /** The other consumers of a work queue. Empty for other streams. */
   others: ConsumerConfig[]
 }
 
 /** The fields of consumers for which a stream can have `consumer_limits`. */
 export const LIMITED_FIELDS = ['max_ack_pending', 'inactive_threshold'] as const
 
-const isQueue = ({retention}: StreamConfig): boolean => retention === 'workqueue'
+const isWorkQueue = ({retention}: StreamConfig): boolean => retention === 'workqueue'
 
 const sharesSubjects = (one: ConsumerConfig, other: ConsumerConfig): boolean =>
   listFilters(one).some((own) => listFilters(other).some((filter) => overlap(own, filter)))
@@ -132,12 +136,12 @@ const COMMON_RULES: RefusalRule<ConsumerRequest>[] = [
     ErrorCode.ConsumerWQRequiresExplicitAck,
     'workqueue stream requires explicit ack',
     ({config, stream}) =>
-      isQueue(stream) && !['explicit', 'flow_control'].includes(config.ack_policy ?? 'none'),
+      isWorkQueue(stream) && !['explicit', 'flow_control'].includes(config.ack_policy ?? 'none'),
   ],
   [
     ErrorCode.ConsumerWQConsumerNotDeliverAll,
     'consumer must be deliver all on workqueue stream',
-    ({config, stream}) => isQueue(stream) && (config.deliver_policy ?? 'all') !== 'all',
+    ({config, stream}) => isWorkQueue(stream) && (config.deliver_policy ?? 'all') !== 'all',
   ],
   [
     ErrorCode.ConsumerWQConsumerNotUnique,
@@ -146,7 +150,10 @@ const COMMON_RULES: RefusalRule<ConsumerRequest>[] = [
   ],
 ]
 
-/** What servers refuse in the configuration of a consumer (`checkConsumerCfg`, `addConsumer`). */
+/**
+ * The rules of `checkConsumerCfg` and `addConsumer` in the server. A key other than `always` is a
+ * `Behaviour`, and its rules apply only to the server versions that have it.
+ */
 export const CONSUMER_RULES: RulesByVersion<ConsumerRequest> = {
   always: COMMON_RULES,
   refusesPushPriorityGroups: [

@@ -43,35 +43,40 @@ type StreamWithConsumers = {config: StreamConfig; consumers: Map<string, Consume
  * CliError for an old server.
  */
 export class DryRun {
-  /** Whether to ask which existing streams store a new subject. */
+  /** Whether to ask which existing streams store a new subject. False if the caller has checked. */
   checksOwners = true
   private readonly api: JetStreamApi
   private readonly version: string
-  /** Before 2.10. */
+  /** Whether the server is older than 2.10. */
   private readonly hasOldConsumerChecks: boolean
-  /** What the limits of the account leave; undefined if they cannot be read. */
-  private readonly room: AccountRoom | undefined
+
+  // The following fields hold the state that the server would have after the accepted changes.
+  /** The streams and storage that the account still allows; undefined if that cannot be read. */
+  private readonly accountRoom: AccountRoom | undefined
   /** Created, updated or restored in this dry run. They take the place of those on the server. */
   private readonly plannedStreams = new Map<string, StreamConfig>()
-  /** The streams whose consumers are known: new streams, and those whose consumers were listed. */
+  /**
+   * The streams whose consumers are known. A new stream is added at once, and an existing one when
+   * its consumers are first needed. Simulated changes of consumers are applied to these entries.
+   */
   private readonly streamsWithConsumers = new Map<string, StreamWithConsumers>()
   private readonly deletedStreams = new Set<string>()
 
-  private constructor(api: JetStreamApi, version: string, room: AccountRoom | undefined) {
+  private constructor(api: JetStreamApi, version: string, accountRoom: AccountRoom | undefined) {
     this.api = api
     this.version = version
     this.hasOldConsumerChecks = !serverHas(version, 'revisedConsumerChecks')
-    this.room = room
+    this.accountRoom = accountRoom
   }
 
   static async begin({asOptional: api}: JetStreamApi): Promise<DryRun> {
     const version = await jetstreamVersion(api)
-    const room = await tryDryRunRequest(
+    const accountRoom = await tryDryRunRequest(
       'the limits of the account',
       AccountRoom.read(api, version),
       api.reporter,
     )
-    return new DryRun(api, version, room)
+    return new DryRun(api, version, accountRoom)
   }
 
   /** Checks the creation of a stream that does not exist, an update, or saving a consumer. */
@@ -89,11 +94,11 @@ export class DryRun {
   simulateCreateStream(config: StreamConfig, fields: Fields = STREAM_FIELDS): Promise<void> {
     const change = {action: 'create', stream: config.name} as const
     return this.checkAsRequest(`Stream ${config.name}`, change, config, async () => {
-      await this.checkStream(config, undefined, fields)
+      await this.checkStreamSettings(config, undefined, fields)
       if (config.sealed) {
         throw toRefusal(INVALID_STREAM, 'stream configuration for create can not be sealed')
       }
-      await this.admitStream(config, undefined)
+      await this.checkAndPlanStream(config, undefined)
     })
   }
 
@@ -105,17 +110,17 @@ export class DryRun {
     checkFirstSequence(before, after)
     const change = {action: 'update', stream: after.name} as const
     return this.checkAsRequest(`Stream ${after.name}`, change, after, async () => {
-      await this.checkStream(after, before, fields)
+      await this.checkStreamSettings(after, before, fields)
       const immutable = this.findImmutableChange('stream', before, after, STREAM_FIELDS)
       if (immutable) throw toRefusal(INVALID_STREAM, `${immutable} cannot be changed`)
       await this.checkConsumerLimits(before, after)
-      await this.admitStream(after, before)
+      await this.checkAndPlanStream(after, before)
     })
   }
 
   simulateRestoreStream(
     config: StreamConfig,
-    consumers: number,
+    consumerCount: number,
     size: RestoredSize,
   ): Promise<void> {
     const backup = {config, state: {bytes: size.stored}}
@@ -126,9 +131,9 @@ export class DryRun {
       async () => {
         checkRules(STREAM_RULES, config, this.version)
         // A cluster does not count restored consumers.
-        if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumers)
+        if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumerCount)
         // Server 2.9 does not look at the size of the archive.
-        await this.admitStream(
+        await this.checkAndPlanStream(
           config,
           undefined,
           serverHas(this.version, 'checksRestoreSize') ? size : undefined,
@@ -139,7 +144,7 @@ export class DryRun {
 
   simulateDeleteStream(name: string): void {
     this.deletedStreams.add(name)
-    this.room?.release(name)
+    this.accountRoom?.release(name)
   }
 
   /** Creates a consumer, or updates the one that has its name. */
@@ -148,11 +153,11 @@ export class DryRun {
     const change = {action: 'consumer', stream} as const
     return this.checkAsRequest(`Consumer ${stream} > ${name}`, change, {config}, async () => {
       checkFeaturesOfVersion(this.version, listRequiredFeatures(config, CONSUMER_FIELDS))
-      const parent = await this.findWithConsumers(stream)
-      if (!parent) return
+      const parentStream = await this.findStreamWithConsumers(stream)
+      if (!parentStream) return
 
-      const {consumers} = parent
-      this.checkConsumer(name, config, parent)
+      const {consumers} = parentStream
+      this.checkConsumer(name, config, parentStream)
       const before = consumers.get(name)
       const immutable =
         before && this.findImmutableChange('consumer', before, config, CONSUMER_FIELDS)
@@ -168,14 +173,14 @@ export class DryRun {
           'server 2.9 refuses any change of such a consumer',
         )
       }
-      if (!before) this.checkConsumerCount(parent.config, consumers.size + 1)
+      if (!before) this.checkConsumerCount(parentStream.config, consumers.size + 1)
       consumers.set(name, config)
     })
   }
 
   async simulateDeleteConsumer(stream: string, name: string): Promise<void> {
-    const parent = await this.findWithConsumers(stream)
-    parent?.consumers.delete(name)
+    const parentStream = await this.findStreamWithConsumers(stream)
+    parentStream?.consumers.delete(name)
   }
 
   /**
@@ -197,7 +202,7 @@ export class DryRun {
     return withErrorPrefix(`${title} would be refused`, checking)
   }
 
-  private async checkStream(
+  private async checkStreamSettings(
     config: StreamConfig,
     before: StreamConfig | undefined,
     fields: Fields,
@@ -210,29 +215,31 @@ export class DryRun {
   }
 
   /** Checks a stream against the other streams and the account, and records it as planned. */
-  private async admitStream(
+  private async checkAndPlanStream(
     config: StreamConfig,
     before: StreamConfig | undefined,
     size?: RestoredSize,
   ) {
-    const stored = listStoredSubjects(before)
-    for (const subject of listStoredSubjects(config).filter((one) => !stored.includes(one))) {
-      const owner = (await this.listOwners(subject)).find((name) => name !== config.name)
-      if (!owner) continue
+    const oldSubjects = listStoredSubjects(before)
+    for (const subject of listStoredSubjects(config).filter((one) => !oldSubjects.includes(one))) {
+      const otherStream = (await this.listStreamsStoring(subject)).find(
+        (name) => name !== config.name,
+      )
+      if (!otherStream) continue
 
       const error = toRefusal(
         ErrorCode.StreamSubjectOverlap,
         'subjects overlap with an existing stream',
       )
-      error.message += `: ${subject} is already stored by stream ${owner}`
+      error.message += `: ${subject} is already stored by stream ${otherStream}`
       throw error
     }
 
     await checkOrigins(
       config,
-      async (name) => this.plannedStreams.get(name) ?? this.findStream(name),
+      async (name) => this.plannedStreams.get(name) ?? this.findStreamOnServer(name),
     )
-    this.room?.take(config, !before, size)
+    this.accountRoom?.take(config, !before, size)
     this.plannedStreams.set(config.name, config)
     // A new stream has no consumers. Those of an existing one are listed only when they are needed.
     const consumers = before ? this.streamsWithConsumers.get(config.name)?.consumers : new Map()
@@ -240,7 +247,7 @@ export class DryRun {
   }
 
   /** The streams that store a subject, after the changes so far. */
-  private async listOwners(subject: string): Promise<string[]> {
+  private async listStreamsStoring(subject: string): Promise<string[]> {
     const existing = this.checksOwners
       ? await tryDryRunRequest(
           `which stream stores ${subject}`,
@@ -259,7 +266,7 @@ export class DryRun {
     ]
   }
 
-  private async findStream(name: string): Promise<StreamConfig | undefined> {
+  private async findStreamOnServer(name: string): Promise<StreamConfig | undefined> {
     if (this.deletedStreams.has(name)) return undefined
     return (
       await tryDryRunRequest(
@@ -271,7 +278,7 @@ export class DryRun {
   }
 
   /** Undefined if the stream cannot be read. */
-  private async findWithConsumers(stream: string): Promise<StreamWithConsumers | undefined> {
+  private async findStreamWithConsumers(stream: string): Promise<StreamWithConsumers | undefined> {
     const read = async (): Promise<StreamWithConsumers> => {
       const config = this.plannedStreams.get(stream) ?? (await streamInfo(this.api, stream)).config
       const {items} = await listReachableConsumers(this.api, stream)
@@ -280,25 +287,29 @@ export class DryRun {
       return {config, consumers: new Map(ordinary.map(({name, config}) => [name, config]))}
     }
 
-    const parent =
+    const parentStream =
       this.streamsWithConsumers.get(stream) ??
       (await tryDryRunRequest(`the consumers of ${stream}`, read(), this.api.reporter))
-    if (parent) this.streamsWithConsumers.set(stream, parent)
-    return parent
+    if (parentStream) this.streamsWithConsumers.set(stream, parentStream)
+    return parentStream
   }
 
-  private checkConsumer(name: string, config: ConsumerConfig, parent: StreamWithConsumers): void {
-    const {config: stream, consumers} = parent
+  private checkConsumer(
+    name: string,
+    config: ConsumerConfig,
+    parentStream: StreamWithConsumers,
+  ): void {
+    const {config: stream, consumers} = parentStream
     const {hasOldConsumerChecks} = this
     // Server 2.9 does not compare an updated consumer with the others.
-    const isExclusive =
+    const needsUniqueFilters =
       stream.retention === 'workqueue' && !(hasOldConsumerChecks && consumers.has(name))
-    const others = isExclusive ? [...consumers].filter(([other]) => other !== name) : []
+    const others = needsUniqueFilters ? [...consumers].filter(([other]) => other !== name) : []
     const request = {config, stream, others: others.map(([, other]) => other)}
     checkRules(CONSUMER_RULES, request, this.version)
     if (hasOldConsumerChecks) checkRules(OLD_CONSUMER_RULES, request, this.version)
 
-    const limit = this.room?.findLimits(stream).max_ack_pending
+    const limit = this.accountRoom?.findLimits(stream).max_ack_pending
     if (exceeds(config.max_ack_pending, limit)) {
       const description = `consumer max ack pending exceeds system limit of ${limit}`
       throw toRefusal(ErrorCode.ConsumerMaxPendingAckExcess, description)
@@ -313,8 +324,8 @@ export class DryRun {
     const fields = LIMITED_FIELDS.filter((field) => !ignoresUnset || Number(limits[field]) > 0)
     if (fields.every((field) => (limits[field] ?? 0) === (old[field] ?? 0))) return
 
-    const parent = await this.findWithConsumers(after.name)
-    const names = [...(parent?.consumers ?? [])]
+    const parentStream = await this.findStreamWithConsumers(after.name)
+    const names = [...(parentStream?.consumers ?? [])]
       .filter(([, config]) => fields.some((field) => (config[field] ?? 0) > (limits[field] ?? 0)))
       .map(([name]) => name)
     if (names.length === 0) return
@@ -327,7 +338,7 @@ export class DryRun {
   private checkConsumerCount(stream: StreamConfig, count: number): void {
     const limits = {
       stream: stream.max_consumers,
-      account: this.room?.findLimits(stream).max_consumers,
+      account: this.accountRoom?.findLimits(stream).max_consumers,
     }
     for (const [owner, limit = 0] of Object.entries(limits)) {
       if (!exceeds(count, limit)) continue
@@ -351,7 +362,10 @@ export class DryRun {
   }
 }
 
-/** A user or an import of the API may allow a change, but not the requests that check it. */
+/**
+ * Awaits a request of a dry run. If it is not permitted or nothing can answer it, this prints a
+ * note and returns undefined. A user may be allowed a change, but not the requests that check it.
+ */
 export async function tryDryRunRequest<T>(
   what: string,
   request: Promise<T>,
@@ -360,8 +374,8 @@ export async function tryDryRunRequest<T>(
   try {
     return await request
   } catch (error) {
-    const isUnanswered = error instanceof CliError && error.exitCode === ExitCode.NoResponders
-    if (!isDenied(error) && !isOffline(error) && !isUnanswered) throw error
+    const hasNoResponders = error instanceof CliError && error.exitCode === ExitCode.NoResponders
+    if (!isDenied(error) && !isOffline(error) && !hasNoResponders) throw error
     reporter.inform(`The dry run has not checked ${what}: ${(error as Error).message}`)
     return undefined
   }
