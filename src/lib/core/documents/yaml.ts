@@ -253,14 +253,16 @@ export class YamlDocument {
         at: isBlankNode(value) ? keyAt : (value?.range?.[0] ?? keyAt),
       }
 
-      if (key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN') merged.push(entry)
+      const isMergeKey = key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN'
+      if (isMergeKey) merged.push(entry)
       else entries.set(key, entry)
     }
 
-    // An earlier mapping in the list has precedence.
-    for (const base of merged.flatMap((entry) =>
+    // `<<` has one mapping or a list of them, in which an earlier one has precedence.
+    const bases = merged.flatMap((entry) =>
       this.isList(entry) ? this.items(entry, '<<') : [entry],
-    )) {
+    )
+    for (const base of bases) {
       for (const [key, entry] of this.entries(base, 'what << merges')) {
         if (!entries.has(key)) entries.set(key, entry)
       }
@@ -275,9 +277,10 @@ export class YamlDocument {
    * @param example a valid list, for the message. If it is given, an empty list is a fault too.
    */
   items({node, at}: YamlValue, name: string, example?: string): YamlValue[] {
+    const refusesEmpty = Boolean(example)
     if (!isSeq<Node | null>(node)) {
       this.addFault(at, `${name} must be a list, for example ${example ?? '[a, b]'}`)
-    } else if (node.items.length === 0 && example) {
+    } else if (node.items.length === 0 && refusesEmpty) {
       this.addFault(at, `${name} is empty`)
     } else {
       return node.items.map((item) => ({node: item, at: item?.range?.[0] ?? at}))
@@ -332,10 +335,8 @@ export class YamlDocument {
     if (found || text === undefined) return found
 
     const similar = findSimilarWord(text, [...known])
-    this.addFault(
-      value.at,
-      `${name}: ${quote(text)} is not valid; ${similar ? `did you mean ${similar}?` : `the choices are ${joinWithAnd(known)}`}`,
-    )
+    const advice = similar ? `did you mean ${similar}?` : `the choices are ${joinWithAnd(known)}`
+    this.addFault(value.at, `${name}: ${quote(text)} is not valid; ${advice}`)
     return undefined
   }
 

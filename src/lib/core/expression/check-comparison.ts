@@ -195,8 +195,9 @@ function checkFieldCanEqual(context: CheckContext, field: Checked, constant: Che
     throw fault(context, constant.tree, `${describe(field)}, but ${written} is incomplete`, hint)
   }
 
-  const nonTextKind = isNumeric(value) ? 'number' : 'boolean'
-  if (typeof value !== 'string' && hasKind(field.type, 'text') && !mayBe(field.type, nonTextKind)) {
+  if (typeof value === 'string') return
+  const constantKind = isNumeric(value) ? 'number' : 'boolean'
+  if (hasKind(field.type, 'text') && !mayBe(field.type, constantKind)) {
     throw incomparableError(context, field, constant, `write "${written}" in quotes`)
   }
 }
@@ -220,7 +221,8 @@ function checkEnumValue(context: CheckContext, field: Checked, constant: Checked
 
   // Enums usually count from 0, so only a higher number can be one without a name.
   const mayBeUnnamed = !isName && Number(value) >= known.length
-  if (mayBeUnnamed || isOpen(type) || hasKind(type, 'any')) {
+  const mayHaveMoreNames = isOpen(type) || hasKind(type, 'any')
+  if (mayBeUnnamed || mayHaveMoreNames) {
     addAssumption(context, tree, {kind: 'enum', value, known}, tree)
     return
   }

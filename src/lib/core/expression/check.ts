@@ -22,7 +22,7 @@ import {
 } from './check-context.ts'
 import {checkFieldName, checkMember} from './check-field.ts'
 import {refuseWildcards} from './check-wildcards.ts'
-import {FUNCTIONS, type ListFunction, type PlainFunction} from './functions.ts'
+import {FUNCTIONS, isPlainFunction, type ListFunction, type PlainFunction} from './functions.ts'
 import {watchListSearch} from './list-search.ts'
 import {isNumeric, negate} from './numbers.ts'
 import {formatTree, type Tree} from './parse.ts'
@@ -116,7 +116,8 @@ const toList = ({at}: Tree, items: Checked[]): Checked => ({
 /** Checks an operand of `and`, `or` or `not`. Any field can be one: it holds if it is set. */
 function checkCondition(context: CheckContext, tree: Tree): Tree {
   const condition = check(context, tree)
-  if (['value', 'list'].includes(condition.tree.type) && !mayBe(condition.type, 'boolean')) {
+  const isLiteral = ['value', 'list'].includes(condition.tree.type)
+  if (isLiteral && !mayBe(condition.type, 'boolean')) {
     const message = `${describe(condition)}, but a boolean is required`
     throw fault(context, tree, message, 'to compare with several values, write FIELD in ["a", "b"]')
   }
@@ -165,19 +166,7 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
   switch (operator) {
     case '==':
     case '!=':
-      refuseWildcards(context, operator, left, right)
-      refuseWildcards(context, operator, right, left)
-      assumeComparable(context, left, [right])
-      assumeComparable(context, right, [left])
-      return combine(
-        tree,
-        checkEquality(
-          context,
-          prepareForNilComparison(left, [right]),
-          prepareForNilComparison(right, [left]),
-        ),
-        BOOLEAN,
-      )
+      return checkEquals(context, tree, left, right)
     case '<':
     case '<=':
     case '>':
@@ -196,6 +185,17 @@ function checkBinary(context: CheckContext, tree: Binary): Checked {
     default:
       return checkArithmetic(context, tree, left, right)
   }
+}
+
+/** Checks `==` and `!=`. Either side can be the field, so each step runs in both directions. */
+function checkEquals(context: CheckContext, tree: Binary, left: Checked, right: Checked): Checked {
+  refuseWildcards(context, tree.operator, left, right)
+  refuseWildcards(context, tree.operator, right, left)
+  assumeComparable(context, left, [right])
+  assumeComparable(context, right, [left])
+  const preparedLeft = prepareForNilComparison(left, [right])
+  const preparedRight = prepareForNilComparison(right, [left])
+  return combine(tree, checkEquality(context, preparedLeft, preparedRight), BOOLEAN)
 }
 
 /** A comparison with nil asks whether a field is set, so an omitted field must then be nil. */
@@ -244,8 +244,10 @@ function checkIn(context: CheckContext, tree: Binary, item: Checked, container: 
     return combine(tree, [converted, container], BOOLEAN)
   }
 
-  // For a map or an object, the item is the name of a field. This also checks that name.
-  const field = checkMember(context, container, item, true)
+  // For a map or an object, the item is the name of a field, which is checked here. If the type is
+  // unknown, the data may have a list instead.
+  const mayBeListItem = true
+  const field = checkMember(context, container, item, mayBeListItem)
   if (!isOnly(type, 'object')) return combine(tree, [item, container], BOOLEAN)
 
   // A typed object can have fields with default values, so `"a" in b` becomes `b.a != nil`.
@@ -281,17 +283,16 @@ function checkCall(context: CheckContext, tree: Call): Checked {
     )
   }
 
-  const args =
-    'apply' in called
-      ? checkPlainArguments(context, tree, called)
-      : checkListArguments(context, tree, called)
+  const args = isPlainFunction(called)
+    ? checkPlainArguments(context, tree, called)
+    : checkListArguments(context, tree, called)
   const type =
     typeof called.result === 'function' ? called.result(args.map((arg) => arg.type)) : called.result
 
   // A call with only constants is evaluated now, and is replaced by its result if that is a number.
   // This also reports a wrong constant, as in duration("1 hour"), before anything is read.
   const hasOnlyConstants = args.length > 0 && args.every((arg) => arg.tree.type === 'value')
-  if ('apply' in called && hasOnlyConstants) {
+  if (isPlainFunction(called) && hasOnlyConstants) {
     const value = called.apply(...args.map(readConstant))
     if (isNumeric(value)) return {tree: {type: 'value', value, at: tree.at}, type}
   }

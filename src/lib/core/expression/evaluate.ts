@@ -5,7 +5,7 @@
 // when it is printed. The scope provides that printed form under the key `PRINTED`. It is used for
 // a `printed` node, and for a field with `presence`, where the expression asks whether it is set.
 
-import {FUNCTIONS} from './functions.ts'
+import {FUNCTIONS, isPlainFunction} from './functions.ts'
 import {NOW} from './now.ts'
 import {negate} from './numbers.ts'
 import {createSearch, isBetween, OPERATORS, toRegExp} from './operators.ts'
@@ -131,7 +131,7 @@ function compileBinary(tree: Tree & {type: 'binary'}): Evaluate {
     return (scope, entry) => isBetween(left(scope, entry), bounds(scope, entry))
   }
   if (operator === 'matches' && tree.right.type === 'value') {
-    // A constant pattern is compiled once, so the search ignores its right operand.
+    // A constant pattern is compiled once. The search then needs no right operand, and gets ''.
     const pattern = toRegExp(tree.right.pattern ?? toText(tree.right.value))
     const searchPattern = createSearch((text) => pattern.test(text))
     return (scope, entry) => searchPattern(left(scope, entry), '')
@@ -174,7 +174,7 @@ function compileCall(tree: Tree & {type: 'call'}): Evaluate {
   const called = FUNCTIONS.get(tree.name)
   if (!called) throw new TypeError(`the call of ${tree.name} was not checked`)
   const args = tree.args.map(compileTree)
-  if ('apply' in called) {
+  if (isPlainFunction(called)) {
     // `now()` has no arguments. It gets the time of the scope, if that has one.
     if (tree.name === 'now') return (scope) => called.apply(scope[NOW])
     return (scope, entry) => called.apply(...args.map((arg) => arg(scope, entry)))

@@ -53,6 +53,9 @@ export type ListFunction = Signature & {
   applyToEntries(entries: unknown[], evaluate: (entry: unknown) => unknown): unknown
 }
 
+export const isPlainFunction = (called: PlainFunction | ListFunction): called is PlainFunction =>
+  'apply' in called
+
 const CONTAINER_KINDS: Signature['firstArgumentKinds'] = ['list', 'map', 'object']
 const LIST_OF_TEXTS: ValueType = {kind: 'list', item: TEXT_OR_NUMBER}
 

@@ -80,17 +80,19 @@ function chooseChain(peer: DetailedPeerCertificate, trusted: Buffer[]): Chain {
 
 function findWeakness({certificates, reachesTrusted}: Chain): string | undefined {
   for (const [index, certificate] of certificates.entries()) {
-    const {x509, signatureAlgorithm} = certificate
+    const {signatureAlgorithm} = certificate
     const messageStart = index === 0 ? 'has' : 'has an authority with'
     if (!hasStrongKey(certificate)) return `${messageStart} a weak or unsupported key`
 
-    // Nothing depends on the signature of the trusted certificate, and old roots have SHA-1.
-    const isTrusted =
-      index === certificates.length - 1 && (reachesTrusted || x509.subject === x509.issuer)
+    // Nothing depends on the signature of the root, and old roots have SHA-1.
+    const isLast = index === certificates.length - 1
+    const isRoot = isLast && (reachesTrusted || isSelfIssued(certificate))
     const isStrong = STRONG_SIGNATURES.some((pattern) => pattern.test(signatureAlgorithm))
-    if (!isStrong && !isTrusted) return `${messageStart} a weak or unsupported signature`
+    if (!isStrong && !isRoot) return `${messageStart} a weak or unsupported signature`
   }
 }
+
+const isSelfIssued = ({x509}: Certificate): boolean => x509.subject === x509.issuer
 
 function hasStrongKey({x509}: Certificate): boolean {
   const {asymmetricKeyType: type, asymmetricKeyDetails: details} = x509.publicKey
