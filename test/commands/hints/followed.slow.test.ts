@@ -102,6 +102,7 @@ describe('what a shell or a word processor has changed', () => {
     ['stream info ‘ORDERS’', 'typographic quotes'],
     ['kv get CONFIG “app.json”', 'typographic quotes'],
     ['stream edit ORDERS --max-age “1h”', 'typographic quotes'],
+    ['stream ls --timeout “1s”', 'typographic quotes'],
     ['pub greeting “hello world”', 'typographic quotes'],
     ['pub greeting hello –count 2', 'typographic dash: --count'],
     ['stream ls —json', 'typographic dash: --json'],

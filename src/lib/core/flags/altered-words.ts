@@ -89,9 +89,10 @@ function listWords(tokens: Token[], {id, args = {}, flags = {}}: Syntax): Word[]
     if (token.kind !== 'option' || token.value === undefined) return []
 
     const {name} = token.flag
-    // `flags` lacks the global flags. The placeholder NAME gives three of them the role `setting`.
-    const flag = flags[name] ?? {helpValue: /^(server|context|timeout)$/.test(name) ? 'NAME' : ''}
-    return [{text: token.value, role: findFlagRole(id, name, flag), isArgument: false}]
+    const ownFlag = flags[name]
+    const isGlobalSetting = !ownFlag && /^(server|context|timeout)$/.test(name)
+    const role = isGlobalSetting ? 'setting' : findFlagRole(id, name, ownFlag ?? {})
+    return [{text: token.value, role, isArgument: false}]
   })
 }
 
@@ -99,8 +100,10 @@ function listWords(tokens: Token[], {id, args = {}, flags = {}}: Syntax): Word[]
 function findArgumentRole(id: string, name: string | undefined): Role {
   if (name === undefined) return 'surplus'
   if (name === 'subjects' || name === 'filter') return 'pattern'
-  // These commands subscribe to their subject, or use it as a filter or permission.
-  if (name === 'subject') return /^(reply|bench:sub|counter:list|auth:)/.test(id) ? 'pattern' : name
+  if (name === 'subject') {
+    const isFilterOrPermission = /^(reply|bench:sub|counter:list|auth:)/.test(id)
+    return isFilterOrPermission ? 'pattern' : 'subject'
+  }
   if (name === 'key' && id.startsWith('kv:')) return 'subject'
   if (name === 'source' && id.includes('mappings')) return 'pattern'
   return /^(stream|consumer|bucket)$/.test(name) ? 'setting' : 'text'
@@ -113,8 +116,8 @@ function findFlagRole(
 ): Role {
   if (name === 'key' && id === 'server:check:kv') return 'subject'
   if (name === 'subjects' || /^SUBJECTS?$/.test(String(helpValue))) {
-    // These flags name a subject that messages are sent to.
-    return /^(reply|target|to)$|^schedule|destination$/.test(name) ? 'subject' : 'pattern'
+    const isDestination = /^(reply|target|to)$|^schedule|destination$/.test(name)
+    return isDestination ? 'subject' : 'pattern'
   }
   return options || SETTING_PLACEHOLDER.test(String(helpValue)) ? 'setting' : 'text'
 }
@@ -177,9 +180,10 @@ function findExpandedStar(words: Word[], start: number): Alteration | undefined 
   // Names such as `orders.json` can come from `orders.*`. Even one is suspect if wildcards are
   // expected. Other names are suspect only if they are the whole folder, as after a lone `*`.
   const haveDots = names.slice(0, 2).every((name) => /[^.]\.[^.]/.test(name))
+  const countVisibleFiles = () => listWorkingDirectory().filter((name) => name[0] !== '.').length
   const isExpanded = haveDots
     ? nameCount > 1 || first.role === 'pattern'
-    : nameCount > 1 && nameCount === listWorkingDirectory().filter((name) => name[0] !== '.').length
+    : nameCount > 1 && nameCount === countVisibleFiles()
   if (!isExpanded) return undefined
 
   const advice = 'if you typed a *, the shell replaced it with file names; put it in quotes'

@@ -56,37 +56,41 @@ const NUMBER_FACTS = {quantity: 'number'} as const
 
 type Named = {name: string}
 
+/** Reads the value of a flag or argument. Returns undefined for invalid text. */
+type Reader<T> = (text: string) => T | undefined
+
 /**
  * Creates the `parse` function of oclif for a flag or argument.
  *
- * @param dashes `--` for a flag; empty for an argument, whose error also gets the usage line
  * @param expected describes valid values, and continues `"x" is not …`
- * @param read returns undefined for invalid text
  */
 const createParser =
-  <T>(dashes: '--' | '', expected: string, read: (text: string) => T | undefined) =>
+  <T>(kind: 'flag' | 'argument', expected: string, read: Reader<T>) =>
   async (input: string, _context: unknown, options: unknown): Promise<T> => {
     const value = read(input)
     if (value !== undefined) return value
-    const error = createInvalidValueError(`${dashes}${(options as Named).name}`, input, expected)
-    throw dashes ? error : new InvalidArgument(error.detail)
+
+    const {name} = options as Named
+    if (kind === 'flag') throw createInvalidValueError(`--${name}`, input, expected)
+    // This class of error also gets the usage line.
+    throw new InvalidArgument(createInvalidValueError(name, input, expected).detail)
   }
 
-/** Defines a kind of flag with a numeric value. `expected` and `read` are as for `createParser`. */
+/** Defines a kind of flag with a numeric value. `expected` is as for `createParser`. */
 export const numberFlag = (
   helpValue: string,
   expected: string,
-  read: (text: string) => number | undefined,
+  read: Reader<number>,
   facts?: FlagFacts,
-) => custom<number>({...facts, helpValue, parse: createParser('--', expected, read)})
+) => custom<number>({...facts, helpValue, parse: createParser('flag', expected, read)})
 
 /** A flag for whole numbers of any size. */
 const integerFlag = (
   helpValue: string,
   expected: string,
-  read: (text: string) => Integer | undefined,
+  read: Reader<Integer>,
   facts: FlagFacts,
-) => custom<Integer>({...facts, helpValue, parse: createParser('--', expected, read)})
+) => custom<Integer>({...facts, helpValue, parse: createParser('flag', expected, read)})
 
 function createInvalidValueError(where: string, input: string, expected: string): UsageError {
   return new UsageError(`${where}: ${quote(input)} is not ${expected}`)
@@ -97,16 +101,15 @@ const A_COUNT = 'a count; give a whole number from 0 up, for example 1000 or 10k
 const A_SEQUENCE = 'a sequence; give a whole number from 0 up'
 const A_SIZE = 'a size; give a number of bytes, for example 512, 10k or 1MiB'
 
-/** Restricts `read`: the returned function also gives undefined below 0 and above `largest`. */
-const fromZeroTo =
-  <T extends Integer>(largest: Integer, read: (text: string) => T | undefined) =>
-  (text: string) => {
+/** Returns a reader that also refuses values below 0 and above `largest`. */
+function fromZeroTo<T extends Integer>(largest: Integer, read: Reader<T>): Reader<T> {
+  return (text) => {
     const value = read(text)
     return value !== undefined && value >= 0 && value <= largest ? value : undefined
   }
-const readCount = fromZeroTo(Number.MAX_SAFE_INTEGER, parseCount) as (
-  text: string,
-) => number | undefined
+}
+
+const readCount = fromZeroTo(Number.MAX_SAFE_INTEGER, parseCount) as Reader<number>
 const readSequence = fromZeroTo(MAX_UINT64, parseCount)
 /** Reads a duration in nanoseconds. */
 export const readNanoseconds = fromZeroTo(MAX_INT64, parseNanoseconds)
@@ -135,7 +138,7 @@ export const positiveDuration = custom<number>({
 export const bytesFlag = numberFlag(
   'BYTES',
   A_SIZE,
-  fromZeroTo(Number.MAX_SAFE_INTEGER, parseBytes) as typeof readCount,
+  fromZeroTo(Number.MAX_SAFE_INTEGER, parseBytes) as Reader<number>,
   NUMBER_FACTS,
 )
 
@@ -148,13 +151,15 @@ export const countFlag = numberFlag('COUNT', A_COUNT, readCount, NUMBER_FACTS)
 /** A stream sequence, exact to 64 bits. */
 export const sequenceFlag = integerFlag('SEQUENCE', A_SEQUENCE, readSequence, NUMBER_FACTS)
 
-export const countArg = customArg<number>({parse: createParser('', A_COUNT, readCount)})
+export const countArg = customArg<number>({parse: createParser('argument', A_COUNT, readCount)})
 
 export const durationArg = customArg<number>({
-  parse: createParser('', A_DURATION, fromZeroTo(Infinity, parseMilliseconds)),
+  parse: createParser('argument', A_DURATION, fromZeroTo(Infinity, parseMilliseconds)),
 })
 
-export const sequenceArg = customArg<Integer>({parse: createParser('', A_SEQUENCE, readSequence)})
+export const sequenceArg = customArg<Integer>({
+  parse: createParser('argument', A_SEQUENCE, readSequence),
+})
 
 /**
  * The summary of a flag as the description of a setting. It removes the remarks that `toLimitFlag`,
@@ -344,10 +349,12 @@ export const globalFlags = {
   json: boolean({char: 'j', summary: 'Print JSON'}),
 }
 
-/** Extends `read`, so that `-1` gives `noLimitValue`. Other negative numbers are refused. */
-const withMinusOneAs =
-  (noLimitValue: -1 | 0, read: (text: string) => Integer | undefined) => (text: string) =>
-    text === '-1' ? noLimitValue : fromZeroTo(MAX_INT64, read)(text)
+/** Returns a reader that gives `noLimitValue` for `-1`, and refuses other negative numbers. */
+function withMinusOneAs(noLimitValue: -1 | 0, read: Reader<Integer>): Reader<Integer> {
+  const readFromZero = fromZeroTo(MAX_INT64, read)
+  return (text) => (text === '-1' ? noLimitValue : readFromZero(text))
+}
+
 const OR_NO_LIMIT = ', or -1 for no limit'
 
 /** Returns a reader of a limit, exact to 64 bits. `noLimitValue` is the API's value for -1. */
@@ -369,12 +376,12 @@ type LimitOptions = FlagFacts & {
 }
 
 /** Wraps a function that creates flags which accept -1, so that their help says what it means. */
-const toLimitFlag =
-  (createFlag: ReturnType<typeof integerFlag>) =>
-  ({summary, meaning, ...options}: LimitOptions) =>
-    withFacts(createFlag({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`}), {
-      canBeUnlimited: meaning === undefined,
-    })
+function toLimitFlag(createFlag: ReturnType<typeof integerFlag>) {
+  return ({summary, meaning, ...options}: LimitOptions) => {
+    const flag = createFlag({...options, summary: `${summary} (-1 for ${meaning ?? 'no limit'})`})
+    return withFacts(flag, {canBeUnlimited: meaning === undefined})
+  }
+}
 
 /**
  * A limit on a number.

@@ -108,37 +108,38 @@ export function addUsage(error: UsageError, command: Syntax): void {
 
 const findTextArg = ({args = {}}: Syntax) => TEXT_ARGS.find((name) => name in args)?.toUpperCase()
 
+const DASHED_ARGUMENT_HINT =
+  'if an argument begins with a dash, put all flags first, and -- before it'
+
 function createUnknownFlagError(
   {word, written, value, end}: UnknownToken,
   {words, tokens}: Line,
   command: Syntax,
   explainSetting?: ExplainSetting,
 ): UsageError {
-  if (TYPOGRAPHIC_DASH.test(word)) {
-    return new UsageError(`unknown flag '${shownFlag(written)}'`, ASCII_DASH_HINT)
-  }
+  const message = `unknown flag '${shownFlag(written)}'`
+  if (TYPOGRAPHIC_DASH.test(word)) return new UsageError(message, ASCII_DASH_HINT)
+  const looksLikeFlagName = /^--?[a-z][\w.-]*(=|$)/i.test(word)
+  if (!looksLikeFlagName) return new UsageError(message, DASHED_ARGUMENT_HINT)
 
   const hasUser = tokens.some((token) => isFlagToken(token) && token.flag.name === 'user')
   const suggest = (name: string, value?: string) =>
     suggestFlag({name, value, hasUser}, command, globalFlags, explainSetting)
-  const name = written.replace(/^--?/, '')
 
-  // After one dash, the letters can be a long flag, a short one with its value, or any text. They
-  // are tried as a whole first, and then only the first, which is `name`.
+  // `-count` can be a long flag with a missing dash, so all its letters are tried first. But its
+  // token is the short flag `-c`, whose name is tried next.
   const [, lettersAfterOneDash] = /^-([a-z][\w-]+)(=|$)/i.exec(word) ?? []
-  const cannotBeFlag = !/^--?[a-z][\w.-]*(=|$)/i.test(word)
-  const findSuggestion = () =>
-    (lettersAfterOneDash && suggest(lettersAfterOneDash)) || suggest(name, value ?? words[end])
-  const suggestion = cannotBeFlag ? undefined : findSuggestion()
+  const tokenName = written.replace(/^--?/, '')
+  const suggestion =
+    (lettersAfterOneDash && suggest(lettersAfterOneDash)) || suggest(tokenName, value ?? words[end])
 
   // With one dash, the word may be a body or value even if a flag is similar.
   const mayBeTextArgument = findTextArg(command) && (lettersAfterOneDash || !suggestion)
-  const mayBeArgument = cannotBeFlag || mayBeTextArgument
   const hints = [
-    suggestion ?? (!cannotBeFlag && suggestCommonFlags(command)),
-    mayBeArgument && 'if an argument begins with a dash, put all flags first, and -- before it',
+    suggestion ?? suggestCommonFlags(command),
+    mayBeTextArgument && DASHED_ARGUMENT_HINT,
   ]
-  return new UsageError(`unknown flag '${shownFlag(written)}'`, joinHints(hints))
+  return new UsageError(message, joinHints(hints))
 }
 
 /** Guesses why there is a surplus argument, mainly from the flag before it. */
@@ -148,10 +149,10 @@ function adviseOnSurplus(word: string, command: Syntax, tokens: Token[]): string
     (token) => token.kind === 'argument' && token.value === word,
   )
   // The text of `--force=text` becomes an argument, so this switch is the cause wherever it is.
-  const straySwitch = tokens.find((token) => token.kind === 'switch' && hasStrayValue(token))
-  const suspectedFlag = straySwitch ?? tokens[position - 1]
+  const switchWithText = tokens.find((token) => token.kind === 'switch' && hasStrayValue(token))
+  const suspectedFlag = switchWithText ?? tokens[position - 1]
   const looksLikeValue = /^(true|false|yes|no|\d+)$/i.test(word)
-  if (suspectedFlag?.kind === 'switch' && (straySwitch || looksLikeValue)) {
+  if (suspectedFlag?.kind === 'switch' && (switchWithText || looksLikeValue)) {
     return `${suspectedFlag.written} takes only =true or =false`
   }
 

@@ -145,9 +145,9 @@ function checkToken(token: Token, words: string[], flags: DeclaredFlags, table: 
   if (token.kind !== 'option') return
 
   // `-json` is `-j -s on`, which would connect to the host `on`.
-  if (token.written === '-s' && hasAttachedValue(token) && table.has(`-${words[token.at]}`)) {
-    throw new UsageError('unknown flag')
-  }
+  const isLongFlagWithOneDash =
+    token.written === '-s' && hasAttachedValue(token) && table.has(`-${words[token.at]}`)
+  if (isLongFlagWithOneDash) throw new UsageError('unknown flag')
   if (hasValue(token, table)) return
 
   const {name, isHiddenAlias} = token.flag
@@ -168,9 +168,9 @@ function hasValue(token: OptionToken, table: FlagTable): boolean {
   if (value === undefined) return false
   if (hasAttachedValue(token)) return true
 
-  const flag = table.get(value.startsWith('--') ? value : value.slice(0, 2))
+  const flagInValue = table.get(value.startsWith('--') ? value : value.slice(0, 2))
   // Only a declared name counts, so that a value such as `-y7x` is not taken for the alias -y.
-  return !flag || flag.isHiddenAlias === true
+  return !flagInValue || flagInValue.isHiddenAlias === true
 }
 
 /**
