@@ -106,7 +106,7 @@ export function requireBehaviourOfVersion(
 ): void {
   if (serverHas(serverVersion, behaviour)) return
   throw new CliError(
-    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${serverVersion.replace(/\.0$/, '')}`,
+    `${action} needs nats-server ${firstVersion(behaviour)}; the server has version ${formatVersion(serverVersion)}`,
     {
       hint: 'update the servers; nothing was changed',
     },
@@ -118,14 +118,16 @@ export function checkFeaturesOfVersion(serverVersion: string, requirements: Requ
   const tooNew = listMissingFeatures(serverVersion, requirements)
   if (tooNew.length === 0) return
 
-  // `2.10.0` can stand for any version of that series.
   throw new CliError(
-    `the server, version ${serverVersion.replace(/\.0$/, '')}, is too old for: ${tooNew.join(', ')}`,
+    `the server, version ${formatVersion(serverVersion)}, is too old for: ${tooNew.join(', ')}`,
     {
       hint: 'the required version is in parentheses; upgrade the server, or omit these features',
     },
   )
 }
+
+/** Omits a final `.0`, because an inferred `2.10.0` stands for any version of that series. */
+const formatVersion = (version: string): string => version.replace(/\.0$/, '')
 
 /**
  * The features that a server version lacks, with the version they need: `--compression (2.10.0)`.

@@ -113,8 +113,9 @@ export async function retryInOutage<T>(
 ): Promise<T> {
   const outage = new Outage({source: `stream ${stream}`, isLimited: true, reporter: api.reporter})
   for (;;) {
+    const isRetry = outage.cause !== undefined
     try {
-      return await read(outage.cause !== undefined)
+      return await read(isRetry)
     } catch (error) {
       if (!isOutage(error) || api.connection.isClosed()) throw error
       outage.report(error)

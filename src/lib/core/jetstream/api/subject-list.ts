@@ -66,7 +66,7 @@ export async function requestSubjectsIfSmall(
 
   // No matching subject is shorter than the filter.
   const minSize = page.total * `"${filter}":1,`.length
-  if (!fitsResponse(api, minSize)) return {info: page.info, total: page.total}
+  if (!fitsResponse(api, minSize)) return withoutSubjects(page)
 
   // The first sample fits whatever the length of its subjects is.
   const firstSampleSize = Math.ceil(getResponseLimit(api) / MAX_SUBJECT_LENGTH)
@@ -75,11 +75,12 @@ export async function requestSubjectsIfSmall(
     page = parsePage(await requestPageOfUnknownSize(api, page.info, filter, offset))
     if (offset === 0 && page.subjects.length >= page.total) return page
     // A sample from offset 0 that lacks subjects is only the first of several pages.
-    if (offset === 0 || !fitsResponse(api, estimateSize(page))) {
-      return {info: page.info, total: page.total}
-    }
+    const needsSeveralPages = offset === 0
+    if (needsSeveralPages || !fitsResponse(api, estimateSize(page))) return withoutSubjects(page)
   }
 }
+
+const withoutSubjects = ({info, total}: Page): SubjectList => ({info, total})
 
 /** The information about a stream, and the number of its subjects that match a filter. */
 export async function countSubjects(api: JetStreamApi, stream: string, filter: string) {
@@ -110,7 +111,8 @@ async function requestAllPages(request: (offset: number) => Promise<Json>): Prom
     if (offset === 0) firstPageInfo = page.info
     return {total: page.total, limit: answer.limit, offset, subjects: page.subjects}
   }
-  const {items} = await collectPages<Subject>(fetch, 'subjects', 1)
+  const pagesAtOnce = 1
+  const {items} = await collectPages<Subject>(fetch, 'subjects', pagesAtOnce)
   return {info: firstPageInfo, total: items.length, subjects: items}
 }
 
@@ -151,9 +153,10 @@ function requestPage(api: JetStreamApi, stream: StreamNameOrInfo, filter: string
 }
 
 /**
- * Returns a cheap check of whether a list was lost and is not just slow: the stream has another
- * leader than before, or answers again. A quick restart of its server shows neither, so a list that
- * is overdue counts as lost too, but only once.
+ * Returns a function that says whether the response with a list was lost, or is only slow. Each
+ * call requests the stream without its subjects, which is cheap. The response counts as lost if the
+ * stream has a new leader, or answers again after a failed call. A quick restart of its server
+ * shows neither, so an overdue response counts as lost too, unless a loss was already reported.
  */
 function createLostResponseCheck(api: JetStreamApi, subject: string, knownInfo?: StreamInfo) {
   const identifyLeader = ({cluster}: StreamInfo) => `${cluster?.leader} ${cluster?.leader_since}`
@@ -167,16 +170,18 @@ function createLostResponseCheck(api: JetStreamApi, subject: string, knownInfo?:
     if (!api.connection.info?.cluster && !mayCrossLeaf(api)) return false
 
     const leaderBefore = lastLeader
+    const canRepeat = false
     const info = await api
-      .request(subject, undefined, REPEAT_MS, false)
+      .request(subject, undefined, REPEAT_MS, canRepeat)
       .then(readStreamInfo)
       .catch(() => undefined)
     lastLeader = info && identifyLeader(info)
     if (!info) return false
 
     const expectedMs = Number(info.state.num_subjects ?? 0) * LIST_MS_PER_SUBJECT
-    const isLost =
-      lastLeader !== leaderBefore || (!hasReportedLoss && performance.now() - start > expectedMs)
+    const isOverdue = performance.now() - start > expectedMs
+    const hasNewLeader = lastLeader !== leaderBefore
+    const isLost = hasNewLeader || (isOverdue && !hasReportedLoss)
     hasReportedLoss ||= isLost
     return isLost
   }

@@ -150,16 +150,15 @@ export async function compareConsumer(
       const limit = (await readStreamConfig(api, stream))?.consumer_limits?.inactive_threshold
       return value === limit || (!config.durable_name && value === DEFAULT_INACTIVE_THRESHOLD)
     }
-    // The ack policy flow_control makes the server set flow_control and idle_heartbeat. With other
-    // policies, these and max_batch count as changed: users cannot see the default of max_batch.
+    // The remaining fields are flow_control and idle_heartbeat, which the server sets only for this
+    // ack policy, and max_batch, whose default users cannot see.
     return config.ack_policy === 'flow_control'
   }
 
   const found: Difference[] = []
   for (const difference of listDifferences(before, after, CONSUMER_FIELDS)) {
-    if (!isLeftToServer(difference) || !(await wouldServerChooseSame(difference))) {
-      found.push(difference)
-    }
+    const staysSame = isLeftToServer(difference) && (await wouldServerChooseSame(difference))
+    if (!staysSame) found.push(difference)
   }
   return found
 }
@@ -240,10 +239,10 @@ export function toReplacement(
   differences: Difference[],
 ): Replacement {
   const isGivenByUser = ({field, new: wantedValue}: Difference) => {
-    // An entry of the metadata that is removed is one that the user has not given.
-    const [outer = field, entry] = field.split('.')
-    if (entry !== undefined && wantedValue === undefined) return false
-    if (field !== 'ack_wait') return named.includes(outer)
+    // For metadata, the field is `metadata.KEY`. The user has not given a key that is removed.
+    const [topField = field, key] = field.split('.')
+    if (key !== undefined && wantedValue === undefined) return false
+    if (field !== 'ack_wait') return named.includes(topField)
     // Without acknowledgements the ack wait has no effect, and a backoff replaces it.
     return (
       config.ack_policy === 'none' || named.includes(config.backoff?.length ? 'backoff' : field)

@@ -104,15 +104,12 @@ export class AccountDefaults {
       findStorageKind(other) === findStorageKind(config)
     // One more share is for this stream, and one stays free.
     const shareCount = [...this.upcoming.values()].filter(needsShare).length + 2
-    const free = await this.readFreeBytes(
-      account,
-      config,
-      storedBytes + shareCount * Number(allowedSize),
-    )
-    const share = (free - storedBytes) / shareCount
-    const fairSize = storedBytes + (share > MIB ? Math.floor(share / MIB) * MIB : Math.ceil(share))
+    const neededBytes = storedBytes + shareCount * Number(allowedSize)
+    const freeBytes = await this.readFreeBytes(account, config, neededBytes)
+    const fairSize = storedBytes + roundSize((freeBytes - storedBytes) / shareCount)
     // If nothing is free, the size is not reduced to 0, which servers would read as no limit.
-    return maxInteger(fairSize > 0 && fairSize < allowedSize ? fairSize : allowedSize, storedBytes)
+    const isReduced = fairSize > 0 && fairSize < allowedSize
+    return maxInteger(isReduced ? fairSize : allowedSize, storedBytes)
   }
 
   /**
@@ -156,14 +153,16 @@ export class AccountDefaults {
     const isSingleServer =
       !api.isForeign && api.connection.info?.jetstream && !api.connection.info.cluster
     const [leastFree, mostFree] = [estimateFree(isSingleServer ? 1 : MAX_REPLICAS), estimateFree(1)]
-    if (reserved !== undefined && (leastFree === mostFree || leastFree >= neededBytes)) {
-      return leastFree
-    }
+    const isEstimateEnough = leastFree === mostFree || leastFree >= neededBytes
+    if (reserved !== undefined && isEstimateEnough) return leastFree
 
     const listing = await api.optional((api) => listReachableStreams(api))
     return listing ? findFreeBeside(listing.items.map((info) => info.config)) : mostFree
   }
 }
+
+/** Rounds down to whole MiB, or a smaller size up to whole bytes. */
+const roundSize = (size: number) => (size > MIB ? Math.floor(size / MIB) * MIB : Math.ceil(size))
 
 /** Prints a note about each chosen value. */
 export function reportChosen(wanted: WantedStream, chosen: Chosen, reporter: Reporter): void {
@@ -183,8 +182,8 @@ export async function keepSizeAndReplicas(
   const config = {...wanted.config}
   // A field that has the wanted value already needs no request for the account.
   const openAndDifferent = wanted.open?.filter((field) => {
-    const wantedValue = config[field] ?? (field === 'num_replicas' ? 1 : -1)
-    return existing[field] !== wantedValue
+    const serverDefault = field === 'num_replicas' ? 1 : -1
+    return existing[field] !== (config[field] ?? serverDefault)
   })
   // Only whether a value is chosen matters here, not which one.
   const chosen = await new AccountDefaults(api).choose({config, open: openAndDifferent})

@@ -61,7 +61,8 @@ export function applyFileToConfig<T extends Json>(
   const isComplete =
     nameFields.some((name) => file[name]) && completeFields.every((name) => file[name])
   const base: Json = isComplete ? {} : {...before}
-  if (FILTER_FIELDS.some((name) => file[name])) for (const name of FILTER_FIELDS) delete base[name]
+  const replacesFilter = FILTER_FIELDS.some((name) => file[name])
+  if (replacesFilter) for (const name of FILTER_FIELDS) delete base[name]
 
   const config: Json = {...base, ...file}
   // A new maximum age of a stream can change its duplicate window, as it does with --max-age.
@@ -125,7 +126,8 @@ export function readConfigFile(path: string, fields: Fields, reporter: Reporter)
   // The document is the configuration itself, or has it in `config`, as that of `info --json` does.
   // The files of consumers may name their stream, like the requests of the API.
   const {stream_name: stream, ...rest} = document
-  const namesStream = fields === CONSUMER_FIELDS && typeof stream === 'string'
+  const isConsumerFile = fields === CONSUMER_FIELDS
+  const namesStream = isConsumerFile && typeof stream === 'string'
   const withoutStream = namesStream ? rest : document
   const nested = isObject(document.config) ? document.config : undefined
   const {config, dropped} = dropIgnoredFields(nested ?? withoutStream, fields)
@@ -153,9 +155,6 @@ export function checkStreamOfFile(file: ConfigFile | undefined, stream: string):
     'correct or remove stream_name',
   )
 }
-
-/** "invalid JSON": the error of servers 2.12 and newer for an unknown field. */
-const INVALID_JSON = ErrorCode.InvalidJSON
 
 /** @throws UsageError if the file has fields that no known server has, such as misspelt ones */
 export function checkKnownFields({path, config}: ConfigFile, fields: Fields): void {
@@ -197,7 +196,8 @@ export async function withConfigFileChecks<T>(
   try {
     return await work()
   } catch (error) {
-    if (!(error instanceof ApiError) || error.errCode !== INVALID_JSON) throw error
+    // Servers since 2.12 report an unknown field as "invalid JSON".
+    if (!(error instanceof ApiError) || error.errCode !== ErrorCode.InvalidJSON) throw error
     throw new UsageError(`--config: ${file.path}: ${error.message}`)
   }
 }

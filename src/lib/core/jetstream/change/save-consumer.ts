@@ -50,8 +50,9 @@ export async function addConsumer(
   flags: LossFlags,
 ): Promise<Added<ConsumerInfo>> {
   const {stream, assumesDefaults} = given
-  // The response to a creation does not show whether the consumer existed.
-  const mustLookUpFirst = flags['dry-run'] || dialog.isWatched() || assumesDefaults
+  // A terminal shows whether the consumer is new, which the response to a creation does not say.
+  const reportsIfNew = dialog.isWatched()
+  const mustLookUpFirst = flags['dry-run'] || reportsIfNew || assumesDefaults
   // If this succeeds, nothing is lost or replaced, and the steps below only print warnings.
   const alreadyCreated = mustLookUpFirst ? undefined : await tryToCreateWithoutLookup(api, given)
   const [existing, streamConfig] = await Promise.all([
@@ -63,7 +64,8 @@ export async function addConsumer(
   const wanted = {...given, config}
   const compared = existing ? await compareConsumer(api, wanted, existing) : []
   // Only `consumer edit` and `resume` end a pause.
-  const differences = compared.filter(({field, new: until}) => field !== 'pause_until' || until)
+  const wouldEndPause = ({field, new: until}: Difference) => field === 'pause_until' && !until
+  const differences = compared.filter((difference) => !wouldEndPause(difference))
   if (assumesDefaults) await refuseIfDifferent(api, wanted, differences, flags)
 
   const forecast = await forecastSavedConsumer(api, stream, config, existing)
@@ -81,7 +83,7 @@ export async function addConsumer(
   const announcement = await reviewAddition(dialog, api, plan, flags)
   if (alreadyCreated) return {info: alreadyCreated, isNew: true}
 
-  const info = await sendCreation(api, wanted, announcement, assumesDefaults)
+  const info = await sendCreation(api, wanted, announcement, {refusesExisting: assumesDefaults})
   return {info, isNew: !existing, isChanged}
 }
 
@@ -90,16 +92,11 @@ function sendCreation(
   api: JetStreamApi,
   wanted: WantedConsumer,
   announcement: Announcement,
-  refusesExisting = false,
+  {refusesExisting = false},
 ): Promise<ConsumerInfo> {
   const {stream, config} = wanted
-  const sending = putConsumer(
-    api,
-    stream,
-    config,
-    announcement,
-    refusesExisting ? 'create' : undefined,
-  )
+  const action = refusesExisting ? 'create' : undefined
+  const sending = putConsumer(api, stream, config, announcement, action)
   return withErrorPrefix('Consumer creation failed', sending).catch((error) => {
     if (hasErrorCode(error, ErrorCode.ConsumerAlreadyExists)) {
       // The server does not say which fields differ.
@@ -121,7 +118,7 @@ async function tryToCreateWithoutLookup(api: JetStreamApi, wanted: WantedConsume
 
   // The request changes no existing consumer, and this new one deletes nothing.
   const announcement = Announcement.withoutLoss([{...NO_LOSS, stream: wanted.stream}])
-  return sendCreation(api, wanted, announcement, true).catch((error) => {
+  return sendCreation(api, wanted, announcement, {refusesExisting: true}).catch((error) => {
     if (!(error instanceof ApiError)) throw error
     return undefined
   })
@@ -137,12 +134,15 @@ async function findExisting(api: JetStreamApi, {stream, config, assumesDefaults}
   const lookupApi = api.with({need: isLookupRequired ? 'ifPermitted' : 'safetyCheck'})
   return ifFound(consumerInfo(lookupApi, stream, name)).catch(async (error) => {
     if (isLookupRequired && !api.isDeniedOrNotImported(error)) throw error
-    // Assumed defaults must replace nothing, so they need a server that refuses a replacement.
     if (!assumesDefaults) {
       api.reporter.inform(
         `Consumer ${stream} > ${name}: not checked whether this replaces its settings`,
       )
-    } else if (!(await jetstreamHas(api, 'consumerActions'))) throw error
+    } else {
+      // Assumed defaults must replace nothing, so they need a server that refuses a replacement.
+      const serverRefusesReplacing = await jetstreamHas(api, 'consumerActions')
+      if (!serverRefusesReplacing) throw error
+    }
     return undefined
   })
 }

@@ -64,22 +64,25 @@ export async function addStream(
   const existing = await findExisting(api, given.config, isDryRun, reportsIfNew)
   // Usually the server compares an existing stream. But a dry run sends nothing, and clusters
   // before 2.15 do not respond if a stream with sources is created again.
-  const comparesLocally = existing && (isDryRun || (sources?.length && !isAnsweredByConnected(api)))
+  const mayGetNoResponse = sources?.length && !isAnsweredByConnected(api)
+  const comparesLocally = existing && (isDryRun || mayGetNoResponse)
   if (comparesLocally) await compareLocally(api, given, existing, isDryRun)
 
   // Usually we try the creation, and choose a size or replicas after the server has refused it. But
-  // a dry run gets no refusal. And the server would accept a size that we have proposed (it is set,
-  // but `open`) even if that took all the free storage.
-  const completesFirst = !existing && (isDryRun || (size > 0 && given.open?.includes('max_bytes')))
+  // a dry run gets no refusal. And the server would accept a size that we have proposed even if
+  // that took all the free storage.
+  const isSizeProposedByUs = size > 0 && given.open?.includes('max_bytes')
+  const completesFirst = !existing && (isDryRun || isSizeProposedByUs)
   const defaults = new AccountDefaults(isDryRun ? api.asOptional : api)
   const config = completesFirst ? await defaults.complete(given) : given.config
 
   const operation = {kind: 'stream', stream, action: 'create', after: config} as const
-  const warningFinders = existing
+  const exists = existing !== undefined
+  const warningFinders = exists
     ? []
     : [findMissingOrigins, findSkippedSources, findMirrorTtlWarnings]
   const [forecast, ...warnings] = await Promise.all([
-    forecastNewStream(api, title, config, existing !== undefined),
+    forecastNewStream(api, title, config, exists),
     ...warningFinders.map((find) => find(api, title, config)),
   ])
   const plan = {
@@ -96,9 +99,9 @@ export async function addStream(
   if (comparesLocally) return {info: existing, isNew: false}
 
   const {info, isExisting} = await createStream(api, {...given, config}, announcement)
-  const isNew = !existing && !isExisting
   // A single server sends its name in `cluster`, but omits that in the response to a change.
-  return {info: given.bucket && !info.cluster ? await readAgain(api, info) : info, isNew}
+  const needsServerName = given.bucket && !info.cluster
+  return {info: needsServerName ? await readAgain(api, info) : info, isNew: !exists && !isExisting}
 }
 
 /**
@@ -146,7 +149,6 @@ const readAgain = async (api: JetStreamApi, info: StreamInfo): Promise<StreamInf
 /**
  * Gives a stream or bucket another configuration.
  *
- * @param flags.interactive whether an editor was open, so that `existing` is outdated
  * @throws as checkInterestMove, reviewEdit and updateStream; CliError (8) if another client undoes
  *   the change at once
  */
@@ -162,11 +164,12 @@ export async function editStream(
   const title = formatTitle(wanted)
   const fields = getFields(wanted)
   const completed = await keepSizeAndReplicas(api.asOptional, wanted, before)
-  // The loss depends on what the server will probably save. The request has `after`.
+  // The loss depends on what the server will probably save. `after` is the one that is sent.
   const expectedOnServer = deriveStream(completed, before)
+  const isFromFile = flags.file !== undefined
   const after = {
     ...expectedOnServer,
-    ...pickChangedByUser(before, completed, flags.file !== undefined),
+    ...pickChangedByUser(before, completed, isFromFile),
   }
   const differences = keepEffectiveDifferences(
     listDifferences(before, wanted.config, fields),
@@ -182,13 +185,11 @@ export async function editStream(
 
   const moveWarnings = checkInterestMove(title, existing, {kind: 'edit', after})
   const operation = {kind: 'stream', stream: before.name, action: 'update', before, after} as const
+  // The stream can have changed while the user was in the editor.
+  const mayBeOutdated = flags.interactive
+  const freshInfo = mayBeOutdated ? undefined : existing
   const [forecast, ...warnings] = await Promise.all([
-    forecastLoss(
-      api,
-      title,
-      {...operation, after: expectedOnServer},
-      flags.interactive ? undefined : existing,
-    ),
+    forecastLoss(api, title, {...operation, after: expectedOnServer}, freshInfo),
     findHarmedConsumers(api, title, existing, after),
     findMissingOrigins(api, title, after, before),
     findSkippedSources(api, title, after, existing),
@@ -201,9 +202,10 @@ export async function editStream(
     warnings: [...findStreamWarnings(title, after, before), ...warnings.flat(), ...moveWarnings],
     forecast,
     isBucket: wanted.bucket !== undefined,
-    needsRecheck: flags.interactive,
+    needsRecheck: mayBeOutdated,
   }
   const announcement = await reviewEdit(dialog, api, plan, flags)
+  // A dry run gets no announcement.
   if (!announcement) return {info: existing, differences, forecast}
 
   const info = differences.every(({field}) => field === 'subjects')

@@ -81,7 +81,8 @@ export class DryRun {
 
   /** Checks the creation of a stream that does not exist, an update, or saving a consumer. */
   async check(operation: StreamOperation | ConsumerOperation, fields?: Fields): Promise<void> {
-    if (!operation.after) return
+    const isDeletion = !operation.after
+    if (isDeletion) return
     if (operation.kind === 'consumer') {
       return this.simulateSaveConsumer(operation.stream, operation.after)
     }
@@ -133,11 +134,8 @@ export class DryRun {
         // A cluster does not count restored consumers.
         if (!this.api.connection.info?.cluster) this.checkConsumerCount(config, consumerCount)
         // Server 2.9 does not look at the size of the archive.
-        await this.checkAndPlanStream(
-          config,
-          undefined,
-          serverHas(this.version, 'checksRestoreSize') ? size : undefined,
-        )
+        const checkedSize = serverHas(this.version, 'checksRestoreSize') ? size : undefined
+        await this.checkAndPlanStream(config, undefined, checkedSize)
       },
     )
   }
@@ -239,10 +237,10 @@ export class DryRun {
       config,
       async (name) => this.plannedStreams.get(name) ?? this.findStreamOnServer(name),
     )
-    this.accountRoom?.take(config, !before, size)
+    const isNew = !before
+    this.accountRoom?.take(config, isNew, size)
     this.plannedStreams.set(config.name, config)
-    // A new stream has no consumers. Those of an existing one are listed only when they are needed.
-    const consumers = before ? this.streamsWithConsumers.get(config.name)?.consumers : new Map()
+    const consumers = isNew ? new Map() : this.streamsWithConsumers.get(config.name)?.consumers
     if (consumers) this.streamsWithConsumers.set(config.name, {config, consumers})
   }
 
@@ -268,13 +266,9 @@ export class DryRun {
 
   private async findStreamOnServer(name: string): Promise<StreamConfig | undefined> {
     if (this.deletedStreams.has(name)) return undefined
-    return (
-      await tryDryRunRequest(
-        `Stream ${name}`,
-        ifFound(streamInfo(this.api, name)),
-        this.api.reporter,
-      )
-    )?.config
+    const request = ifFound(streamInfo(this.api, name))
+    const info = await tryDryRunRequest(`Stream ${name}`, request, this.api.reporter)
+    return info?.config
   }
 
   /** Undefined if the stream cannot be read. */
