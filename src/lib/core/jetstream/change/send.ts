@@ -1,5 +1,7 @@
-// Sends a change that has been announced, and verifies the response. An open field is one that the
-// user did not give. If the server refuses its value, the request is sent again with another one.
+// This file sends the requests that create and update streams and consumers, and checks that the
+// server has saved what was sent. An `Announcement` proves that the user has seen what a change
+// deletes. An open field (`wanted.open`) is one that the user did not give. If the server refuses
+// its value, the request is sent again with another one.
 
 import {CliError, describeError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {firstVersion} from '#core/base/server-versions.ts'
@@ -39,8 +41,7 @@ import {
  * Creates a stream. An existing one with the same configuration is left unchanged. If the server
  * has dropped a feature of the new stream, the stream is deleted again, unless it has messages.
  *
- * @returns `isExisting` is true only if the server has refused the request because the stream
- *   exists
+ * @returns `isExisting` is true only if the stream is known to have existed before
  * @throws CliError if the server is too old for the configuration, or (8) if the name is in use
  */
 export async function createStream(
@@ -51,8 +52,8 @@ export async function createStream(
   const {config} = wanted
   const fields = getFields(wanted)
   checkName('stream', config.name)
-  const needs = listRequiredFeatures(config, fields)
-  await checkFeatures(api, needs)
+  const requiredFeatures = listRequiredFeatures(config, fields)
+  await checkFeatures(api, requiredFeatures)
 
   const {info, sent, isExisting} = await createWithCorrections(
     api,
@@ -64,13 +65,13 @@ export async function createStream(
   const outcome = {sent, saved: info.config, fields}
   const error = findDroppedFeaturesError(
     'could not create Stream:',
-    needs,
+    requiredFeatures,
     outcome,
     ExitCode.Failed,
   )
   // Servers also claim to have created a stream that existed.
-  const isEmpty = !isExisting && info.state.messages === 0
-  if (error && isEmpty) await deleteStream(api, config.name, announcement)
+  const isNewAndEmpty = !isExisting && info.state.messages === 0
+  if (error && isNewAndEmpty) await deleteStream(api, config.name, announcement)
   if (error) throw error
   if (!isExisting) warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
   return {info, isExisting}
@@ -88,9 +89,10 @@ const OPEN_FIELD_BY_ERROR: {[errCode: number]: OpenField} = {
 }
 
 /**
- * Completes and compares only after a refusal, so that most streams need a single request.
+ * Sends the request. Only after a refusal does it look for an identical stream, or correct an open
+ * field and try again. So most streams need a single request.
  *
- * @param chosen the values of open fields
+ * @param chosen the values that this program has chosen for open fields so far
  */
 async function createWithCorrections(
   api: JetStreamApi,
@@ -133,7 +135,7 @@ async function createWithCorrections(
  * After a failed creation, returns the stream if it exists with the wanted configuration. Only some
  * errors can have that cause; for the others this sends no request.
  *
- * @param needsSizeOrReplicas whether the server has refused an open size or number of replicas,
+ * @param refusedSizeOrReplicas whether the server has refused an open size or number of replicas,
  *   which it does before it compares with an existing stream
  * @throws as checkSameStream
  */
@@ -141,7 +143,7 @@ async function findIdenticalStream(
   api: JetStreamApi,
   wanted: WantedStream,
   error: unknown,
-  needsSizeOrReplicas: boolean,
+  refusedSizeOrReplicas: boolean,
 ): Promise<StreamInfo | undefined> {
   // If a stream with sources is created again, server 2.9 wrongly reports another configuration,
   // and clusters before 2.15 may not respond.
@@ -150,25 +152,25 @@ async function findIdenticalStream(
   const isNameInUse = hasErrorCode(error, ErrorCode.StreamNameExist)
   // A single server counts the size of an existing stream twice.
   const isOutOfStorage =
-    !needsSizeOrReplicas &&
+    !refusedSizeOrReplicas &&
     hasErrorCode(error, ErrorCode.StorageResourcesExceeded, ErrorCode.MemoryResourcesExceeded)
-  if (!needsSizeOrReplicas && !isUnanswered && !isNameInUse && !isOutOfStorage) return undefined
+  if (!refusedSizeOrReplicas && !isUnanswered && !isNameInUse && !isOutOfStorage) return undefined
 
   // A bucket counts as identical despite some differences. If the server's refusal is final, the
   // comparison only improves the error, so --minimal-requests may omit it.
   const isKnownToDiffer = isNameInUse && !hasSources && !wanted.bucket
-  const asking = api.with({need: isKnownToDiffer ? 'optional' : 'ifPermitted'})
-  const info = await ifSuccessful(streamInfo(asking, wanted.config.name))
+  const lookupApi = api.with({need: isKnownToDiffer ? 'optional' : 'ifPermitted'})
+  const info = await ifSuccessful(streamInfo(lookupApi, wanted.config.name))
   if (!info) return undefined
 
-  const comparing = checkSameStream(asking, wanted, info.config, isKnownToDiffer)
+  const comparing = checkSameStream(lookupApi, wanted, info.config, isKnownToDiffer)
   // With other settings, the error of the server stands.
   if (isOutOfStorage) return ifSuccessful(comparing.then(() => info))
   await (wanted.bucket ? comparing : withErrorPrefix('could not create Stream', comparing))
   return info
 }
 
-/** The values for open fields that avoid an error. */
+/** The values for open fields that avoid an error; empty if there are none. */
 async function chooseCorrection(
   api: JetStreamApi,
   wanted: WantedStream,
@@ -215,8 +217,8 @@ export async function updateStream(
   const {config} = wanted
   const fields = getFields(wanted)
   checkFirstSequence(before, config)
-  const needs = listRequiredFeatures(config, fields, before)
-  await checkFeatures(api, needs)
+  const requiredFeatures = listRequiredFeatures(config, fields, before)
+  await checkFeatures(api, requiredFeatures)
   const send = (one: StreamConfig) => sendStreamUpdate(api, toUpdatedConfig(one), announcement)
   const request = checkReplicaChange(api, before, config, announcement)
     .then(() => send(config))
@@ -232,7 +234,11 @@ export async function updateStream(
   const info = readStreamInfo(response)
 
   const outcome = {before, sent: config, saved: info.config, fields}
-  const error = findDroppedFeaturesError(`Stream ${config.name} was edited, but`, needs, outcome)
+  const error = findDroppedFeaturesError(
+    `Stream ${config.name} was edited, but`,
+    requiredFeatures,
+    outcome,
+  )
   if (error) throw error
   warnOfIgnoredValues(formatTitle(wanted), outcome, api.reporter)
   return info
@@ -284,7 +290,7 @@ export const createOverwrittenError = (title: string, fields: string[]): CliErro
 /**
  * Creates or updates a consumer.
  *
- * @param action prevents the other one (server 2.10 or newer)
+ * @param action with `create` the server refuses to update, and vice versa (since server 2.10)
  * @param before the configuration that an update is based on
  * @throws CliError if the server is too old for the configuration
  */
@@ -298,17 +304,21 @@ export async function putConsumer(
 ): Promise<ConsumerInfo> {
   const name = config.name || config.durable_name || randomName()
   checkName('consumer', name)
-  const needs = listRequiredFeatures(config, CONSUMER_FIELDS)
-  await checkFeatures(api, needs)
+  const requiredFeatures = listRequiredFeatures(config, CONSUMER_FIELDS)
+  await checkFeatures(api, requiredFeatures)
 
   const response = await sendConsumer(api, stream, {...config, name}, announcement, action)
   // Somebody may have paused or resumed the consumer since `before` was read.
-  const changesPause = !isSamePause(config, before)
-  let info = changesPause ? await pauseAsWanted(api, response, config) : response
-  const sent = changesPause ? config : {...config, pause_until: info.config.pause_until}
+  const userChangesPause = !isSamePause(config, before)
+  let info = userChangesPause ? await pauseAsWanted(api, response, config) : response
+  const sent = userChangesPause ? config : {...config, pause_until: info.config.pause_until}
   const outcome = {sent: deriveConsumer(sent), saved: info.config, fields: CONSUMER_FIELDS}
   const findDroppedError = () =>
-    findDroppedFeaturesError(`consumer ${stream} > ${name} was saved, but`, needs, outcome)
+    findDroppedFeaturesError(
+      `consumer ${stream} > ${name} was saved, but`,
+      requiredFeatures,
+      outcome,
+    )
 
   // The response to the first update of a restored consumer has its old configuration. So before
   // anything is reported, read the consumer again, and judge that configuration instead.

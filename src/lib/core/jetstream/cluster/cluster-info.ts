@@ -1,7 +1,9 @@
-// Describes the servers of a stream or consumer. `cluster.replicas` lists the followers, without
-// the leader. While a move or a change of the number of replicas is in progress, servers from 2.15
-// on also report `cluster.desired`, whose replicas are the targets: all servers at the end of the
-// move. A `pending` peer is no member of the RAFT group: it has not joined yet, or has left.
+// This file describes the servers (peers) of a stream or consumer. `cluster.replicas` lists the
+// followers, without the leader. During a move, which can also be a change of the number of
+// replicas, servers from 2.15 on report `cluster.desired`. Its replicas are the targets: all
+// servers at the end of the move. A member is a peer in the RAFT group. A `pending` peer is none:
+// it has not joined yet, or has left. A peer is `offline` if the server says so, and down if it is
+// offline or the leader has no contact with it.
 import type {Integer} from '#core/base/integers.ts'
 import {age, counted, isTime, nanoDuration} from '#core/output/human.ts'
 import type {Row} from '#core/output/layout/record.ts'
@@ -34,7 +36,7 @@ export function describeMove(cluster: ClusterInfo | null | undefined): string | 
 }
 
 /** After this time without contact, a peer is not just busy. */
-const SILENT_MS = 10_000
+const NO_CONTACT_LIMIT_MS = 10_000
 /** About three years, which is longer than any real time without contact. */
 const NEVER_SEEN_NS = 1e17
 
@@ -43,7 +45,8 @@ const NEVER_SEEN_NS = 1e17
  * return 0 or the largest duration.
  */
 const wasSeen = ({active = 0}: PeerInfo) => active > 0 && active < NEVER_SEEN_NS
-const isSilent = (peer: PeerInfo) => wasSeen(peer) && Number(peer.active) / 1e6 >= SILENT_MS
+const hasLostContact = (peer: PeerInfo) =>
+  wasSeen(peer) && Number(peer.active) / 1e6 >= NO_CONTACT_LIMIT_MS
 
 function isLeaving({name}: PeerInfo, cluster: ClusterInfo): boolean {
   const targets = listTargets(cluster)
@@ -57,7 +60,7 @@ function isLeaving({name}: PeerInfo, cluster: ClusterInfo): boolean {
 export function isJoining(peer: PeerInfo, cluster: ClusterInfo): boolean {
   if (isLeaving(peer, cluster)) return false
   if (peer.pending) return true
-  if (!cluster.desired || peer.offline || isSilent(peer)) return false
+  if (!cluster.desired || peer.offline || hasLostContact(peer)) return false
   return !peer.current || (peer.lag ?? 0) > 0
 }
 
@@ -75,15 +78,15 @@ function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
   if (offline) return `${offline.name} is offline`
 
   // Each move begins with peers that were never seen, and waits briefly for a quorum.
-  if (!isTime(created) || now - Date.parse(created) < SILENT_MS) return undefined
+  if (!isTime(created) || now - Date.parse(created) < NO_CONTACT_LIMIT_MS) return undefined
   if (status?.type === 'quorum' || status?.type === 'unavailable') {
     return status.description || status.type
   }
 
   // Only the leader is in contact with the peers. By now, it should have seen every member.
   if (!cluster.leader) return undefined
-  const silent = peers.find((peer) => isSilent(peer) || !(peer.pending || wasSeen(peer)))
-  return silent && `${silent.name} does not answer`
+  const unreachable = peers.find((peer) => hasLostContact(peer) || !(peer.pending || wasSeen(peer)))
+  return unreachable && `${unreachable.name} does not answer`
 }
 
 /**
@@ -110,12 +113,12 @@ export const isMoveProgressing = (cluster: ClusterInfo | null | undefined, now: 
 /**
  * Renders the leader and the replicas; nothing without a cluster.
  *
- * @param group the label of the RAFT group
+ * @param groupLabel the label of the row with the RAFT group
  * @param now the time of the server, in milliseconds
  */
 export function clusterRows(
   cluster: ClusterInfo | null | undefined,
-  group: string,
+  groupLabel: string,
   now: number,
 ): Row[] {
   if (!cluster?.name) return []
@@ -123,7 +126,7 @@ export function clusterRows(
   const since = isTime(cluster.leader_since) ? ` (${age(cluster.leader_since, now)})` : ''
   return [
     ['Name', cluster.name],
-    [group, cluster.raft_group || undefined],
+    [groupLabel, cluster.raft_group || undefined],
     ['Leader', cluster.leader ? `${cluster.leader}${since}` : 'none'],
     ...listFollowers(cluster).map((peer): Row => ['Replica', describeReplica(peer, cluster)]),
   ]
@@ -174,13 +177,13 @@ const describeLag = (lag: Integer) => `${counted(lag, 'operation')} behind`
 export function formatPeerNames(cluster: ClusterInfo | null | undefined, now = Date.now()): string {
   if (!cluster?.name) return ''
   const leader = cluster.leader ? [`${cluster.leader}*`] : []
-  const peers = listFollowers(cluster).map((peer) => `${peer.name}${markPeer(peer, cluster)}`)
+  const peers = listFollowers(cluster).map((peer) => `${peer.name}${getPeerSymbol(peer, cluster)}`)
   const names = `${[...leader, ...peers].sort().join(', ')}${cluster.leader ? '' : ' (no leader)'}`
   if (!cluster.desired) return names
   return `${names} (${stuckMoveWarning(cluster, now) ? 'stuck moving' : 'moving'})`
 }
 
-function markPeer(peer: PeerInfo, cluster: ClusterInfo): string {
+function getPeerSymbol(peer: PeerInfo, cluster: ClusterInfo): string {
   if (peer.offline) return '!'
   if (isJoining(peer, cluster)) return '+'
   return peer.current === false ? '!' : ''
@@ -191,16 +194,17 @@ export const MAX_LAG = 1000
 /** Replicas contact their leader every second. In nanoseconds. */
 const RECENT_CONTACT_NS = 2e9
 
-/** The members that are down. Servers take minutes to call one offline that was killed. */
+/** The peers that are down. Servers take minutes to report a killed one as offline. */
 export function listOfflinePeers(cluster: ClusterInfo | null | undefined): PeerInfo[] {
   const {leader, leader_since: since, desired} = cluster ?? {}
   // A leader that was elected after a member failed has never seen it. So an unseen member is down
   // if the leader has had time to see it, and no move can have just added it.
-  const hasLedLongEnough = !desired && isTime(since) && Date.now() - Date.parse(since) >= SILENT_MS
-  const isMissing = (peer: PeerInfo) =>
-    isSilent(peer) || (hasLedLongEnough && !peer.current && !wasSeen(peer))
+  const hasLedLongEnough =
+    !desired && isTime(since) && Date.now() - Date.parse(since) >= NO_CONTACT_LIMIT_MS
+  const seemsDown = (peer: PeerInfo) =>
+    hasLostContact(peer) || (hasLedLongEnough && !peer.current && !wasSeen(peer))
   return listFollowers(cluster).filter(
-    (peer) => peer.offline || (leader && !peer.pending && isMissing(peer)),
+    (peer) => peer.offline || (leader && !peer.pending && seemsDown(peer)),
   )
 }
 
@@ -218,11 +222,11 @@ export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boole
 /** Describes replicas that are offline or behind: `has an offline replica: …`. */
 export function replicaWarnings(cluster: ClusterInfo | null | undefined): string[] {
   if (!cluster?.name) return []
-  const offline = listOfflinePeers(cluster)
+  const down = listOfflinePeers(cluster)
   return listFollowers(cluster).flatMap((peer) => {
     const {name, current, lag = 0, active = 0} = peer
     const isKeepingUp = lag < MAX_LAG && active > 0 && active < RECENT_CONTACT_NS
-    if (offline.includes(peer)) return [`has an offline replica: ${name}, ${describeContact(peer)}`]
+    if (down.includes(peer)) return [`has an offline replica: ${name}, ${describeContact(peer)}`]
     if (isKeepingUp || isInTransition(peer, cluster)) return []
     if (current === false) {
       return [

@@ -15,9 +15,7 @@ import type {Requirement} from '../api/requirements.ts'
 import {ownMetadata, serverMetadata} from './metadata.ts'
 import {expandDomains} from './source-domain.ts'
 
-/**
- * The type of a field. Durations are in nanoseconds, times in RFC 3339; `notes` are texts by name.
- */
+/** The type of a field. Durations are in nanoseconds, and times in RFC 3339. */
 export type FieldKind =
   | 'name'
   | 'text'
@@ -27,6 +25,7 @@ export type FieldKind =
   | 'time'
   | 'texts'
   | 'durations'
+  // A map of strings, such as `metadata`.
   | 'notes'
   // An integer in a range.
   | {least: Integer; most?: Integer; unit?: 'bytes'}
@@ -56,18 +55,18 @@ export type Field = {
 /** The fields of a stream, a consumer, or an object in one. */
 export type Fields = {readonly [name: string]: Field}
 
-/** The objects in a value that have fields of their own. `place` is the index in a list: `[2]`. */
-function nestedObjects(
+/** The objects in a value that have fields of their own. `index` is `[2]` in a list, else empty. */
+function listNestedObjects(
   value: unknown,
   kind: FieldKind,
-): {fields: Fields; object: Json; place: string}[] {
+): {fields: Fields; object: Json; index: string}[] {
   if (typeof kind !== 'object') return []
   if ('fields' in kind) {
-    return isObject(value) ? [{fields: kind.fields, object: value, place: ''}] : []
+    return isObject(value) ? [{fields: kind.fields, object: value, index: ''}] : []
   }
   if (!('each' in kind) || !Array.isArray(value)) return []
   return value.flatMap((item, i) =>
-    isObject(item) ? [{fields: kind.each, object: item, place: `[${i}]`}] : [],
+    isObject(item) ? [{fields: kind.each, object: item, index: `[${i}]`}] : [],
   )
 }
 
@@ -100,14 +99,14 @@ export function convertFields(config: Json, fields: Fields, convert: Convert): J
  */
 export type Conversions = {[field: string]: (value: never, config: never) => unknown}
 
-/**
- * Changes the fields whose flags are given, and no others.
- *
- * @param options values by the names of the flags
- */
-export const applyFlags = <T extends Json>(config: T, options: FlagValues, fields: Fields): T => ({
+/** Changes the fields whose flags are given, and no others. */
+export const applyFlags = <T extends Json>(
+  config: T,
+  flagValues: FlagValues,
+  fields: Fields,
+): T => ({
   ...config,
-  ...changesByFlags(config, options, fields),
+  ...changesByFlags(config, flagValues, fields),
 })
 
 type FlagValues = {readonly [flag: string]: unknown}
@@ -115,26 +114,27 @@ type FlagValues = {readonly [flag: string]: unknown}
 /** The fields whose flags are given, with their new values. */
 export function changesByFlags(
   config: Json,
-  options: FlagValues,
+  flagValues: FlagValues,
   fields: Fields,
   conversions: Conversions = {},
 ): Json {
   const changed: Json = {}
   for (const [name, {flag, kind}] of Object.entries(fields)) {
-    const value = flag === undefined ? undefined : options[flag]
+    const value = flag === undefined ? undefined : flagValues[flag]
     if (value !== undefined) {
       changed[name] =
-        conversions[name]?.(value as never, config as never) ?? fromFlag(value, kind, config)
+        conversions[name]?.(value as never, config as never) ??
+        convertFlagValue(value, kind, config)
     } else if (typeof kind === 'object' && 'fields' in kind) {
       const before = isObject(config[name]) ? config[name] : {}
-      const after = applyFlags(before, options, kind.fields)
+      const after = applyFlags(before, flagValues, kind.fields)
       if (!sameValue(before, after)) changed[name] = after
     }
   }
   return changed
 }
 
-function fromFlag(value: unknown, kind: FieldKind, config: Json): unknown {
+function convertFlagValue(value: unknown, kind: FieldKind, config: Json): unknown {
   if (kind === 'notes') return {...serverMetadata(config), ...metadataMap(value as string[])}
   // Flags accept abbreviations: m for memory, work for workqueue.
   if (typeof kind === 'object' && 'oneOf' in kind) {
@@ -155,7 +155,8 @@ export function listInvalidFields(config: Json, fields: Fields, path = ''): stri
 }
 
 /**
- * @param before from the server, whose values are valid even if they are not known here
+ * @param before the configuration on the server. Its values count as valid, because the server
+ *   can be newer than the table.
  * @throws UsageError that lists all invalid fields
  */
 export function checkConfig(config: Json, fields: Fields, before?: Json): void {
@@ -195,7 +196,7 @@ const CHECKS: {
   ],
 }
 
-/** The errors in a value, which begin with `path`. */
+/** Like `listInvalidFields`, for one value. Each text begins with `path`. */
 export function valueFaults(value: unknown, kind: FieldKind, path: string): string[] {
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
   if (typeof kind === 'string') return CHECKS[kind][0](value) ? [] : expected(CHECKS[kind][1])
@@ -226,8 +227,8 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
   return Object.entries(config).flatMap(([name, value]) => {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined
     if (!field) return [path + name]
-    return nestedObjects(value, field.kind).flatMap(({fields: inner, object, place}) =>
-      unknownFields(object, inner, `${path}${name}${place}.`),
+    return listNestedObjects(value, field.kind).flatMap(({fields: inner, object, index}) =>
+      unknownFields(object, inner, `${path}${name}${index}.`),
     )
   })
 }
@@ -239,16 +240,17 @@ export function unknownFields(config: Json, fields: Fields, path = ''): string[]
  * @throws as expandDomain
  */
 export function toApiValues(config: Json, fields: Fields): Json {
-  const read = (value: unknown, parse: (text: string) => unknown) =>
+  const parseIfText = (value: unknown, parse: (text: string) => unknown) =>
     (typeof value === 'string' ? parse(value.trim()) : undefined) ?? value
   // People write -1 for "no limit", but for a duration the API needs 0.
-  const readDuration = (value: unknown) => (value === -1 ? 0 : read(value, readDurationLimit))
+  const readDuration = (value: unknown) =>
+    value === -1 ? 0 : parseIfText(value, readDurationLimit)
   // Only the tables of streams and buckets have `sources`.
   const expanded = fields.sources ? expandDomains(config) : config
   return convertFields(expanded, fields, (value, kind) => {
     if (kind === 'duration') return readDuration(value)
     if (kind === 'durations' && Array.isArray(value)) return value.map(readDuration)
-    return kind === 'time' ? read(value, toRfc3339) : value
+    return kind === 'time' ? parseIfText(value, toRfc3339) : value
   })
 }
 
@@ -268,7 +270,7 @@ export function isZero(value: unknown): boolean {
 export const unsetValue = ({unset}: Field, config: Json) =>
   typeof unset === 'function' ? unset(config) : unset
 
-/** A field that differs; undefined if one side lacks it. `field` is a path: `placement.cluster`. */
+/** A field that differs. `field` is a path: `placement.cluster`. A zero value is undefined. */
 export type Difference = {field: string; old?: unknown; new?: unknown}
 
 /**
@@ -284,35 +286,35 @@ export function listDifferences(
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   return names.flatMap((name): Difference[] => {
     const field = fields[name]
-    const [old, fresh] = [before, after].map((config) =>
+    const [old, newValue] = [before, after].map((config) =>
       Object.hasOwn(config, name) && !isZero(config[name]) ? config[name] : undefined,
     )
 
-    if (isObject(old) || isObject(fresh)) {
+    if (isObject(old) || isObject(newValue)) {
       const left = isObject(old) ? old : {}
-      const right = isObject(fresh) ? fresh : {}
-      return listDifferences(left, right, fieldsIn(field), `${prefix}${name}.`)
+      const right = isObject(newValue) ? newValue : {}
+      return listDifferences(left, right, getNestedFields(field), `${prefix}${name}.`)
     }
 
     // Null becomes undefined, so that the two are equal.
     const orUnsetValue = (value: unknown, config: Json) =>
       value ?? (field && unsetValue(field, config)) ?? undefined
-    if (sameValue(orUnsetValue(old, before), orUnsetValue(fresh, after), field?.kind)) return []
-    return [{field: prefix + name, old, new: fresh}]
+    if (sameValue(orUnsetValue(old, before), orUnsetValue(newValue, after), field?.kind)) return []
+    return [{field: prefix + name, old, new: newValue}]
   })
 }
 
-const fieldsIn = (field: Field | undefined): Fields =>
+const getNestedFields = (field: Field | undefined): Fields =>
   typeof field?.kind === 'object' && 'fields' in field.kind ? field.kind.fields : {}
 
 /** Renders `- description: "old"` in red and `+ description: "new"` in green. */
 export async function renderDifferences(list: Difference[], fields: Fields): Promise<Span> {
   const {red, green} = await styles()
-  const lines = list.flatMap(({field, old, new: fresh}): Text[] => {
+  const lines = list.flatMap(({field, old, new: newValue}): Text[] => {
     const kind = findFieldKind(field.split('.'), fields)
     return [
       ...(old === undefined ? [] : [red(`- ${field}: ${renderValue(kind, old)}`)]),
-      ...(fresh === undefined ? [] : [green(`+ ${field}: ${renderValue(kind, fresh)}`)]),
+      ...(newValue === undefined ? [] : [green(`+ ${field}: ${renderValue(kind, newValue)}`)]),
     ]
   })
   return join(['Differences (-old +new):', ...lines], '\n')
@@ -321,7 +323,7 @@ export async function renderDifferences(list: Difference[], fields: Fields): Pro
 export function findFieldKind([name, ...deeper]: string[], fields: Fields): FieldKind | undefined {
   if (name === undefined) return undefined
   const field = fields[name]
-  return deeper.length > 0 ? findFieldKind(deeper, fieldsIn(field)) : field?.kind
+  return deeper.length > 0 ? findFieldKind(deeper, getNestedFields(field)) : field?.kind
 }
 
 export function renderValue(kind: FieldKind | undefined, value: unknown): string {
@@ -370,26 +372,31 @@ export function listRequiredFeatures(
   before: Json = {},
   path = '',
 ): Requirement[] {
-  const needs = Object.entries(fields).flatMap(([name, field]): Requirement[] => {
+  const features = Object.entries(fields).flatMap(([name, field]): Requirement[] => {
     const value = config[name]
     if (isZero(value) || value === unsetValue(field, config) || sameValue(value, before[name])) {
       return []
     }
     // All servers keep the metadata that another server added.
     if (name === 'metadata' && isZero(ownMetadata(config))) return []
-    return valueNeeds(value, field, path + name)
+    return listFeaturesOfValue(value, field, path + name)
   })
-  return needs.filter(({what}, i) => needs.findIndex((other) => other.what === what) === i)
+  // Each feature is listed once, even if several items of a list need it.
+  return features.filter(({what}, i) => features.findIndex((other) => other.what === what) === i)
 }
 
-function valueNeeds(value: unknown, {kind, since, flag}: Field, path: string): Requirement[] {
+function listFeaturesOfValue(
+  value: unknown,
+  {kind, since, flag}: Field,
+  path: string,
+): Requirement[] {
   const what = flag ? `--${flag}` : path
   if (since) return [{what, version: since}]
 
   const version =
     typeof kind === 'object' && 'oneOf' in kind ? kind.since?.[String(value)] : undefined
   if (version) return [{what: `${what} ${value}`, version}]
-  return nestedObjects(value, kind).flatMap(({fields, object}) =>
+  return listNestedObjects(value, kind).flatMap(({fields, object}) =>
     listRequiredFeatures(object, fields, {}, `${path}.`),
   )
 }

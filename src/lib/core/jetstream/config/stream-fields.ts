@@ -1,8 +1,6 @@
-// The fields of a stream, and the rules by which they depend on each other.
-//
-// Servers give a stream without a duplicate window a default one, but since 2.14 not if it has
-// sources. If such a stream also has subjects, duplicates that are published there would go
-// undetected. So this program sets the default window itself, where `needsDefaultWindow` says so.
+// This file has the table of the fields of a stream, their defaults, and the rules by which one
+// field changes another.
+
 import {UsageError} from '#core/base/errors.ts'
 import {type Integer, MAX_INT64, minInteger} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
@@ -13,9 +11,7 @@ import {type Field, type Fields, isZero} from './fields.ts'
 /** The default duplicate window of servers, in nanoseconds. */
 export const DUPLICATE_WINDOW = 120_000_000_000
 
-/**
- * The default duplicate window of a new stream, unless a limit of the server is lower.
- */
+/** The default duplicate window, unless the server has a lower limit or omits it for sources. */
 export function defaultDuplicateWindow({mirror, max_age: age}: Json): Integer {
   if (mirror) return 0
   return age ? minInteger(age as Integer, DUPLICATE_WINDOW) : DUPLICATE_WINDOW
@@ -33,8 +29,10 @@ export const getsFirstSubjects = (config: Json, before: Json = {}): boolean =>
   isZero(before.duplicate_window)
 
 /**
- * Whether this program should give a stream the default duplicate window. An existing stream with
- * several sources gets none: it would begin to drop messages if two sources use the same IDs.
+ * Whether this program should set the default duplicate window itself. Since 2.14, servers give a
+ * stream with sources none, so duplicates on its own subjects would go undetected. An existing
+ * stream with several sources gets none: it would begin to drop messages if two sources use the
+ * same IDs.
  */
 export const needsDefaultWindow = (config: StreamConfig, before?: StreamConfig): boolean =>
   getsFirstSubjects(config, before) && (!before || config.sources?.length === 1)
@@ -43,15 +41,20 @@ export const needsDefaultWindow = (config: StreamConfig, before?: StreamConfig):
  * The duplicate window that the server chooses if the configuration has none. For a stream with
  * sources it is 0 since 2.14, so that duplicates are not detected.
  */
-const unsetWindow = (config: Json) => (isZero(config.sources) ? defaultDuplicateWindow(config) : 0)
+const windowChosenByServer = (config: Json) =>
+  isZero(config.sources) ? defaultDuplicateWindow(config) : 0
 
-const limit = (flag: string): Field => ({kind: {least: -1, most: MAX_INT64}, flag, unset: -1})
-const sizeLimit = (flag: string, most: Integer = MAX_INT64): Field => ({
+const countLimitField = (flag: string): Field => ({
+  kind: {least: -1, most: MAX_INT64},
+  flag,
+  unset: -1,
+})
+const sizeLimitField = (flag: string, most: Integer = MAX_INT64): Field => ({
   kind: {least: -1, most, unit: 'bytes'},
   flag,
   unset: -1,
 })
-const flag = (name: string, since?: string): Field => ({kind: 'flag', flag: name, since})
+const booleanField = (name: string, since?: string): Field => ({kind: 'flag', flag: name, since})
 const TEXT: Field = {kind: 'text'}
 
 export const SOURCE_FIELDS: Fields = {
@@ -100,16 +103,16 @@ export const STREAM_FIELDS = {
   },
   discard: {kind: {oneOf: ['old', 'new']}, flag: 'discard', unset: 'old'},
   discard_new_per_subject: {
-    ...flag('discard-per-subject'),
+    ...booleanField('discard-per-subject'),
     about: 'With the discard policy new: refuse new messages at max_msgs_per_subject as well',
   },
-  max_msgs: limit('max-msgs'),
-  max_msgs_per_subject: limit('max-msgs-per-subject'),
-  max_bytes: sizeLimit('max-bytes'),
+  max_msgs: countLimitField('max-msgs'),
+  max_msgs_per_subject: countLimitField('max-msgs-per-subject'),
+  max_bytes: sizeLimitField('max-bytes'),
   max_age: {kind: 'duration', flag: 'max-age'},
-  max_msg_size: sizeLimit('max-msg-size', 2 ** 31 - 1),
-  max_consumers: limit('max-consumers'),
-  duplicate_window: {kind: 'duration', flag: 'dupe-window', unset: unsetWindow},
+  max_msg_size: sizeLimitField('max-msg-size', 2 ** 31 - 1),
+  max_consumers: countLimitField('max-consumers'),
+  duplicate_window: {kind: 'duration', flag: 'dupe-window', unset: windowChosenByServer},
   consumer_limits: {
     kind: {
       fields: {
@@ -121,18 +124,18 @@ export const STREAM_FIELDS = {
   },
   first_seq: {kind: {least: 0}, flag: 'first-sequence', since: '2.10.0', unset: 1},
   no_ack: {kind: 'flag', about: 'Do not acknowledge the messages that are published to the stream'},
-  allow_direct: flag('allow-direct'),
-  mirror_direct: flag('allow-mirror-direct'),
-  allow_rollup_hdrs: flag('allow-rollup'),
-  deny_delete: flag('deny-delete'),
-  deny_purge: flag('deny-purge'),
+  allow_direct: booleanField('allow-direct'),
+  mirror_direct: booleanField('allow-mirror-direct'),
+  allow_rollup_hdrs: booleanField('allow-rollup'),
+  deny_delete: booleanField('deny-delete'),
+  deny_purge: booleanField('deny-purge'),
   sealed: {kind: 'flag', about: 'Refuse every further change, for good'},
-  allow_msg_ttl: flag('allow-msg-ttl', '2.11.0'),
+  allow_msg_ttl: booleanField('allow-msg-ttl', '2.11.0'),
   subject_delete_marker_ttl: {kind: 'duration', flag: 'subject-del-markers-ttl', since: '2.11.0'},
-  allow_atomic: flag('allow-batch', '2.12.0'),
-  allow_batched: flag('allow-fast', '2.14.0'),
-  allow_msg_counter: flag('allow-counter', '2.12.0'),
-  allow_msg_schedules: flag('allow-schedules', '2.12.0'),
+  allow_atomic: booleanField('allow-batch', '2.12.0'),
+  allow_batched: booleanField('allow-fast', '2.14.0'),
+  allow_msg_counter: booleanField('allow-counter', '2.12.0'),
+  allow_msg_schedules: booleanField('allow-schedules', '2.12.0'),
   mirror: {
     kind: {fields: {...SOURCE_FIELDS, filter_subject: {kind: 'text', since: '2.10.0'}}},
     flag: 'mirror',
@@ -196,7 +199,7 @@ export function defaultStreamConfig(name: string): StreamConfig {
  * Changes fields of a stream, and those that depend on them. The duplicate window cannot exceed the
  * maximum age (error 10052).
  *
- * @param changes undefined selects the default of the server
+ * @param changes a field whose value is undefined gets the default of the server
  */
 export function changeStream(before: StreamConfig, changes: Json): StreamConfig {
   const config = changeFields(before, changes) as StreamConfig
@@ -209,8 +212,8 @@ export function changeStream(before: StreamConfig, changes: Json): StreamConfig 
 
   // A window equal to the previous age was probably limited by it. With sources, the default of the
   // server is no window.
-  const wasLimited = window === before.max_age && isZero(config.sources)
-  if (wasLimited) return {...config, duplicate_window: undefined}
+  const wasCappedByAge = window === before.max_age && isZero(config.sources)
+  if (wasCappedByAge) return {...config, duplicate_window: undefined}
   return {...config, duplicate_window: age ? minInteger(window, age) : window}
 }
 

@@ -1,7 +1,7 @@
 // The acknowledgement of a printed message waits for the reader of stdout, so that `| head -1` does
 // not consume the messages that it never reads. Messages that were written together form a block. A
-// block first waits until it counts as read, which can only be estimated. Its acknowledgements are
-// then sent as one batch, which is kept until the server has confirmed it.
+// block stays in `waitingForReader` until it counts as read, which can only be estimated. Its
+// acknowledgements are then sent, and it stays in `unconfirmed` until the server has answered.
 import {createInbox, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
@@ -22,8 +22,8 @@ export type Acknowledgement = '+ACK' | '-NAK' | '+TERM'
 const NO_RESPONDERS = 503
 const ACK_PREFIX = '$JS.ACK.'
 /** Without a confirmation in this time, acknowledgements are sent again. */
-const LATE_MS = 1000
-const RETRY_MS = 250
+const RESEND_AFTER_MS = 1000
+const RESEND_CHECK_MS = 250
 /** The default capacity of a pipe on Linux. */
 const PIPE_BYTES = 64 * 1024
 /**
@@ -32,8 +32,8 @@ const PIPE_BYTES = 64 * 1024
  */
 const BUSY_EXIT_MS = 5
 
-/** Acknowledgements that were sent together. The server answers the last on `confirmation`. */
-type Batch = {replies: string[]; confirmation: string; wait: ResponseWait}
+/** A block whose acknowledgements were sent. The server answers the last on `confirmSubject`. */
+type SentBlock = {replies: string[]; confirmSubject: string; wait: ResponseWait}
 
 /** Messages that were written together to stdout. */
 export type AckBlock = {
@@ -50,8 +50,7 @@ export type AckBlock = {
 export type AcknowledgerOptions = {
   kind: Acknowledgement
   /**
-   * The user asked for exactly these messages, with --count: they are acknowledged once they are
-   * written.
+   * Messages are acknowledged once they are written, as with --count, even if nobody reads them.
    */
   isRequested: boolean
   /** The messages go to files, so the reader of stdout does not matter. */
@@ -72,9 +71,9 @@ type FinishOptions = {
 }
 
 /**
- * Acknowledges messages in batches. The server processes them in order, so the confirmation of the
- * last one is enough. Without a confirmation, because a connection or a leader was lost, the batch
- * is sent again, which is harmless.
+ * Acknowledges messages block by block. The server processes acknowledgements in order, so the
+ * confirmation of the last one is enough. Without a confirmation, because a connection or a leader
+ * was lost, the block is sent again, which is harmless.
  */
 export class Acknowledger {
   private readonly connection: NatsConnection
@@ -82,18 +81,19 @@ export class Acknowledger {
   private readonly inbox: string
   private readonly subscription: Subscription
   private readonly retryTimer: NodeJS.Timeout
-  private unconfirmed: Batch[] = []
-  private readonly reader: PipeReaderWatcher | undefined
-  private readonly isRequested: boolean
-  private readonly needsNone: AcknowledgerOptions['needsNoAck']
+  private unconfirmed: SentBlock[] = []
+  private readonly stdoutReader: PipeReaderWatcher | undefined
+  private readonly acksOnceWritten: boolean
+  private readonly needsNoAck: AcknowledgerOptions['needsNoAck']
   /**
-   * Blocks that may still be in the pipe: the output position of their ends, and what to call when
-   * they are read.
+   * The blocks that may still be in the pipe, by their end in the output. `release` ends the wait
+   * of a block when later output must have pushed it out.
    */
   private blocksInPipe: {end: number; release: () => void}[] = []
   /** One promise for each block that does not count as read yet, and so is not acknowledged. */
-  private readonly unsent = new Set<Promise<void>>()
-  private batchCount = 0
+  private readonly waitingForReader = new Set<Promise<void>>()
+  private sentBlockCount = 0
+  /** Wakes `waitForConfirmations`, which sets it. */
   private onConfirmed: () => void = () => {}
   private readonly stopWatching: () => void
   /** Rejects with a PermissionViolationError if this user may not acknowledge. */
@@ -102,45 +102,45 @@ export class Acknowledger {
   constructor(connection: NatsConnection, options: AcknowledgerOptions) {
     this.connection = connection
     this.kind = options.kind
-    this.isRequested = options.isRequested
-    this.needsNone = options.needsNoAck
-    this.reader = options.isSaved ? undefined : new PipeReaderWatcher()
+    this.acksOnceWritten = options.isRequested
+    this.needsNoAck = options.needsNoAck
+    this.stdoutReader = options.isSaved ? undefined : new PipeReaderWatcher()
     this.inbox = createInbox(inboxPrefix(connection))
 
     this.subscription = connection.subscribe(`${this.inbox}.*`, {
       callback: (_error, {subject, headers}) => {
-        // Without a leader there are no responders, and the batch is sent again.
+        // Without a leader there are no responders, and the block is sent again.
         if (headers?.code !== NO_RESPONDERS) this.confirm(subject)
-        else void this.dropIfNeedless(subject)
+        else void this.confirmIfNoAckNeeded(subject)
       },
     })
-    this.retryTimer = setInterval(() => this.resendLate(), RETRY_MS)
+    this.retryTimer = setInterval(() => this.resendLate(), RESEND_CHECK_MS)
 
     const {failed, fail} = deferredRejection()
     this.refused = failed
     this.stopWatching = watchConnection(connection, {
-      renewed: () => this.resend(),
+      renewed: () => this.resendAll(),
       refused: (error) => error.subject.startsWith(ACK_PREFIX) && fail(error),
     })
   }
 
   /**
-   * To be called before anything is written to the output. Where only a write shows that the reader
-   * has exited, the `taken` of each block then also waits for such a write.
+   * To be called before anything is written to the output. On systems where only a failed write
+   * shows that the reader has exited, the `taken` of each block then waits for a test write.
    */
   prepare(output: OutputStream): void {
-    if (!this.isRequested && this.reader?.needsProbe) output.probeReader()
+    if (!this.acksOnceWritten && this.stdoutReader?.needsProbe) output.probeReader()
   }
 
   /** Acknowledges messages unless the reader of stdout exits and leaves them unread. */
   sendWhenRead(block: AckBlock): void {
-    const {unsent} = this
+    const {waitingForReader} = this
     const sending: Promise<void> = this.waitUntilRead(block)
       .then(() => this.send(block.replies))
       // If the output is closed, the messages stay unacknowledged.
       .catch(() => {})
-      .finally(() => unsent.delete(sending))
-    unsent.add(sending)
+      .finally(() => waitingForReader.delete(sending))
+    waitingForReader.add(sending)
   }
 
   /**
@@ -156,37 +156,38 @@ export class Acknowledger {
       this.blocksInPipe.shift()!.release()
     }
     // There is no wait for a single message, or if the system does not report the exit of a reader.
-    if (this.isRequested || replies.length < 2 || !this.reader?.isWatched) return
-    const pushedOut = new Promise<void>((release) => this.blocksInPipe.push({end, release}))
-    await Promise.race([pushedOut, this.reader.stays(pending > 0 ? BUSY_EXIT_MS : EXIT_MS)])
+    if (this.acksOnceWritten || replies.length < 2 || !this.stdoutReader?.isWatched) return
+    const leftPipe = new Promise<void>((release) => this.blocksInPipe.push({end, release}))
+    await Promise.race([leftPipe, this.stdoutReader.stays(pending > 0 ? BUSY_EXIT_MS : EXIT_MS)])
   }
 
   private send(replies: string[]): void {
     if (replies.length === 0) return
-    const confirmation = `${this.inbox}.${++this.batchCount}`
-    const batch = {replies, confirmation, wait: new ResponseWait(this.connection)}
-    this.unconfirmed.push(batch)
-    this.transmit(batch)
+    const confirmSubject = `${this.inbox}.${++this.sentBlockCount}`
+    const sent = {replies, confirmSubject, wait: new ResponseWait(this.connection)}
+    this.unconfirmed.push(sent)
+    this.transmit(sent)
   }
 
-  /** Sends unconfirmed batches again. */
-  private resend(): void {
-    for (const batch of this.unconfirmed) this.transmit(batch)
+  private resendAll(): void {
+    for (const sent of this.unconfirmed) this.transmit(sent)
   }
 
   private resendLate(): void {
-    const late = this.unconfirmed.filter(({wait}) => wait.exceeds(LATE_MS))
+    const late = this.unconfirmed.filter(({wait}) => wait.exceeds(RESEND_AFTER_MS))
     if (late.length > 0) checkLiveness(this.connection)
-    for (const batch of late) {
-      this.transmit(batch)
-      void this.dropIfNeedless(batch.confirmation)
+    for (const sent of late) {
+      this.transmit(sent)
+      void this.confirmIfNoAckNeeded(sent.confirmSubject)
     }
   }
 
-  /** Treats a batch as confirmed if its consumer needs no acknowledgements. */
-  private async dropIfNeedless(subject: string): Promise<void> {
-    const last = this.unconfirmed.find(({confirmation}) => confirmation === subject)?.replies.at(-1)
-    if (last && (await this.needsNone?.(last))) this.confirm(subject)
+  /** Treats a block as confirmed if its consumer needs no acknowledgements. */
+  private async confirmIfNoAckNeeded(subject: string): Promise<void> {
+    const last = this.unconfirmed
+      .find(({confirmSubject}) => confirmSubject === subject)
+      ?.replies.at(-1)
+    if (last && (await this.needsNoAck?.(last))) this.confirm(subject)
   }
 
   /**
@@ -197,7 +198,7 @@ export class Acknowledger {
    *   acknowledgements; PermissionViolationError
    */
   async finish(work: Promise<void>, {timeout, confirmed, reporter}: FinishOptions): Promise<void> {
-    const ends = [work, this.refused, ...(this.reader ? [this.reader.gone] : [])]
+    const ends = [work, this.refused, ...(this.stdoutReader ? [this.stdoutReader.gone] : [])]
     // Each step may fail without skipping the next. The error of the work takes precedence.
     const [workResult] = await Promise.allSettled([Promise.race(ends)])
     const [confirmResult] = await Promise.allSettled([
@@ -216,19 +217,19 @@ export class Acknowledger {
     if (confirmResult.status === 'rejected') throw confirmResult.reason
   }
 
-  /** @throws CliError (6) if no batch is confirmed for `timeout` milliseconds */
+  /** @throws CliError (6) if no block is confirmed for `timeout` milliseconds */
   private async waitForConfirmations(timeout: number): Promise<void> {
     // A short timeout leaves no time for the regular retry, and is not extended on a slow link.
-    const isUrgent = timeout < LATE_MS
-    if (isUrgent) this.resend()
-    await Promise.all(this.unsent)
+    const isShortTimeout = timeout < RESEND_AFTER_MS
+    if (isShortTimeout) this.resendAll()
+    await Promise.all(this.waitingForReader)
     while (this.unconfirmed.length > 0) {
       const before = this.unconfirmed.length
       const progress = new Promise<void>((resolve) => {
         this.onConfirmed = resolve
       })
       const answer = Promise.race([progress, this.refused])
-      await (isUrgent
+      await (isShortTimeout
         ? waitAtMost(timeout, answer)
         : new ResponseWait(this.connection).within(timeout, answer))
       if (this.unconfirmed.length === before) throw this.createUnconfirmedError()
@@ -240,34 +241,34 @@ export class Acknowledger {
 
   private close(): void {
     clearInterval(this.retryTimer)
-    this.reader?.close()
+    this.stdoutReader?.close()
     this.stopWatching()
     if (!this.connection.isClosed()) this.subscription.unsubscribe()
   }
 
-  private transmit(batch: Batch): void {
-    const {replies, confirmation} = batch
+  private transmit(sent: SentBlock): void {
+    const {replies, confirmSubject} = sent
     const {kind} = this
     const size = kind.length
     const last = replies.length - 1
     let operations = ''
     for (let i = 0; i < last; i++) operations += `PUB ${replies[i]} ${size}\r\n${kind}\r\n`
-    operations += `PUB ${replies[last]} ${confirmation} ${size}\r\n${kind}\r\n`
+    operations += `PUB ${replies[last]} ${confirmSubject} ${size}\r\n${kind}\r\n`
     sendOperations(this.connection, Buffer.from(operations))
-    batch.wait.restart()
+    sent.wait.restart()
   }
 
   private confirm(subject: string): void {
-    const at = this.unconfirmed.findIndex(({confirmation}) => confirmation === subject)
-    // The server confirms a batch twice if it was sent again.
+    const at = this.unconfirmed.findIndex(({confirmSubject}) => confirmSubject === subject)
+    // The server confirms a block twice if it was sent again.
     if (at < 0) return
     this.unconfirmed.splice(at, 1)
     this.onConfirmed()
   }
 
   private createUnconfirmedError(): CliError {
-    const missing = this.unconfirmed.reduce((sum, {replies}) => sum + replies.length, 0)
-    return new CliError(`${counted(missing, 'acknowledgement')} not confirmed`, {
+    const count = this.unconfirmed.reduce((sum, {replies}) => sum + replies.length, 0)
+    return new CliError(`${counted(count, 'acknowledgement')} not confirmed`, {
       exitCode: ExitCode.Timeout,
       hint: 'these messages were printed, and may be delivered again',
     })

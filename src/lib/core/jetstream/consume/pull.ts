@@ -1,4 +1,4 @@
-// Receives from an existing pull consumer. Acknowledging is left to the receiver.
+// `Pull` receives from an existing pull consumer, and leaves acknowledging to the receiver.
 // `receiveAll` sends a request, waits until `endRequest` is called, and handles the outcome. The
 // socket calls `message` for each frame, and `chunk` after all frames of one read: these end a
 // request that is filled or gets a status. A timer calls `checkProgress`, which ends a lost one.
@@ -29,13 +29,13 @@ import {createLateError, describeKeptPin, explainFilters} from './pull-hints.ts'
 
 const RETRY_MS = 250
 /** If less time is left when a request expires, the time limit counts as reached. */
-const NEAR_MS = 50
+const MIN_TIME_LEFT_MS = 50
 /** How long a consumer that responded before may be unavailable, also with a shorter timeout. */
-const OUTAGE_MS = 30_000
-/** The duration of a request if the reader may have to drain. */
+const MIN_OUTAGE_WAIT_MS = 30_000
+/** The longest request with the option `drain`, which has to wait for its end. */
 const DRAIN_REQUEST_MS = 1000
-/** The same if it may reach max ack pending, where the server does not answer `no_wait`. */
-const BLOCKED_REQUEST_MS = 100
+/** The longest request with `untilBlocked`. At max ack pending, `no_wait` gets no answer. */
+const UNTIL_BLOCKED_REQUEST_MS = 100
 const NO_LOOKUP_HINT =
   'this user is not permitted to look up the consumer: check its name, or create it with `nats consumer add`'
 
@@ -81,9 +81,9 @@ export class Pull implements Listener {
   private readonly waitLimit: WaitLimit
   private readonly lookUp: ConsumerLookup
   /** Reports a lasting outage from time to time, and with `untilEmpty` gives up. */
-  private readonly outage: Outage
+  private readonly outageReports: Outage
   private readonly ackWaitMs: number
-  private readonly blockedRequestMs: number
+  private readonly untilBlockedRequestMs: number
   private subscription: Subscription | undefined
   private requests: PullRequests | undefined
   /** The ID of the current subscription. Frames of earlier ones can still arrive. */
@@ -94,10 +94,12 @@ export class Pull implements Listener {
   private readonly responseWait: ResponseWait
   /** Milliseconds without a frame after which a request is lost; Infinity while none is open. */
   private maxSilence = Infinity
-  /** Whether the next request can have more bytes, if no message fits into this one. */
-  private canGrowWindow = false
-  /** `received` when the consumer last had no more messages. */
-  private receivedWhenEmpty = -1
+  /**
+   * Whether only the speed of the link limits the bytes of the last request, so more can follow.
+   */
+  private canRequestMoreBytes = false
+  /** `received` at the last call of `finishIfEmptyOrPause`; -1 before the first. */
+  private receivedAtEmptyCheck = -1
   /** The receiver has asked to stop, the consumer is empty, or `run` has ended. */
   private isFinished = false
   private isDeleted = false
@@ -111,11 +113,11 @@ export class Pull implements Listener {
     this.receiver = receiver
     this.options = options
     this.ackWaitMs = Number(info.config.ack_wait ?? Infinity) / NS_PER_MS
-    this.blockedRequestMs = Math.min(BLOCKED_REQUEST_MS, this.ackWaitMs / 4)
+    this.untilBlockedRequestMs = Math.min(UNTIL_BLOCKED_REQUEST_MS, this.ackWaitMs / 4)
     this.responseWait = new ResponseWait(api.connection)
     this.waitLimit = new WaitLimit(options.timeout)
     this.lookUp = createConsumerLookup(api, info)
-    this.outage = new Outage({
+    this.outageReports = new Outage({
       source: `consumer ${this.lookUp.name}`,
       isLimited: options.untilEmpty === true,
       reporter: options.reporter,
@@ -156,29 +158,29 @@ export class Pull implements Listener {
     if (!isConnected(connection)) {
       if (this.options.drain?.aborted) this.endRequest('lost')
       const error = createDisconnectedError()
-      this.outage.report(error)
-      if (this.waitLimit.left <= 0 && !this.receiver.busy) throw error
+      this.outageReports.report(error)
+      if (this.waitLimit.msLeft <= 0 && !this.receiver.busy) throw error
     } else if (this.responseWait.exceeds(this.maxSilence)) {
       checkLiveness(connection)
       this.endRequest('lost')
-    } else if (this.isRequestOverdue) {
+    } else if (this.isRequestOpenAfterTimeout) {
       getLink(connection).explainDelay(
         'the consumer may have sent messages that are still on their way',
       )
     }
   }
 
-  /** Whether the timeout is over, but the open request may still deliver messages. */
-  private get isRequestOverdue(): boolean {
-    return this.maxSilence < Infinity && this.waitLimit.left < -NOTICE_MS && !this.receiver.busy
+  private get isRequestOpenAfterTimeout(): boolean {
+    return this.maxSilence < Infinity && this.waitLimit.msLeft < -NOTICE_MS && !this.receiver.busy
   }
 
   private async receiveAll(): Promise<void> {
     this.subscribe()
-    let firstDeliveryAt = 0
+    let earliestDeliveryAt = 0
     while (this.wantsMore) {
-      if (this.received === 0) firstDeliveryAt = performance.now()
-      else if (this.options.untilBlocked && this.isRedeliveryDue(firstDeliveryAt)) return
+      // The first message cannot have been delivered before the request that gets it.
+      if (this.received === 0) earliestDeliveryAt = performance.now()
+      else if (this.options.untilBlocked && this.isRedeliveryDue(earliestDeliveryAt)) return
 
       const outcome = await this.request()
       const {busy} = this.receiver
@@ -195,7 +197,7 @@ export class Pull implements Listener {
 
   /** Whether the ack wait of a message from that time would end during another request. */
   private isRedeliveryDue(deliveredAt: number): boolean {
-    return performance.now() + this.blockedRequestMs >= deliveredAt + this.ackWaitMs
+    return performance.now() + this.untilBlockedRequestMs >= deliveredAt + this.ackWaitMs
   }
 
   private get wantsMore(): boolean {
@@ -218,23 +220,27 @@ export class Pull implements Listener {
     const limitsBytes =
       allowsByteLimit(info.config) && serverHas(version, 'redeliversWithByteLimit')
     // A request must suit the speed of the link: by its bytes, or else by its number of messages.
-    const window = limitsBytes ? this.requests!.window : undefined
-    const fitting = limitsBytes ? Infinity : this.requests!.maxBatchForLink
+    const maxBytesForLink = limitsBytes ? this.requests!.window : undefined
+    const maxMessagesForLink = limitsBytes ? Infinity : this.requests!.maxBatchForLink
     const {body, times, maxSilence} = planRequest(info.config, {
-      wanted: Math.min(options.count - this.received, options.batch ?? Infinity, fitting),
+      wanted: Math.min(
+        options.count - this.received,
+        options.batch ?? Infinity,
+        maxMessagesForLink,
+      ),
       timeLeft: Math.min(
-        this.waitLimit.left,
+        this.waitLimit.msLeft,
         options.drain ? DRAIN_REQUEST_MS : Infinity,
-        options.untilBlocked ? this.blockedRequestMs : Infinity,
+        options.untilBlocked ? this.untilBlockedRequestMs : Infinity,
       ),
       maxPayload,
-      window,
+      window: maxBytesForLink,
       noWait: options.untilEmpty && !options.untilBlocked,
       // The import of another account may let only one response through for each request.
       single: api.isForeign,
     })
     this.maxSilence = maxSilence
-    this.canGrowWindow = window !== undefined && body.max_bytes === window
+    this.canRequestMoreBytes = maxBytesForLink !== undefined && body.max_bytes === maxBytesForLink
 
     return new Promise((resolve) => {
       this.endRequest = (outcome) => {
@@ -269,10 +275,10 @@ export class Pull implements Listener {
     }
 
     if (this.chunkContent === 'nothing') this.chunkContent = 'status'
-    // With the batch size, the status is a refusal if the first message is too large. So the size
-    // is omitted as long as a request with more bytes can follow.
-    const status = readStatus(frame, this.canGrowWindow ? undefined : requests.batch)
-    if (status?.meaning !== 'retry') this.outage.end()
+    // Given the batch size, `readStatus` reports a refusal if the first message is too large. That
+    // is not final as long as a request with more bytes can follow.
+    const status = readStatus(frame, this.canRequestMoreBytes ? undefined : requests.batch)
+    if (status?.meaning !== 'retry') this.outageReports.end()
     if (!status || status.meaning === 'alive') return
 
     requests.noteEnd(status)
@@ -287,7 +293,7 @@ export class Pull implements Listener {
     this.responseWait.restart()
     if (chunkContent === 'status') return
 
-    this.outage.end()
+    this.outageReports.end()
     this.waitLimit.restart()
     this.receiver.chunk?.()
     this.receiver.busy?.catch(this.failure.fail)
@@ -316,8 +322,8 @@ export class Pull implements Listener {
     }
 
     this.waitLimit.noteResponse()
-    if (meaning === 'expired' && this.options.untilEmpty) return this.endIfEmpty()
-    if (this.waitLimit.left <= NEAR_MS) throw await this.createTimeoutError()
+    if (meaning === 'expired' && this.options.untilEmpty) return this.finishIfEmptyOrPause()
+    if (this.waitLimit.msLeft <= MIN_TIME_LEFT_MS) throw await this.createTimeoutError()
   }
 
   /**
@@ -354,16 +360,16 @@ export class Pull implements Listener {
    * Ends reading if the consumer is empty. Otherwise it may not deliver more now, for example
    * because too many messages are unacknowledged.
    */
-  private async endIfEmpty(): Promise<void> {
-    const {received, delivery, receivedWhenEmpty} = this
-    this.receivedWhenEmpty = received
+  private async finishIfEmptyOrPause(): Promise<void> {
+    const {received, delivery, receivedAtEmptyCheck} = this
+    this.receivedAtEmptyCheck = received
     if (received > 0 && delivery.pending === 0) {
       this.isFinished = true
     } else {
       const info = await this.lookUp.look()
       if (info === 'gone') throw this.noteDeleted()
       // Without its info, the consumer is empty if no message came at all, or since the last call.
-      if (info === 'denied') this.isFinished = received === 0 || received === receivedWhenEmpty
+      if (info === 'denied') this.isFinished = received === 0 || received === receivedAtEmptyCheck
       else if (info !== 'silent') this.isFinished = isAtEnd(info, this.options.untilBlocked)
     }
 
@@ -384,11 +390,13 @@ export class Pull implements Listener {
 
     const info = await this.lookUp.lookAndCheckSize()
     if (info === 'gone') throw this.noteDeleted()
-    if (this.waitLimit.left <= NEAR_MS) throw await this.createTimeoutError()
+    if (this.waitLimit.msLeft <= MIN_TIME_LEFT_MS) throw await this.createTimeoutError()
 
     const why = this.mayNotExist ? `does not exist, or ${reason}` : reason
     const cause = new CliError(`it ${why}`, {exitCode: ExitCode.Timeout})
-    if (!this.isFinished) this.outage.report(info === 'silent' ? this.lookUp.lastError : cause)
+    if (!this.isFinished) {
+      this.outageReports.report(info === 'silent' ? this.lookUp.lastError : cause)
+    }
     await delay(RETRY_MS)
   }
 
@@ -418,14 +426,19 @@ export class Pull implements Listener {
   private noteDeleted(): NotFoundError {
     this.isDeleted = true
     const {received, options} = this
-    const all = options.count === Infinity ? '' : `of ${formatNumber(options.count)} `
+    const ofCount = options.count === Infinity ? '' : `of ${formatNumber(options.count)} `
     return this.lookUp.createDeletedError(
-      received > 0 ? `; ${formatNumber(received)} ${all}messages were received before that` : '',
+      received > 0
+        ? `; ${formatNumber(received)} ${ofCount}messages were received before that`
+        : '',
     )
   }
 }
 
-/** Limits the wait for messages. An outage of the connection or the leader can only extend it. */
+/**
+ * The user's timeout for the next message. During an outage of the connection or the leader, the
+ * wait lasts at least `MIN_OUTAGE_WAIT_MS` from the start of the outage.
+ */
 export class WaitLimit {
   private readonly timeout: number
   /** When the present wait began. */
@@ -439,10 +452,10 @@ export class WaitLimit {
     this.timeout = timeout
   }
 
-  /** Milliseconds left to wait. */
-  get left(): number {
+  /** Negative once the time is over. */
+  get msLeft(): number {
     if (this.timeout === Infinity) return Infinity
-    const outageEnd = this.outageStart === undefined ? 0 : this.outageStart + OUTAGE_MS
+    const outageEnd = this.outageStart === undefined ? 0 : this.outageStart + MIN_OUTAGE_WAIT_MS
     return Math.max(this.since + this.timeout, outageEnd) - performance.now()
   }
 

@@ -1,4 +1,4 @@
-// Receives from an existing push consumer. Acknowledging is left to the receiver.
+// `Push` receives from an existing push consumer, and leaves acknowledging to the receiver.
 // The socket calls `message` for each frame, and `chunk` after all frames of one read. A frame is
 // either a message of the stream, or a status such as a heartbeat or flow control.
 import {headers, type MsgHdrs, type Subscription} from '@nats-io/nats-core'
@@ -21,7 +21,7 @@ import {readStatus} from '../read/protocol/status.ts'
 import {type ConsumerLookup, createConsumerLookup} from './look-up.ts'
 
 /** After this time without a message the consumer is looked up. */
-const SILENCE_MS = 2000
+const LOOK_UP_AFTER_MS = 2000
 
 export type PushOptions = {
   /** Queue group to join instead of the consumer's own. */
@@ -49,20 +49,21 @@ export class Push implements Listener {
   private readonly subscription: Subscription
   private readonly responseWait: ResponseWait
   private hasFrameInChunk = false
-  private hasWarnedUnbound = false
+  private hasWarnedOfNoSubscriber = false
   /** Answers to flow control that wait until the messages are processed. */
   private flowAnswers: {subject: string; headers: MsgHdrs}[] = []
+  /** Both are 0 until the first message. */
   private lastReceived: Pick<Delivery, 'consumerSequence' | 'sequence'> = {
     consumerSequence: 0,
     sequence: 0,
   }
-  /** Once set, frames are ignored. That does not end `run`: the caller must abort a signal. */
-  private isFinished = false
+  /** Set after a loss, or when the receiver wants no more. `run` still needs a signal to end. */
+  private ignoresFrames = false
   /**
    * Whether answers to flow control acknowledge the messages (ADR-60). The server then never
    * redelivers by itself.
    */
-  private readonly isFlowAcknowledged: boolean
+  private readonly acksByFlowControl: boolean
   /** The command that redelivers messages. */
   private readonly resetCommand: string
   private readonly failure = deferredRejection()
@@ -80,10 +81,10 @@ export class Push implements Listener {
     })
 
     const {deliver_subject: subject, deliver_group: group, ack_policy: policy} = info.config
-    this.isFlowAcknowledged = policy === 'flow_control'
+    this.acksByFlowControl = policy === 'flow_control'
     this.resetCommand = shellLine`nats consumer reset ${info.stream_name} ${info.name}`
 
-    if (this.isFlowAcknowledged && info.num_ack_pending && !info.push_bound) {
+    if (this.acksByFlowControl && info.num_ack_pending && !info.push_bound) {
       options.reporter.inform(
         `Consumer ${this.lookUp.name} does not redeliver ${counted(Number(info.num_ack_pending), 'unacknowledged message')} automatically; to redeliver, run: ${this.resetCommand}`,
       )
@@ -102,7 +103,7 @@ export class Push implements Listener {
   async run(): Promise<void> {
     const {connection} = this.api
     try {
-      await whileConnected(connection, Promise.race([this.drained(), this.failure.failed]), {
+      await whileConnected(connection, Promise.race([this.drainWhenAsked(), this.failure.failed]), {
         interrupt: this.options.interrupt,
         check: () => this.checkProgress(),
         refused: (error) => error.subject.startsWith('$JS.FC.') && this.failure.fail(error),
@@ -112,7 +113,7 @@ export class Push implements Listener {
     }
   }
 
-  private async drained(): Promise<void> {
+  private async drainWhenAsked(): Promise<void> {
     const {drain} = this.options
     await new Promise((resolve) => {
       if (drain?.aborted) resolve(undefined)
@@ -123,7 +124,7 @@ export class Push implements Listener {
 
   message(frame: Frame): void {
     this.hasFrameInChunk = true
-    if (this.isFinished) return
+    if (this.ignoresFrames) return
 
     // For a message, this fills `delivery` from the reply subject. A status returns false.
     if (this.delivery.read(frame)) {
@@ -131,12 +132,12 @@ export class Push implements Listener {
       const hasFailed = this.failIfLost(consumerSequence - 1)
       if (hasFailed) return
       this.lastReceived = {consumerSequence, sequence}
-      this.isFinished = this.receiver.message(frame, this.delivery) === true
+      this.ignoresFrames = this.receiver.message(frame, this.delivery) === true
       return
     }
 
-    const {answerTo, delivered = 0} = readStatus(frame) ?? {}
-    const hasFailed = this.failIfLost(delivered)
+    const {answerTo, delivered: lastSentSequence = 0} = readStatus(frame) ?? {}
+    const hasFailed = this.failIfLost(lastSentSequence)
     if (!hasFailed && answerTo) {
       this.flowAnswers.push({subject: answerTo, headers: this.createPositionHeaders()})
     }
@@ -146,15 +147,15 @@ export class Push implements Listener {
    * Makes `run` fail, and returns true, if messages were lost that the next answer to flow control
    * would acknowledge.
    *
-   * @param delivered consumer sequence of the newest message that must have arrived
+   * @param expectedSequence the consumer sequence of the newest message that must have arrived
    */
-  private failIfLost(delivered: number): boolean {
+  private failIfLost(expectedSequence: number): boolean {
     const {consumerSequence} = this.lastReceived
-    if (!this.isFlowAcknowledged || consumerSequence === 0 || delivered <= consumerSequence) {
+    if (!this.acksByFlowControl || consumerSequence === 0 || expectedSequence <= consumerSequence) {
       return false
     }
 
-    this.isFinished = true
+    this.ignoresFrames = true
     const hint = `redeliver them with: ${this.resetCommand}`
     this.failure.fail(
       new CliError(`messages from consumer ${this.lookUp.name} were lost in transit`, {hint}),
@@ -202,7 +203,7 @@ export class Push implements Listener {
   /** Called regularly. After a silence, finds out whether the consumer is gone or unreachable. */
   private async checkProgress(): Promise<void> {
     if (!isConnected(this.api.connection)) return this.outage.report(createDisconnectedError())
-    if (!this.responseWait.exceeds(SILENCE_MS)) return
+    if (!this.responseWait.exceeds(LOOK_UP_AFTER_MS)) return
 
     this.responseWait.restart()
     checkLiveness(this.api.connection)
@@ -211,9 +212,9 @@ export class Push implements Listener {
     if (info === 'silent') return this.outage.report(this.lookUp.lastError)
 
     this.outage.end()
-    if (info === 'denied' || info.push_bound || this.hasWarnedUnbound) return
+    if (info === 'denied' || info.push_bound || this.hasWarnedOfNoSubscriber) return
 
-    this.hasWarnedUnbound = true
+    this.hasWarnedOfNoSubscriber = true
     this.options.reporter.inform(
       `Consumer ${this.lookUp.name} delivers to ${info.config.deliver_subject}, but its server sees no subscriber. Messages will arrive only if this account imports that subject`,
     )

@@ -1,9 +1,9 @@
-// Adds a hint to the error of a command that has failed. `withRequest` has attached the request to
-// the error, so that further requests can look for the cause.
-// If the server has refused, the first hint wins: the one that the error already has, then
-// BENCH_HINTS, then HINT_FINDERS for a known request, or PUBLISH_HINTS without one.
-// If nothing has answered or there is no leader (ClusterNotAvail), the error has a general hint,
-// which the cause replaces if it is found.
+// This file adds a hint to the error of a command that has failed. `withRequest` has attached the
+// failed request to the error, so that further requests can look for the cause.
+// An `ApiError` is a refusal by the server. It keeps a hint that it has, or gets the first one from
+// BENCH_HINTS, HINT_FINDERS (with a request) or PUBLISH_HINTS (without one). The errors for no
+// response and no leader (ClusterNotAvail) have a general hint, which a cause that is found
+// replaces.
 import {CliError, ExitCode, NotFoundError} from '#core/base/errors.ts'
 import {waitAtMost} from '#core/base/timer.ts'
 import {SEE_LIMITS} from '../api/account-limits.ts'
@@ -91,9 +91,12 @@ const BENCH_HINTS: Record<number, string> = {
   [ErrorCode.StreamStoreFailed]: 'send fewer or smaller messages, or use a new stream or bucket',
 }
 
-/** "not found" and "is offline", whose descriptions lack the name. */
-const ABOUT_STREAM: number[] = [ErrorCode.StreamNotFound, ErrorCode.StreamOffline]
-const ABOUT_CONSUMER: number[] = [ErrorCode.ConsumerNotFound, ErrorCode.ConsumerOffline]
+/** The server's descriptions of these errors do not say which stream or consumer they mean. */
+const CODES_WITHOUT_STREAM_NAME: number[] = [ErrorCode.StreamNotFound, ErrorCode.StreamOffline]
+const CODES_WITHOUT_CONSUMER_NAME: number[] = [
+  ErrorCode.ConsumerNotFound,
+  ErrorCode.ConsumerOffline,
+]
 
 /**
  * Matches the kind, verb, stream and consumer of a request: `STREAM.INFO.ORDERS`,
@@ -106,19 +109,19 @@ const REQUEST_SUBJECT =
  * Looks for the cause of a failed JetStream request, and adds a hint and the names that the error
  * lacks. The server's description and error code stay unchanged, because scripts search for them.
  *
- * @param command hints only name its flags
- * @param isMinimal whether --minimal-requests is set. It only matters for the `findHint` of an
- *   error: all other requests are optional, which the API then omits itself.
+ * @param command the failed command. A hint names no flag that this command lacks.
+ * @param usesMinimalRequests whether --minimal-requests is set. It only skips the `findHint` of an
+ *   error. All other requests here are optional, so the API omits them itself.
  */
 export async function explainApiError(
   error: unknown,
   command: RunningCommand = {},
-  isMinimal = false,
+  usesMinimalRequests = false,
 ): Promise<void> {
   if (!(error instanceof CliError)) return
 
   if (error instanceof NotFoundError && error.findHint) {
-    if (isMinimal) return
+    if (usesMinimalRequests) return
     error.hint = (await ifSuccessful(waitAtMost(SEARCH_TIMEOUT_MS, error.findHint()))) ?? error.hint
     return
   }
@@ -134,12 +137,12 @@ export async function explainApiError(
   // An error that repeats the hint of its cause gets the better one as well.
   const {cause} = error
   if (cause instanceof CliError && cause.hint === error.hint) {
-    await explainApiError(cause, command, isMinimal)
+    await explainApiError(cause, command, usesMinimalRequests)
     error.hint = cause.hint
   }
 }
 
-/** Replaces the hint of an error with one for `apply`, which has no flags for settings. */
+/** Replaces the hint with one for `apply`, which has no flags for settings, and returns it. */
 export async function replaceHintForApply(error: unknown): Promise<string | undefined> {
   if (!(error instanceof ApiError)) return undefined
   error.hint = undefined
@@ -163,25 +166,31 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
     return
   }
 
-  // The caller may have replaced the hint with one that it knows to be right.
+  // A hint that has changed since the request failed comes from a caller that knows the cause.
   if (error.hint !== request.hint) return
 
-  const explainSilence = error.exitCode === ExitCode.Timeout ? findOutage : explainNoResponders
-  const find = request.isMessage ? findPublishOutage : explainSilence
-  error.hint = (await find(failure)) ?? error.hint
+  const explainUnansweredRequest =
+    error.exitCode === ExitCode.Timeout ? findOutage : explainNoResponders
+  const findCause = request.isMessage ? findPublishOutage : explainUnansweredRequest
+  error.hint = (await findCause(failure)) ?? error.hint
 }
 
 async function explainRefusal(error: ApiError, failure: RequestFailure): Promise<void> {
   const {causeCode: code} = error
   const {api, stream, consumer} = failure
-  if (ABOUT_STREAM.includes(code) && stream) addDetail(error, withDomain(stream, api.prefix))
-  if (ABOUT_CONSUMER.includes(code) && consumer) {
-    addDetail(error, withDomain(`${stream} > ${consumer}`, api.prefix))
+  if (CODES_WITHOUT_STREAM_NAME.includes(code) && stream) {
+    appendDetailOnce(error, withDomain(stream, api.prefix))
+  }
+  if (CODES_WITHOUT_CONSUMER_NAME.includes(code) && consumer) {
+    appendDetailOnce(error, withDomain(`${stream} > ${consumer}`, api.prefix))
   }
 
   if (code === ErrorCode.StreamSubjectOverlap) {
     const overlap = await inTime(findOverlap(failure))
-    addDetail(error, overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`)
+    appendDetailOnce(
+      error,
+      overlap && `${overlap.subject} is already stored by stream ${overlap.owner}`,
+    )
     error.hint ??= explainOverlap(failure, overlap)
   } else if (error.hint === undefined || code === ErrorCode.ClusterNotAvail) {
     // ClusterNotAvail always has a general hint, which the actual outage replaces.
@@ -189,7 +198,7 @@ async function explainRefusal(error: ApiError, failure: RequestFailure): Promise
   }
 }
 
-/** A message that does not end with its code has a detail already, as after a dry run. */
-function addDetail(error: ApiError, detail?: string): void {
+/** A message without a detail ends with its code. That of a dry run can have a detail already. */
+function appendDetailOnce(error: ApiError, detail?: string): void {
   if (detail && error.message.endsWith(`(${error.errCode})`)) error.message += `: ${detail}`
 }

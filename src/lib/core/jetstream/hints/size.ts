@@ -44,13 +44,13 @@ export const nameServerLimit = ({storage}: StreamConfig): string =>
 type StorageBudget = {
   account: AccountInfo
   /** The limit for each stream. */
-  perStream: number
+  maxPerStream: number
   /** The largest size limit that the other streams leave. Undefined if they cannot be listed. */
   reservable?: number
   /** The size limit before an update; 0 without one. */
   currentLimit: number
   /** The size of the messages in the stream or its backup. */
-  stored: number
+  storedBytes: number
 }
 
 async function findBudget(
@@ -71,22 +71,22 @@ async function findBudget(
   const [version, listing] = responses ?? []
   const streams = listing?.items.map((info) => info.config)
   const existing = listing?.items.find((info) => info.config.name === config.name)
-  const perStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
+  const maxPerStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
   // Only the payload of a restore has a state. A new stream has stored nothing.
   const {state} = existing && isOnline(existing) ? existing : (failure.payload as Backup)
-  const stored = Number(state?.bytes ?? 0)
-  const free =
+  const storedBytes = Number(state?.bytes ?? 0)
+  const unreserved =
     version && streams ? findReservable(account, version, config, streams, 'accepted') : undefined
   const backupBytes =
-    version && needsRoomForBackupFiles(failure, config, version) ? stored + METADATA_BYTES : 0
-  const reservable = free === undefined ? undefined : Math.max(0, free - backupBytes)
+    version && needsRoomForBackupFiles(failure, config, version) ? storedBytes + METADATA_BYTES : 0
+  const reservable = unreserved === undefined ? undefined : Math.max(0, unreserved - backupBytes)
 
   return {
     account,
-    perStream: perStream > 0 ? perStream : Infinity,
+    maxPerStream: maxPerStream > 0 ? maxPerStream : Infinity,
     reservable: isLimited ? reservable : Infinity,
     currentLimit: Math.max(0, Number(existing?.config.max_bytes ?? 0)),
-    stored,
+    storedBytes,
   }
 }
 
@@ -104,7 +104,7 @@ const needsRoomForBackupFiles = (
   serverHas(version, 'checksRestoreSize') &&
   !serverHas(version, 'reservesRestoreOnce')
 
-/** A value for a flag that is at most 1% below `size`, and not below `least`. */
+/** Rounds `size` down to a whole unit for a flag: by at most 1%, and not below `least`. */
 function formatSize(size: number, least: number): string {
   for (const [i, unit] of ['GiB', 'MiB', 'KiB'].entries()) {
     const factor = 1024 ** (3 - i)
@@ -125,16 +125,16 @@ export async function explainSize(failure: RequestFailure): Promise<string | und
   const budget = await findBudget(failure, config)
   const lacksStorage = /insufficient \w+ resources/.test(failure.description)
   const wanted = Math.max(0, Number(config.max_bytes ?? 0))
-  if (budget?.reservable === undefined) return suggestWithoutValue(failure, lacksStorage, wanted)
+  if (budget?.reservable === undefined) return suggestWithoutSize(failure, lacksStorage, wanted)
 
-  const {account, reservable, stored} = budget
+  const {account, reservable, storedBytes} = budget
   const storage = config.storage ?? 'file'
   if (findTierOrAccount(account, config).limits?.[`max_${findStorageKind(config)}`] === 0) {
     const other = suggestValue(failure, 'storage', storage === 'file' ? 'memory' : 'file')
     return `the account allows no ${storage} storage: ${either(other, 'raise its limit')}; ${SEE_LIMITS}`
   }
-  const fitsReservations = reservable >= Math.max(wanted, stored, 1)
-  if (lacksStorage && fitsReservations) return explainUsage(failure, config, budget)
+  const fitsReservations = reservable >= Math.max(wanted, storedBytes, 1)
+  if (lacksStorage && fitsReservations) return explainFullStorage(failure, config, budget)
   return suggestSize(failure, config, {...budget, reservable})
 }
 
@@ -144,41 +144,50 @@ function suggestSize(
   config: StreamConfig,
   budget: Required<StorageBudget>,
 ): string {
-  const {perStream, reservable, currentLimit, stored} = budget
+  const {maxPerStream, reservable, currentLimit, storedBytes} = budget
   const storage = config.storage ?? 'file'
-  const largest = Math.min(perStream, reservable)
+  const largestAllowed = Math.min(maxPerStream, reservable)
   const makeRoom =
-    perStream <= reservable || isBenchmark(failure.command)
+    maxPerStream <= reservable || isBenchmark(failure.command)
       ? 'raise the limit of the account'
       : 'lower the size limit of another stream or bucket, or raise the limit of the account'
-  if (largest === 0) {
+  if (largestAllowed === 0) {
     return `streams and buckets have reserved all ${storage} storage: ${makeRoom}; ${SEE_LIMITS}`
   }
 
   // A suggestion must hold the stored messages, and be above the present limit.
-  const smallest = Math.max(stored, currentLimit + 1)
+  const smallestUseful = Math.max(storedBytes, currentLimit + 1)
   const hasLimit = Number(config.max_bytes) > 0
-  if (!hasLimit && largest >= smallest) {
+  if (!hasLimit && largestAllowed >= smallestUseful) {
     // Never suggest all of the free storage: other streams cannot use what this one reserves.
-    const modest = Math.min(DEFAULT_MAX_BYTES, perStream, reservable / 2)
-    // If `modest` is too small, suggest twice `smallest`, but at most halfway to `largest`.
+    const modest = Math.min(DEFAULT_MAX_BYTES, maxPerStream, reservable / 2)
+    // If that is too small, suggest twice the minimum, but at most halfway to the maximum.
     const size = Math.floor(
-      modest > smallest ? modest : Math.min(2 * smallest, (smallest + largest) / 2),
+      modest > smallestUseful
+        ? modest
+        : Math.min(2 * smallestUseful, (smallestUseful + largestAllowed) / 2),
     )
-    const example = suggestValue(failure, 'max_bytes', formatSize(size, smallest + 1), size)
+    const example = suggestValue(failure, 'max_bytes', formatSize(size, smallestUseful + 1), size)
     return `each stream needs a size limit${example ? `: for example, ${example}` : ''}; ${SEE_LIMITS}`
   }
 
   const replicas = config.num_replicas ?? 1
-  const each = replicas > 1 && reservable < perStream ? ` with ${replicas} replicas` : ''
-  const allowed = `the account allows stream ${config.name}${each} at most ${bytes(largest)}`
-  if (largest < smallest) {
-    const has =
-      currentLimit >= largest ? `its limit is ${bytes(currentLimit)}` : `it has ${bytes(stored)}`
-    return `${allowed}, and ${has}: ${makeRoom}; ${SEE_LIMITS}`
+  const withReplicas = replicas > 1 && reservable < maxPerStream ? ` with ${replicas} replicas` : ''
+  const allowed = `the account allows stream ${config.name}${withReplicas} at most ${bytes(largestAllowed)}`
+  if (largestAllowed < smallestUseful) {
+    const present =
+      currentLimit >= largestAllowed
+        ? `its limit is ${bytes(currentLimit)}`
+        : `it has ${bytes(storedBytes)}`
+    return `${allowed}, and ${present}: ${makeRoom}; ${SEE_LIMITS}`
   }
 
-  const smaller = suggestValue(failure, 'max_bytes', formatSize(largest, smallest), largest)
+  const smaller = suggestValue(
+    failure,
+    'max_bytes',
+    formatSize(largestAllowed, smallestUseful),
+    largestAllowed,
+  )
   return `${allowed}: ${smaller ?? makeRoom}; ${SEE_LIMITS}`
 }
 
@@ -187,7 +196,7 @@ function suggestSize(
  *
  * @param wanted the size limit in the request; 0 gives no advice to lower it
  */
-function suggestWithoutValue(
+function suggestWithoutSize(
   failure: RequestFailure,
   lacksStorage: boolean,
   wanted: number,
@@ -208,19 +217,19 @@ function suggestWithoutValue(
  * Explains a refusal although the size limits of the other streams leave enough room. The cause is
  * then the stored data, or a limit of the server.
  */
-function explainUsage(
+function explainFullStorage(
   failure: RequestFailure,
   config: StreamConfig,
-  {account, stored}: StorageBudget,
+  {account, storedBytes}: StorageBudget,
 ): string {
   const storage = config.storage ?? 'file'
   const unused = findUnusedBytes(account, config) / (config.num_replicas || 1)
-  if (isRestore(failure) && stored > unused) {
-    return `the backup has ${bytes(stored)}, and the account has ${bytes(Math.max(0, unused))} of ${storage} storage left: remove messages, or raise its limit; ${SEE_LIMITS}`
+  if (isRestore(failure) && storedBytes > unused) {
+    return `the backup has ${bytes(storedBytes)}, and the account has ${bytes(Math.max(0, unused))} of ${storage} storage left: remove messages, or raise its limit; ${SEE_LIMITS}`
   }
 
   // The files of a backup can be larger than its messages.
-  if (isRestore(failure) && unused < Infinity) return suggestWithoutValue(failure, true, 0)
+  if (isRestore(failure) && unused < Infinity) return suggestWithoutSize(failure, true, 0)
 
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
   const remedy = either(

@@ -1,7 +1,7 @@
 // Consumers decide what interest streams and work queues keep, so changing one can delete messages.
-// Two kinds of messages stay only until the server next checks the stream (retention.ts):
-// "unwanted" ones, which no consumer selects, and "given up" or "dead" ones, which have reached
-// `max_deliver`.
+// Two kinds of messages stay only until the server next checks the stream. A message is unwanted if
+// no consumer has a filter that selects it. It is given up, or dead, if it has reached the
+// `max_deliver` of a consumer.
 import {type Integer, maxInteger, minInteger, minus, plus} from '#core/base/integers.ts'
 import {covers, matcher} from '#core/message/subject.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -31,6 +31,8 @@ import {
   GIVEN_UP,
   NO_INTEREST,
 } from './retention.ts'
+
+const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
 
 type ConsumerUpdate = ConsumerOperation & {before: ConsumerConfig; after: ConsumerConfig}
 
@@ -63,7 +65,7 @@ export const isTemporaryConsumer = ({durable_name, inactive_threshold}: Consumer
   !durable_name || Boolean(inactive_threshold)
 
 /**
- * The data that is deleted with some consumers: their positions, and in a stream with retention
+ * The data that is deleted with `count` consumers: their positions, and in a stream with retention
  * `interest` the messages that only they need.
  */
 export function estimateDeletedConsumers({config, state}: StreamInfo, count: number): Loss {
@@ -88,15 +90,15 @@ export async function estimateTemporaryConsumer(
   const unwanted = await estimateUnwanted(api, stream)
   if (unwanted.messages > 0 || (await keepsDeadMessages(api))) return unwanted
 
-  const {items, missing} = await listReachableConsumers(api, config.name)
+  const {items, missing: unreachable} = await listReachableConsumers(api, config.name)
   const canGiveUp =
-    missing.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
+    unreachable.length > 0 || items.some(({config: {max_deliver = -1}}) => max_deliver > 0)
   return canGiveUp ? lossOfAtMost(state.messages, GIVEN_UP) : NO_LOSS
 }
 
 /**
- * A stream with retention `interest` deletes messages that its consumers no longer select (since
- * server 2.10). A consumer with a threshold is deleted when it is inactive for that long.
+ * An update can delete messages through new filters, through another number of replicas, and later
+ * through a lower inactive threshold, after which the consumer is deleted.
  */
 async function estimateUpdate(
   api: JetStreamApi,
@@ -108,10 +110,10 @@ async function estimateUpdate(
   const isDeletedSooner =
     isLower(threshold, before.inactive_threshold) ||
     (isTemporaryConsumer(after) && !isTemporaryConsumer(before))
-  // A new replica of a consumer takes the messages that were given up as acknowledged.
+  // A new replica of a consumer treats the messages that were given up as acknowledged.
   const changesReplicas = (before.num_replicas ?? 0) !== (after.num_replicas ?? 0)
   const losses = [
-    await estimateNewFilters(api, operation, stream),
+    await estimateFilterChange(api, operation, stream),
     changesReplicas ? await estimateGivenUp(api, stream) : NO_LOSS,
   ]
   // Both `losses` can count the same messages. The deletion of the consumer comes on top of them.
@@ -121,7 +123,7 @@ async function estimateUpdate(
   ])
 }
 
-async function estimateNewFilters(
+async function estimateFilterChange(
   api: JetStreamApi,
   update: ConsumerUpdate,
   stream: StreamInfo,
@@ -129,12 +131,15 @@ async function estimateNewFilters(
   const {config, state} = stream
   if (config.retention === 'limits' || state.messages === 0) return NO_LOSS
   return config.retention === 'interest'
-    ? estimateInterestFilters(api, update, stream)
-    : estimateWorkQueueFilters(api, update, stream)
+    ? estimateInterestFilterChange(api, update, stream)
+    : estimateWorkQueueFilterChange(api, update, stream)
 }
 
-/** Any change of the selection can delete unwanted messages, and a dropped subject adds to them. */
-async function estimateInterestFilters(
+/**
+ * Since server 2.10, a change of the filters deletes the messages that are unwanted already, and
+ * those that only the old filters select.
+ */
+async function estimateInterestFilterChange(
   api: JetStreamApi,
   {before, after}: ConsumerUpdate,
   stream: StreamInfo,
@@ -150,10 +155,10 @@ async function estimateInterestFilters(
 }
 
 /**
- * A consumer does not go back for new subjects. The work queue takes their messages as acknowledged
+ * A consumer does not go back for new subjects. The work queue treats their messages as acknowledged
  * when it next checks, as after an election.
  */
-async function estimateWorkQueueFilters(
+async function estimateWorkQueueFilterChange(
   api: JetStreamApi,
   {stream: name, consumer, before, after}: ConsumerUpdate,
   stream: StreamInfo,
@@ -171,8 +176,6 @@ function selectedOnlyBy(one: ConsumerConfig, other: ConsumerConfig) {
   const isSelectedByOther = matcher(listFilters(other))
   return (subject: string) => isSelected(subject) && !isSelectedByOther(subject)
 }
-
-const SKIPPED = 'waiting messages that the consumer skips (a new consumer would get them)'
 
 /** Whether `one` has a filter that no filter of `other` covers. This can be true both ways. */
 function selectsSubjectsBeyond(one: ConsumerConfig, other: ConsumerConfig): boolean {

@@ -28,7 +28,7 @@ export type Publication = {
 
 export type Limit = 'max_msgs' | 'max_bytes' | 'max_msgs_per_subject'
 
-/** What the limits of a stream do with new messages. */
+/** What the limits of a stream do when new messages arrive. */
 export type StreamEffect = {
   stream: StreamInfo
   /** The existing messages that it deletes. */
@@ -42,7 +42,7 @@ export type StreamEffect = {
 }
 
 /** Up to this many subjects are counted with a request for each. */
-const MAX_REQUESTS = 64
+const MAX_COUNT_REQUESTS = 64
 /**
  * The maximum number of bytes that are read to count the messages that a limit in bytes deletes.
  */
@@ -75,7 +75,7 @@ export function estimatePublication(
       arrival.added.push({
         subject,
         messages,
-        size: size + addedBytes + estimateOverhead(stream.config, subject),
+        size: size + addedBytes + estimateUnknownBytes(stream.config, subject),
       })
       arrival.isCertain &&= isCertain
       arrivals.set(stream, arrival)
@@ -88,15 +88,15 @@ export function estimatePublication(
 }
 
 /**
- * The new messages of one stream, with the subjects that they get there. Their `size` also includes
- * what is added on the way, and `estimateOverhead`. `isCertain` is false if some may not arrive.
+ * The new messages of one stream, with the subjects that they get there. Here `size` is an upper
+ * bound, with the headers that servers add. `isCertain` is false if some may not arrive.
  */
 type Arrival = {added: Publication[]; isCertain: boolean}
 /** Messages with the bytes that count for max_bytes. */
 type Amount = {messages: number; bytes: number}
 
 /** The bytes that a new message may need in addition to `storedSize`. */
-function estimateOverhead({storage}: StreamConfig, subject: string): number {
+function estimateUnknownBytes({storage}: StreamConfig, subject: string): number {
   const forHeaders = storage === 'memory' ? 0 : HEADER_LENGTH_BYTES
   return forHeaders + (hasWildcard(subject) ? WILDCARD_BYTES : 0)
 }
@@ -107,6 +107,7 @@ export function storedSize({storage}: StreamConfig, subject: string, size: numbe
   return (storage === 'memory' ? 16 : 30) + Buffer.byteLength(subject) + size
 }
 
+/** `largest` is the stored size of the largest message on the subject. */
 function sumBySubject(config: StreamConfig, publications: Publication[]) {
   const amounts = new Map<string, Amount & {largest: number}>()
   for (const {subject, messages, size} of publications) {
@@ -130,7 +131,7 @@ function sum(amounts: Iterable<Amount>): Amount {
 }
 
 /** How far a value is above a limit. 0 and -1 mean no limit. */
-const excess = (value: number, limit: Integer = 0) =>
+const amountAboveLimit = (value: number, limit: Integer = 0) =>
   limit > 0 ? Math.max(0, value - Number(limit)) : 0
 
 async function estimateEffect(
@@ -147,17 +148,17 @@ async function estimateEffect(
     bytes: Number(state.bytes) - freed.bytes,
   }
 
-  const bySubject = await estimateSubjectLimit(api, stream, added, removedBySubject)
-  const {kept} = bySubject
-  const excessMessages = excess(existing.messages + bySubject.growth, config.max_msgs)
-  const excessBytes = excess(existing.bytes + kept.bytes, config.max_bytes)
-  const reachedSubjectLimit: Limit[] = bySubject.isReached ? ['max_msgs_per_subject'] : []
+  const subjectLimit = await estimateSubjectLimit(api, stream, added, removedBySubject)
+  const {keptNew} = subjectLimit
+  const excessMessages = amountAboveLimit(existing.messages + subjectLimit.growth, config.max_msgs)
+  const excessBytes = amountAboveLimit(existing.bytes + keptNew.bytes, config.max_bytes)
+  const reachedSubjectLimit: Limit[] = subjectLimit.isReached ? ['max_msgs_per_subject'] : []
   const reachedStreamLimits: Limit[] = []
   if (excessMessages > 0) reachedStreamLimits.push('max_msgs')
   if (excessBytes > 0) reachedStreamLimits.push('max_bytes')
 
   // Consumers of work queues and interest streams can make room in the meantime.
-  const isExact = isCertain && bySubject.isExact && config.retention === 'limits'
+  const isExact = isCertain && subjectLimit.isExact && config.retention === 'limits'
   if (config.discard === 'new') {
     // The stream refuses new messages at its limits. But at the limit of a subject, a new message
     // still replaces the oldest one, unless that is turned off.
@@ -165,34 +166,35 @@ async function estimateEffect(
     const [refusesAt] = replacesInSubject
       ? reachedStreamLimits
       : [...reachedStreamLimits, ...reachedSubjectLimit]
-    const deletedForBytes = await countOverfilled(api, stream, excessBytes)
+    const deletedForBytes = await countDeletedDespiteDiscardNew(api, stream, excessBytes)
     const deleted = Math.min(
       existing.messages,
-      (replacesInSubject ? bySubject.deleted : 0) + deletedForBytes,
+      (replacesInSubject ? subjectLimit.deletedExisting : 0) + deletedForBytes,
     )
     const limits = replacesInSubject ? reachedSubjectLimit : []
     if (deletedForBytes > 0) limits.push('max_bytes')
     const loss = toLoss(deleted, isExact && !refusesAt)
-    return {stream, loss, limits, dropsNew: replacesInSubject && bySubject.dropsNew, refusesAt}
+    return {stream, loss, limits, dropsNew: replacesInSubject && subjectLimit.dropsNew, refusesAt}
   }
 
   // With `discard: old`, max_msgs and max_bytes both delete from the start of the stream, so the
   // larger number satisfies both. The limit per subject deletes elsewhere, and is added.
-  const deletedForBytes = await countOldest(api, stream, excessBytes)
+  const deletedForBytes = await countOldestToFree(api, stream, excessBytes)
   const deleted = Math.min(
     existing.messages,
-    bySubject.deleted + Math.max(excessMessages, deletedForBytes),
+    subjectLimit.deletedExisting + Math.max(excessMessages, deletedForBytes),
   )
   const limits = [...reachedSubjectLimit, ...reachedStreamLimits]
   const newExceedLimits =
-    excess(kept.messages, config.max_msgs) > 0 || excess(kept.bytes, config.max_bytes) > 0
+    amountAboveLimit(keptNew.messages, config.max_msgs) > 0 ||
+    amountAboveLimit(keptNew.bytes, config.max_bytes) > 0
 
   return {
     stream,
     // Sizes are only estimated, and two limits can delete the same messages.
     loss: toLoss(deleted, isExact && excessBytes === 0 && limits.length < 2),
     limits,
-    dropsNew: bySubject.dropsNew || newExceedLimits,
+    dropsNew: subjectLimit.dropsNew || newExceedLimits,
   }
 }
 
@@ -200,9 +202,13 @@ async function estimateEffect(
  * Old servers accept a message if its body fits below max_bytes, and then delete older ones for its
  * overhead.
  */
-async function countOverfilled(api: JetStreamApi, stream: StreamInfo, excessBytes: number) {
+async function countDeletedDespiteDiscardNew(
+  api: JetStreamApi,
+  stream: StreamInfo,
+  excessBytes: number,
+) {
   if (excessBytes <= 0 || (await jetstreamHas(api, 'keepsWithDiscardNew'))) return 0
-  return countOldest(api, stream, excessBytes)
+  return countOldestToFree(api, stream, excessBytes)
 }
 
 function toLoss(messages: number, isExact: boolean): Loss {
@@ -211,14 +217,14 @@ function toLoss(messages: number, isExact: boolean): Loss {
 }
 
 /** What max_msgs_per_subject does with the new messages. */
-type SubjectEffect = {
+type SubjectLimitEffect = {
   isReached: boolean
   /** Existing messages that are deleted; the maximum unless `isExact`. */
-  deleted: number
+  deletedExisting: number
   isExact: boolean
   dropsNew: boolean
   /** The new messages that remain. */
-  kept: Amount
+  keptNew: Amount
   /** By how many messages the stream grows, at most. */
   growth: number
 }
@@ -228,17 +234,17 @@ async function estimateSubjectLimit(
   stream: StreamInfo,
   publications: Publication[],
   removed: Map<string, Amount>,
-): Promise<SubjectEffect> {
+): Promise<SubjectLimitEffect> {
   const {config} = stream
   const added = sumBySubject(config, publications)
   const all = sum(added.values())
   // This is the effect without a limit. The loop below corrects it, subject by subject.
   const effect = {
     isReached: false,
-    deleted: 0,
+    deletedExisting: 0,
     isExact: true,
     dropsNew: false,
-    kept: all,
+    keptNew: all,
     growth: all.messages,
   }
 
@@ -252,7 +258,7 @@ async function estimateSubjectLimit(
     const deleted = counts
       ? countReplaceable(config, counts, subjects, all.messages)
       : Math.min(all.messages, Number(stream.state.messages))
-    return {...effect, isReached: deleted > 0, deleted, isExact: false}
+    return {...effect, isReached: deleted > 0, deletedExisting: deleted, isExact: false}
   }
 
   const kept: Amount[] = []
@@ -260,17 +266,17 @@ async function estimateSubjectLimit(
 
   for (const [subject, {messages, bytes, largest}] of added) {
     const existing = (counts.get(subject) ?? 0) - (removed.get(subject)?.messages ?? 0)
-    const above = excess(existing + messages, limit)
-    const remaining = Math.min(messages, limit)
-    const deleted = Math.min(existing, above)
-    effect.isReached ||= above > 0
+    const aboveLimit = amountAboveLimit(existing + messages, limit)
+    const keptCount = Math.min(messages, limit)
+    const deleted = Math.min(existing, aboveLimit)
+    effect.isReached ||= aboveLimit > 0
     effect.dropsNew ||= messages > limit
-    effect.deleted += deleted
-    effect.growth += remaining - deleted
-    kept.push({messages: remaining, bytes: Math.min(bytes, remaining * largest)})
+    effect.deletedExisting += deleted
+    effect.growth += keptCount - deleted
+    kept.push({messages: keptCount, bytes: Math.min(bytes, keptCount * largest)})
   }
 
-  return {...effect, kept: sum(kept)}
+  return {...effect, keptNew: sum(kept)}
 }
 
 /**
@@ -281,16 +287,19 @@ function countReplaceable(
   config: StreamConfig,
   counts: Map<string, number>,
   patterns: string[],
-  added: number,
+  newCount: number,
 ) {
   const matches = matcher(patterns)
   let replaceable = 0
   for (const [subject, count] of counts) {
     if (matches(subject)) {
-      replaceable += Math.min(count, excess(count + added, config.max_msgs_per_subject))
+      replaceable += Math.min(
+        count,
+        amountAboveLimit(count + newCount, config.max_msgs_per_subject),
+      )
     }
   }
-  return Math.min(added, replaceable)
+  return Math.min(newCount, replaceable)
 }
 
 /**
@@ -299,7 +308,7 @@ function countReplaceable(
  */
 async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: string[]) {
   if (stream.state.messages === 0) return new Map<string, number>()
-  const filters = patterns.length > MAX_REQUESTS ? [commonPattern(patterns)] : patterns
+  const filters = patterns.length > MAX_COUNT_REQUESTS ? [commonPattern(patterns)] : patterns
   const lists = await mapConcurrently(filters, CONCURRENCY.scans, (filter) =>
     listSubjectsIfCheap(api, stream, filter),
   )
@@ -308,7 +317,7 @@ async function countBySubject(api: JetStreamApi, stream: StreamInfo, patterns: s
 }
 
 /** How many of the oldest messages of a stream are needed to free some bytes, at most. */
-async function countOldest(
+async function countOldestToFree(
   api: JetStreamApi,
   {config, state}: StreamInfo,
   bytes: number,

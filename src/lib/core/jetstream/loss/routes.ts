@@ -1,3 +1,6 @@
+// A published message can be stored by several streams: the one that has its subject, mirrors and
+// streams with sources that copy it (copiers), and streams that store it when it is republished.
+// Each step can transform the subject. `Routes` follows these steps for one account and domain.
 import {covers, overlap} from '#core/message/subject.ts'
 import {SubjectIndex} from '#core/message/subject-index.ts'
 import type {JetStreamApi} from '../api/api.ts'
@@ -24,8 +27,8 @@ export type Destination = {
    */
   subject: string
   /**
-   * Where the stream gets the message, by a mirror, source or republishing. Absent if it
-   * acknowledges the message.
+   * The previous stream, from which this one copies the message, or which republishes it. It is
+   * absent if this stream gets the published message itself, and acknowledges it.
    */
   from?: Destination
   /** False if the stream may store only some of the messages, or none. */
@@ -61,7 +64,7 @@ export class Routes {
   readonly gaps: string[]
   private readonly byName = new Map<string, StreamInfo>()
   private readonly bySubject = new SubjectIndex<{stream: StreamInfo; pattern: string}>()
-  private readonly copiers = new Map<string, {stream: StreamInfo; source: StreamSource}[]>()
+  private readonly copiersByOrigin = new Map<string, {stream: StreamInfo; source: StreamSource}[]>()
 
   constructor(api: JetStreamApi, streams: StreamInfo[], gaps: string[] = []) {
     this.api = api
@@ -73,9 +76,9 @@ export class Routes {
       }
 
       for (const source of listLocalSources(stream.config)) {
-        const copiers = this.copiers.get(source.name) ?? []
+        const copiers = this.copiersByOrigin.get(source.name) ?? []
         copiers.push({stream, source})
-        this.copiers.set(source.name, copiers)
+        this.copiersByOrigin.set(source.name, copiers)
       }
     }
   }
@@ -89,49 +92,52 @@ export class Routes {
    * them come first.
    */
   find(subject: string): Destination[] {
-    return this.follow(this.findListeners(subject, {isCertain: true, addedBytes: 0}))
+    return this.appendDownstream(this.findBySubject(subject, {isCertain: true, addedBytes: 0}))
   }
 
-  /**
-   * A stream that gets a message from one of its sources, and the streams that get it from there.
-   */
+  /** `stream`, which has copied a message from a source, and the streams that get it from there. */
   findFrom(stream: StreamInfo, subject: string): Destination[] {
-    return this.follow(enter(stream, subject, {isCertain: true, addedBytes: 0}))
+    return this.appendDownstream(
+      applyStreamTransform(stream, subject, {isCertain: true, addedBytes: 0}),
+    )
   }
 
   /** Adds the streams that copy from these, or store what they republish. */
-  private follow(found: Destination[]): Destination[] {
-    const taken = new Set<string>()
-    // The list grows while it is read.
+  private appendDownstream(found: Destination[]): Destination[] {
+    const followedSteps = new Set<string>()
+    // The loop also visits what it appends.
     for (const from of found) {
       for (const next of [...this.findCopiers(from), ...this.findRepublished(from)]) {
         const step = `${from.stream.config.name} ${next.stream.config.name} ${next.subject}`
-        if (taken.has(step) || hasPassed(from, next.stream)) continue
-        taken.add(step)
+        if (followedSteps.has(step) || hasComeThrough(from, next.stream)) continue
+        followedSteps.add(step)
         found.push(next)
       }
     }
     return found
   }
 
-  private findListeners(subject: string, way: Way): Destination[] {
+  private findBySubject(subject: string, route: Route): Destination[] {
     return [...this.bySubject.overlapping(subject)].flatMap(({stream, pattern}) =>
-      enter(stream, subject, {...way, isCertain: way.isCertain && covers(pattern, subject)}),
+      applyStreamTransform(stream, subject, {
+        ...route,
+        isCertain: route.isCertain && covers(pattern, subject),
+      }),
     )
   }
 
   private findCopiers(from: Destination): Destination[] {
     const {name} = from.stream.config
-    return (this.copiers.get(name) ?? []).flatMap(({stream, source}) =>
+    return (this.copiersByOrigin.get(name) ?? []).flatMap(({stream, source}) =>
       listTransforms(source).flatMap((transform) => {
         const subject = applyTransform(transform, from.subject)
         if (subject === undefined) return []
 
         const {src, dest} = transform
-        const header =
+        const headerBytes =
           SOURCE_HEADER_BYTES + Buffer.byteLength([name, src, dest, from.subject].join(''))
-        const addedBytes = from.addedBytes + (stream.config.mirror ? 0 : header)
-        return enter(stream, subject, {
+        const addedBytes = from.addedBytes + (stream.config.mirror ? 0 : headerBytes)
+        return applyStreamTransform(stream, subject, {
           from,
           addedBytes,
           isCertain: from.isCertain && covers(src || '>', from.subject),
@@ -150,30 +156,34 @@ export class Routes {
     const isCertain = from.isCertain && !from.from && covers(republish.src || '>', from.subject)
     const addedBytes =
       from.addedBytes + REPUBLISH_HEADER_BYTES + Buffer.byteLength(name + from.subject)
-    return this.findListeners(subject, {from, isCertain, addedBytes})
+    return this.findBySubject(subject, {from, isCertain, addedBytes})
   }
 }
 
-type Way = Omit<Destination, 'stream' | 'subject'>
+/** How a message has come to a stream. */
+type Route = Omit<Destination, 'stream' | 'subject'>
 
-/** Applies the transform of the stream itself, which follows that of a source. */
-function enter(stream: StreamInfo, subject: string, way: Way): Destination[] {
+/**
+ * Applies the transform of the stream itself, which comes after that of a source. If it matches
+ * only a part of a subject with wildcards, there are two destinations, and neither is certain.
+ */
+function applyStreamTransform(stream: StreamInfo, subject: string, route: Route): Destination[] {
   const transform = stream.config.subject_transform
-  const source = transform?.src || '>'
-  if (!transform || !overlap(source, subject)) return [{...way, stream, subject}]
+  const filter = transform?.src || '>'
+  if (!transform || !overlap(filter, subject)) return [{...route, stream, subject}]
 
-  const transformed = {...way, stream, subject: applyTransform(transform, subject) ?? subject}
-  if (covers(source, subject)) return [transformed]
-  return [transformed, {...way, stream, subject}].map((destination) => ({
+  const transformed = {...route, stream, subject: applyTransform(transform, subject) ?? subject}
+  if (covers(filter, subject)) return [transformed]
+  return [transformed, {...route, stream, subject}].map((destination) => ({
     ...destination,
     isCertain: false,
   }))
 }
 
-function hasPassed(destination: Destination | undefined, stream: StreamInfo): boolean {
+function hasComeThrough(destination: Destination | undefined, stream: StreamInfo): boolean {
   return (
     destination !== undefined &&
-    (destination.stream === stream || hasPassed(destination.from, stream))
+    (destination.stream === stream || hasComeThrough(destination.from, stream))
   )
 }
 

@@ -14,7 +14,7 @@ import type {PubAck, PublishOutcome, UnknownOutcomeError} from './outcome.ts'
 export const getMessageId = ({headers}: {headers?: HeaderList}): string | undefined =>
   headers?.find(([name]) => name === 'Nats-Msg-Id')?.[1] || undefined
 
-export type PendingMessage<T> = {
+export type InFlightMessage<T> = {
   /** Counts the messages of a publisher from 1. It is no sequence of a stream. */
   readonly number: number
   readonly item: T
@@ -30,11 +30,11 @@ export type PendingMessage<T> = {
   /** It was sent again after later ones had been stored. */
   isResentOutOfOrder: boolean
   /** Set once it is unknown whether the message is stored: the error if that stays unknown. */
-  unknownOutcome?: UnknownOutcomeError
+  unknownOutcomeError?: UnknownOutcomeError
   /** An attempt had no answer, so the duplicate that the stream reports may be this message. */
   hadUnansweredAttempt?: boolean
   /** Why the server did not store it at the last attempt; undefined for "no responders". */
-  error?: CliError
+  notStoredError?: CliError
   /** Held because the stream is about to store another message with the same id. */
   isIdInProcess?: boolean
   /** The responses to its last attempt, if several streams may respond. */
@@ -54,37 +54,39 @@ export class InFlight<T extends Outgoing> {
   /** The highest `number` of a stored message; 0 until one is stored. */
   lastStoredNumber = 0
   /**
-   * For each stream: the sequence of the last message that was stored before all messages in
-   * flight, and the highest sequence.
+   * `beforeInFlight` is the sequence of the last message that was the oldest in flight when it was
+   * stored. `highest` is the highest acknowledged sequence. A message that is stored without an
+   * acknowledgement, and before a later message, lies between the two.
    */
-  readonly sequences = new Map<string, {beforeInFlight?: Integer; highest: Integer}>()
+  readonly sequencesByStream = new Map<string, {beforeInFlight?: Integer; highest: Integer}>()
   /** How many messages are stored after others that were sent later. */
   reordered = 0
   /**
-   * The messages that were stored when they were sent again, each with the `beforeInFlight` of that
-   * time. They are kept for `countReordered`, until a message is stored at its first attempt.
+   * The acknowledgements of messages that were sent again and seem to be in order, each with the
+   * `beforeInFlight` of that time. A duplicate can still show that they are not. The list is
+   * emptied when a message is stored at its first attempt.
    */
-  private resentAcks: {ack: PubAck; after: Integer}[] = []
-  private readonly messages = new Map<number, PendingMessage<T>>()
+  private resentAcks: {ack: PubAck; beforeInFlight: Integer}[] = []
+  private readonly messages = new Map<number, InFlightMessage<T>>()
   private bytes = 0
-  private lastNumber = 0
+  private lastAddedNumber = 0
   private readonly link: Link
   private readonly maxLocalBytes: number | undefined
-  /** The window of the link, as it was at the last `resize`. */
+  /** The bytes that may be in flight, as `updateMaxBytes` has last worked them out. */
   private maxBytes: number
   /** The oldest message that waits for an answer, and when it was last sent. */
-  private head = {number: 0, lastSent: 0}
-  private readonly headWait: ResponseWait
+  private oldestUnanswered = {number: 0, lastSent: 0}
+  private readonly oldestWait: ResponseWait
 
   constructor(connection: NatsConnection, maxLocalBytes?: number) {
     this.link = getLink(connection)
     this.maxLocalBytes = maxLocalBytes
     this.maxBytes = this.link.sendWindowUpTo(maxLocalBytes)
-    this.headWait = new ResponseWait(connection)
+    this.oldestWait = new ResponseWait(connection)
   }
 
   /** Adapts the limit on bytes to the speed of the link. Too slow to be called for each message. */
-  resize(): void {
+  updateMaxBytes(): void {
     this.maxBytes = this.link.sendWindowUpTo(this.maxLocalBytes)
   }
 
@@ -101,22 +103,22 @@ export class InFlight<T extends Outgoing> {
     return this.messages.size <= MAX_MESSAGES / 2 && this.bytes <= this.maxBytes / 2
   }
 
-  [Symbol.iterator](): IterableIterator<PendingMessage<T>> {
+  [Symbol.iterator](): IterableIterator<InFlightMessage<T>> {
     return this.messages.values()
   }
 
-  get(number: number): PendingMessage<T> | undefined {
+  get(number: number): InFlightMessage<T> | undefined {
     return this.messages.get(number)
   }
 
-  has({number}: PendingMessage<T>): boolean {
+  has({number}: InFlightMessage<T>): boolean {
     return this.messages.has(number)
   }
 
-  add(item: T, headerBlock: Uint8Array | undefined): PendingMessage<T> {
+  add(item: T, headerBlock: Uint8Array | undefined): InFlightMessage<T> {
     const size = item.data.length + (headerBlock?.length ?? 0)
     const now = performance.now()
-    const number = ++this.lastNumber
+    const number = ++this.lastAddedNumber
     const message = {
       number,
       item,
@@ -134,7 +136,7 @@ export class InFlight<T extends Outgoing> {
     return message
   }
 
-  remove(message: PendingMessage<T>): void {
+  remove(message: InFlightMessage<T>): void {
     this.messages.delete(message.number)
     this.bytes -= message.size
     if (message.isHeld) this.heldCount--
@@ -142,58 +144,65 @@ export class InFlight<T extends Outgoing> {
   }
 
   /** @param ack undefined for a message that waits for the rest of its atomic batch */
-  markStored(message: PendingMessage<T>, ack: PubAck | undefined): void {
+  markStored(message: InFlightMessage<T>, ack: PubAck | undefined): void {
     const [oldestNumber] = this.messages.keys()
     this.remove(message)
     this.lastStoredNumber = Math.max(this.lastStoredNumber, message.number)
-    if (ack?.duplicate && message.unknownOutcome) this.countReordered(message, ack)
+    if (ack?.duplicate && message.unknownOutcomeError) this.countReorderedByDuplicate(message, ack)
     if (!ack || ack.duplicate) return
 
-    const range = this.sequences.get(ack.stream) ?? {highest: ack.seq}
-    if (message.isResentOutOfOrder) this.reordered++
-    else if (message.isResent) this.resentAcks.push({ack, after: range.beforeInFlight ?? 0})
-    else if (this.resentAcks.length > 0) this.resentAcks = []
+    const sequences = this.sequencesByStream.get(ack.stream) ?? {highest: ack.seq}
+    if (message.isResentOutOfOrder) {
+      this.reordered++
+    } else if (message.isResent) {
+      this.resentAcks.push({ack, beforeInFlight: sequences.beforeInFlight ?? 0})
+    } else if (this.resentAcks.length > 0) this.resentAcks = []
 
-    if (oldestNumber === message.number) range.beforeInFlight = ack.seq
-    if (ack.seq > range.highest) range.highest = ack.seq
-    this.sequences.set(ack.stream, range)
+    if (oldestNumber === message.number) sequences.beforeInFlight = ack.seq
+    if (ack.seq > sequences.highest) sequences.highest = ack.seq
+    this.sequencesByStream.set(ack.stream, sequences)
   }
 
   /**
    * The acknowledgement of a duplicate shows where an attempt without an answer was stored. That
    * can be after later messages, or before earlier ones that were sent again.
    */
-  private countReordered({isResentOutOfOrder}: PendingMessage<T>, {stream, seq}: PubAck): void {
-    const {resentAcks, sequences} = this
-    if (isResentOutOfOrder && seq > (sequences.get(stream)?.highest ?? seq)) this.reordered++
+  private countReorderedByDuplicate(
+    {isResentOutOfOrder}: InFlightMessage<T>,
+    {stream, seq}: PubAck,
+  ): void {
+    const {resentAcks, sequencesByStream} = this
+    if (isResentOutOfOrder && seq > (sequencesByStream.get(stream)?.highest ?? seq)) {
+      this.reordered++
+    }
 
     // The first resent message that is stored after this one is out of order, as are all after it.
     const index = resentAcks.findIndex(
-      ({ack, after}) => ack.stream === stream && after < seq && seq < ack.seq,
+      ({ack, beforeInFlight}) => ack.stream === stream && beforeInFlight < seq && seq < ack.seq,
     )
     if (index >= 0) this.reordered += resentAcks.splice(index).length
   }
 
-  /** Sets a message aside for the recovery. The `unknownOutcome` of an earlier attempt is kept. */
+  /** Sets a message aside for the recovery. An earlier `unknownOutcomeError` is kept. */
   hold(
-    message: PendingMessage<T>,
-    why: Pick<PendingMessage<T>, 'error' | 'unknownOutcome' | 'isIdInProcess'>,
+    message: InFlightMessage<T>,
+    why: Pick<InFlightMessage<T>, 'notStoredError' | 'unknownOutcomeError' | 'isIdInProcess'>,
   ): void {
-    const {error, unknownOutcome, isIdInProcess} = why
-    if (unknownOutcome && !isIdInProcess) message.hadUnansweredAttempt = true
+    const {notStoredError, unknownOutcomeError, isIdInProcess} = why
+    if (unknownOutcomeError && !isIdInProcess) message.hadUnansweredAttempt = true
     if (!message.isHeld) this.heldCount++
     message.isHeld = true
-    message.error = error
-    message.unknownOutcome = unknownOutcome ?? message.unknownOutcome
+    message.notStoredError = notStoredError
+    message.unknownOutcomeError = unknownOutcomeError ?? message.unknownOutcomeError
     message.isIdInProcess = isIdInProcess
   }
 
   /** Ends the hold of a message, which the caller sends again at once. */
-  release(message: PendingMessage<T>): void {
+  markResent(message: InFlightMessage<T>): void {
     this.heldCount--
     message.isHeld = false
     message.isResent = true
-    message.error = undefined
+    message.notStoredError = undefined
     message.lastSent = performance.now()
   }
 
@@ -202,7 +211,7 @@ export class InFlight<T extends Outgoing> {
    * milliseconds. Then, if a later message was stored, all messages before that one; otherwise all
    * that were sent at least `timeout` milliseconds ago. Call it regularly.
    */
-  *listOverdue(timeout: number): Generator<PendingMessage<T>> {
+  *listOverdue(timeout: number): Generator<InFlightMessage<T>> {
     const {lastStoredNumber} = this
     const now = performance.now()
     let isHead = true
@@ -214,8 +223,10 @@ export class InFlight<T extends Outgoing> {
       if (isHead) {
         const {number, lastSent} = message
         // The wait begins anew for another oldest message, or if this one was sent again.
-        if (number !== this.head.number || lastSent > this.head.lastSent) this.restartHead(message)
-        if (!this.headWait.exceeds(timeout)) return
+        if (number !== this.oldestUnanswered.number || lastSent > this.oldestUnanswered.lastSent) {
+          this.restartHead(message)
+        }
+        if (!this.oldestWait.exceeds(timeout)) return
         // No later message was stored, so the stream may have stopped altogether.
         isStalled = message.number > lastStoredNumber
       }
@@ -229,8 +240,8 @@ export class InFlight<T extends Outgoing> {
     }
   }
 
-  private restartHead({number, lastSent}: PendingMessage<T>): void {
-    this.head = {number, lastSent}
-    this.headWait.restart()
+  private restartHead({number, lastSent}: InFlightMessage<T>): void {
+    this.oldestUnanswered = {number, lastSent}
+    this.oldestWait.restart()
   }
 }

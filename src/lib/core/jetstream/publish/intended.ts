@@ -2,8 +2,8 @@
 // responses, and the nearest stream responds first. Only the response of the intended domain should
 // count: the domain of the command's API. The local domain is that of the connected server.
 // An acknowledgement names its domain, but an error does not. A response from another domain can
-// also be the right one: for a mirror, an import or `default_js_domain`. In these cases a survey
-// asks the intended and the local domain which subjects their streams store.
+// also be the right one: for a mirror, an import or `default_js_domain`. So if the responses leave
+// it open, a survey asks the intended and the local domain which subjects their streams store.
 import {delay} from '#core/base/timer.ts'
 import {covers} from '#core/message/subject.ts'
 import {type JetStreamApi, readDomain} from '../api/api.ts'
@@ -18,18 +18,18 @@ import type {PubAck, PublishOutcome} from './outcome.ts'
  * The domain behind an API, and subjects of its streams. Each is undefined if it is not known. The
  * name is empty for a server without a domain.
  */
-type Domain = {name?: string; subjects?: string[]}
+type DomainFacts = {name?: string; subjects?: string[]}
 
-/** What is known about the streams for similar subjects. */
+/** What is known about the streams for one subject filter, such as `orders.>`. */
 type Survey = {
-  intended: Domain
+  intended: DomainFacts
   /** Only requested if the API may be that of another domain or account. */
-  local: Domain
+  local: DomainFacts
   /** The domains besides the intended one that are known to store the messages. */
   otherDomains: Set<string>
 }
 
-/** A refusal does not name its domain, and can arrive before the local stream has stored. */
+/** How long an error waits for the local acknowledgement, because it may be another domain's. */
 const LOCAL_ACK_MS = 250
 
 /** Servers do not pass the subjects of bucket keys to other domains: the first response counts. */
@@ -42,21 +42,21 @@ const KEY_SUBJECT = /(^|\.)\$KV\./
 const byCommand = new WeakMap<Permissions, Map<string, IntendedStream>>()
 
 /**
- * @param isInDomain whether the command has found its stream through this API, as for a bucket.
- *   Otherwise, only --js-domain says where a message belongs.
+ * @param wasFoundThroughApi whether the command has found its stream through this API, as for a
+ *   bucket. Otherwise, only --js-domain says where a message belongs.
  * @returns undefined if the response of any stream counts
  */
 export function getIntendedStream(
   api: JetStreamApi,
-  isInDomain = false,
+  wasFoundThroughApi = false,
 ): IntendedStream | undefined {
-  const localDomain = isInDomain && !api.isForeign ? (getOwnDomain(api) ?? '') : undefined
+  const localDomain = wasFoundThroughApi && !api.isForeign ? (getOwnDomain(api) ?? '') : undefined
   const domain = readDomain(api.prefix) ?? localDomain
   if (domain === undefined) return undefined
 
   const streams = byCommand.get(api.permissions) ?? new Map<string, IntendedStream>()
-  const key = `${api.prefix} ${isInDomain}`
-  const stream = streams.get(key) ?? new IntendedStream(api, domain, isInDomain)
+  const key = `${api.prefix} ${wasFoundThroughApi}`
+  const stream = streams.get(key) ?? new IntendedStream(api, domain, wasFoundThroughApi)
   byCommand.set(api.permissions, streams.set(key, stream))
   return stream
 }
@@ -64,19 +64,19 @@ export function getIntendedStream(
 /** Chooses among the responses to a message, and warns of other streams that store it. */
 export class IntendedStream {
   private readonly api: JetStreamApi
-  private readonly isInDomain: boolean
-  /** Empty for a server without a domain. */
+  private readonly wasFoundThroughApi: boolean
+  /** It is empty for a server without a domain. A survey corrects it to the reported name. */
   private intendedDomain: string
   /** Whether the intended domain has acknowledged any message. */
-  private hasAcknowledged = false
+  private hasIntendedAcknowledged = false
   /** By subject filter. A promise stands for a survey in progress, which then replaces it. */
   private readonly surveys = new Map<string, Survey | Promise<unknown>>()
   private readonly warnedStreams = new Set<string>()
 
-  constructor(api: JetStreamApi, domain: string, isInDomain: boolean) {
+  constructor(api: JetStreamApi, domain: string, wasFoundThroughApi: boolean) {
     this.api = api
     this.intendedDomain = domain
-    this.isInDomain = isInDomain
+    this.wasFoundThroughApi = wasFoundThroughApi
   }
 
   /**
@@ -90,7 +90,7 @@ export class IntendedStream {
     responses: PublishOutcome[],
     settle: (outcome: PublishOutcome) => void,
   ): Promise<void> | undefined {
-    const response = KEY_SUBJECT.test(subject) ? responses[0] : this.acceptIntended(responses)
+    const response = KEY_SUBJECT.test(subject) ? responses[0] : this.findDecisiveResponse(responses)
     if (response) {
       settle(response)
       return undefined
@@ -100,7 +100,7 @@ export class IntendedStream {
     if (refusal) {
       return delay(LOCAL_ACK_MS).then(() => {
         // If the acknowledgement has arrived meanwhile, its own call has settled the message.
-        if (!this.acceptIntended(responses)) settle(refusal)
+        if (!this.findDecisiveResponse(responses)) settle(refusal)
       })
     }
 
@@ -112,29 +112,30 @@ export class IntendedStream {
     return undefined
   }
 
-  /** Takes a response to a message that has its result already. */
-  noteLate(outcome: PublishOutcome): void {
-    if (this.hasAcknowledged && outcome.kind === 'stored') this.warnOfCopy(outcome.ack)
+  /** Warns of a response from another domain, once the intended one has stored any message. */
+  warnIfCopy(outcome: PublishOutcome): void {
+    if (this.hasIntendedAcknowledged && outcome.kind === 'stored') this.warnOfCopy(outcome.ack)
   }
 
   /**
-   * Returns the acknowledgement of the intended domain, and then warns of those of other domains.
-   * Without one, returns a response that counts wherever it comes from, if there is any.
+   * The response that counts without a wait or a survey: the acknowledgement of the intended
+   * domain, or else an error that counts wherever it comes from. The former also causes warnings of
+   * the acknowledgements of other domains.
    */
-  private acceptIntended(responses: PublishOutcome[]): PublishOutcome | undefined {
+  private findDecisiveResponse(responses: PublishOutcome[]): PublishOutcome | undefined {
     const acknowledgement = responses.find(
       (outcome) => outcome.kind === 'stored' && getDomain(outcome.ack) === this.intendedDomain,
     )
     if (acknowledgement) {
-      this.hasAcknowledged = true
-      for (const outcome of responses) this.noteLate(outcome)
+      this.hasIntendedAcknowledged = true
+      for (const outcome of responses) this.warnIfCopy(outcome)
       return acknowledgement
     }
 
     // If the intended domain is the local one and has no name, every error counts.
-    const isOnlyDomain = this.isIntendedLocal && this.intendedDomain === ''
+    const acceptsAnyError = this.isIntendedLocal && this.intendedDomain === ''
     return responses.find(
-      (outcome) => outcome.kind !== 'stored' && (isOnlyDomain || isEmptyResponse(outcome)),
+      (outcome) => outcome.kind !== 'stored' && (acceptsAnyError || isEmptyResponse(outcome)),
     )
   }
 
@@ -151,7 +152,7 @@ export class IntendedStream {
     const acks = responses.flatMap((outcome) => (outcome.kind === 'stored' ? outcome.ack : []))
     if (!this.expectsIntendedResponse(subject, survey, acks)) {
       const [ack] = acks
-      if (ack && !this.isInDomain) {
+      if (ack && !this.wasFoundThroughApi) {
         this.warnOnce(
           ack,
           `acknowledged "${subject}", but no stream in domain ${this.intendedDomain} did`,
@@ -194,7 +195,7 @@ export class IntendedStream {
       hasStreamFor(local, subject) === false && acks.every((ack) => getDomain(ack) === localDomain)
     const isInOtherDomain = this.api.isForeign && !isImported
     // If the streams could not be listed, the command may still have found its stream there.
-    const probablyHasStream = hasStream ?? this.isInDomain
+    const probablyHasStream = hasStream ?? this.wasFoundThroughApi
     return probablyHasStream && isInOtherDomain
   }
 
@@ -210,11 +211,12 @@ export class IntendedStream {
   }
 
   private async readSurvey(filter: string): Promise<void> {
-    // The messages must not become overdue meanwhile. --minimal-requests omits these requests.
+    // With half the timeout, the messages do not become overdue meanwhile. With this `need`,
+    // --minimal-requests omits the requests.
     const api = this.api.with({timeout: this.api.timeout / 2, need: 'safetyCheck'})
     const [intended, local] = await Promise.all([
-      inspectDomain(api, filter),
-      api.isForeign ? inspectDomain(api.with({prefix: '$JS.API'}), filter) : {},
+      readDomainFacts(api, filter),
+      api.isForeign ? readDomainFacts(api.with({prefix: '$JS.API'}), filter) : {},
     ])
     // Acknowledgements have the name that the server reports, which can differ from the prefix.
     this.intendedDomain = intended.name ?? this.intendedDomain
@@ -247,10 +249,10 @@ const isEmptyResponse = (outcome: PublishOutcome): boolean =>
   outcome.kind === 'accepted' || (outcome.kind === 'unavailable' && !outcome.error)
 
 /** Undefined if the streams of the domain are not known. */
-const hasStreamFor = ({subjects}: Domain, subject: string): boolean | undefined =>
+const hasStreamFor = ({subjects}: DomainFacts, subject: string): boolean | undefined =>
   subjects?.some((pattern) => covers(pattern, subject))
 
-async function inspectDomain(api: JetStreamApi, filter: string): Promise<Domain> {
+async function readDomainFacts(api: JetStreamApi, filter: string): Promise<DomainFacts> {
   const [name, subjects] = await Promise.all([
     api.request<{domain?: string}>('INFO').then(
       ({domain = ''}) => domain,

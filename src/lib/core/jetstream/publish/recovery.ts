@@ -7,7 +7,7 @@ import {ELECTION_MS, type JetStreamApi} from '../api/api.ts'
 import {getMessage} from '../read/get.ts'
 import {toMessage} from '../read/stored-message.ts'
 import type {PublishCondition} from './condition.ts'
-import {getMessageId, type InFlight, type PendingMessage} from './in-flight.ts'
+import {getMessageId, type InFlight, type InFlightMessage} from './in-flight.ts'
 import {
   AckTimeoutError,
   type PubAck,
@@ -35,10 +35,10 @@ type RecoveryOptions<T extends Outgoing> = {
   /** Whether a message may be stored after others that were sent later. */
   outOfOrder: boolean
   isConnected(): boolean
-  publish(message: PendingMessage<T>): void
-  reportStored(message: PendingMessage<T>, ack: PubAck): void
+  publish(message: InFlightMessage<T>): void
+  reportStored(message: InFlightMessage<T>, ack: PubAck): void
   /** Gives up a message. Without `why`, the publisher reports why the last attempt failed. */
-  refuse(message: PendingMessage<T>, why?: CliError): void
+  refuse(message: InFlightMessage<T>, why?: CliError): void
 }
 
 /**
@@ -46,8 +46,8 @@ type RecoveryOptions<T extends Outgoing> = {
  * refuses the others. It runs when all messages in flight are held.
  *
  * A message is held if the stream could not take it, or if its acknowledgement is missing. In the
- * second case it has an `unknownOutcome`: it may be stored, so only its ID makes it safe to send
- * again. A message is superseded if a later one is stored already.
+ * second case it has an `unknownOutcomeError`: it may be stored, so only its ID makes it safe to
+ * send again. A message is superseded if a later one is stored already.
  *
  * Each round of `resendAll` has these steps, and their order matters:
  *
@@ -77,7 +77,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   async function run(): Promise<void> {
     isRunning = true
     streams.forgetStreams()
-    extendTime()
+    restartTimeLimit()
 
     try {
       const [oldest] = inFlight
@@ -89,7 +89,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   }
 
   /** Restarts the time limit: at the start, after progress, and after a reconnect. */
-  function extendTime(): void {
+  function restartTimeLimit(): void {
     const hasStream = inFlight.lastStoredNumber > 0 || streams.isCertain
     deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
@@ -104,15 +104,15 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       if (!oldest) return
 
       const isOldestHandled = await resendOrRefuse(oldest)
-      const isSettled = isOldestHandled && (await waitForAnswer(oldest))
-      if (isSettled) {
-        extendTime()
+      const isOldestAnswered = isOldestHandled && (await waitForAnswer(oldest))
+      if (isOldestAnswered) {
+        restartTimeLimit()
         pause = MIN_PAUSE_MS
         const [next] = inFlight
 
         // Send the messages one by one: if a new leader loses acknowledgements again, no later
         // message is stored before them.
-        if (next?.unknownOutcome && !outOfOrder && hasTimeForOneByOne()) continue
+        if (next?.unknownOutcomeError && !outOfOrder && hasTimeForOneByOne()) continue
         for (const message of inFlight) {
           const isHandled = await resendOrRefuse(message)
           if (!isHandled) break
@@ -129,13 +129,13 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   const hasTimeForOneByOne = () =>
     inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
 
-  const isInTime = () => isConnected() && performance.now() < deadline
+  const isConnectedAndInTime = () => isConnected() && performance.now() < deadline
 
   /**
-   * Whether sending a message again would store it after a later one. If the stream has another
-   * message with its id, it is not stored again.
+   * Whether sending a message again would store it after a later one, and that is not allowed. With
+   * `isIdInProcess` it would only be reported as a duplicate.
    */
-  const isSuperseded = ({number, isIdInProcess}: PendingMessage<T>) =>
+  const isSuperseded = ({number, isIdInProcess}: InFlightMessage<T>) =>
     number < inFlight.lastStoredNumber && !outOfOrder && !isIdInProcess
 
   /**
@@ -144,18 +144,18 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    */
   async function findSupersededInStream(): Promise<void> {
     // They can only lie between the last message before those in flight and the highest sequence.
-    for (const [stream, {beforeInFlight, highest}] of inFlight.sequences) {
-      const missing = [...inFlight].flatMap((message) =>
-        message.unknownOutcome && message.id && isSuperseded(message)
+    for (const [stream, {beforeInFlight, highest}] of inFlight.sequencesByStream) {
+      const candidates = [...inFlight].flatMap((message) =>
+        message.unknownOutcomeError && message.id && isSuperseded(message)
           ? [{id: message.id, message}]
           : [],
       )
-      if (missing.length === 0 || beforeInFlight === undefined) continue
+      if (candidates.length === 0 || beforeInFlight === undefined) continue
 
-      const ids = new Set(missing.map(({id}) => id))
+      const ids = new Set(candidates.map(({id}) => id))
       const range = {after: beforeInFlight, before: highest}
-      const found = await findIds(api, stream, range, ids, isInTime)
-      for (const {id, message} of missing) {
+      const found = await findIds(api, stream, range, ids, isConnectedAndInTime)
+      for (const {id, message} of candidates) {
         const ack = found.get(id)
         if (ack && inFlight.has(message)) reportStored(message, ack)
       }
@@ -165,36 +165,39 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
   /** Refuses what must not be sent again, or everything when there is no time left. */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: one decision, with all its cases
   async function refuseUnsafe(): Promise<void> {
-    const hasTime = isInTime()
+    const mayContinue = isConnectedAndInTime()
     // All overdue messages get the same error, so that they are reported as one range. It is
     // created anew, so that the time in its text includes the recovery.
-    let timedOut: AckTimeoutError | undefined
+    let sharedTimeoutError: AckTimeoutError | undefined
     for (const message of inFlight) {
-      if (message.unknownOutcome instanceof AckTimeoutError) {
-        timedOut ??= new AckTimeoutError(api, message.firstSent)
-        message.unknownOutcome = timedOut
+      if (message.unknownOutcomeError instanceof AckTimeoutError) {
+        sharedTimeoutError ??= new AckTimeoutError(api, message.firstSent)
+        message.unknownOutcomeError = sharedTimeoutError
       }
-      const {unknownOutcome, id, error} = message
+      const {unknownOutcomeError, id, notStoredError} = message
       const wouldReorder = isSuperseded(message)
-      const mayDuplicate = unknownOutcome && !id
-      if (hasTime && mayRetry() && !wouldReorder && !mayDuplicate) continue
+      const mayDuplicate = unknownOutcomeError && !id
+      if (mayContinue && mayRetry() && !wouldReorder && !mayDuplicate) continue
 
-      if (unknownOutcome) {
-        const why = `${unknownOutcome.why}, and later messages are stored already`
+      if (unknownOutcomeError) {
+        const why = `${unknownOutcomeError.why}, and later messages are stored already`
         refuse(
           message,
           wouldReorder && id
-            ? new UnknownOutcomeError(why, unknownOutcome.exitCode, SUPERSEDED_HINT)
-            : unknownOutcome,
+            ? new UnknownOutcomeError(why, unknownOutcomeError.exitCode, SUPERSEDED_HINT)
+            : unknownOutcomeError,
         )
       } else {
         const probablyExists = inFlight.lastStoredNumber > 0
-        const stream = hasTime
+        const stream = mayContinue
           ? await streams.find(message.item.subject, probablyExists)
           : undefined
         if (!inFlight.has(message)) continue
         const hasNoStream = stream instanceof CliError
-        refuse(message, wouldReorder && !hasNoStream ? new SupersededError(error) : undefined)
+        refuse(
+          message,
+          wouldReorder && !hasNoStream ? new SupersededError(notStoredError) : undefined,
+        )
       }
     }
   }
@@ -203,7 +206,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Waits until a message that was sent again, alone, is answered or held. Returns whether it was
    * answered.
    */
-  async function waitForAnswer(message: PendingMessage<T>): Promise<boolean> {
+  async function waitForAnswer(message: InFlightMessage<T>): Promise<boolean> {
     await condition.until(() => message.isHeld || !inFlight.has(message))
     return !message.isHeld
   }
@@ -212,21 +215,21 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * Sends a message again, or refuses it if it has no stream or could be stored twice. Returns
    * false if neither is possible yet.
    */
-  async function resendOrRefuse(message: PendingMessage<T>): Promise<boolean> {
+  async function resendOrRefuse(message: InFlightMessage<T>): Promise<boolean> {
     const probablyExists = inFlight.lastStoredNumber > 0
     const stream = await streams.find(message.item.subject, probablyExists)
     // A late answer can arrive during the search.
     if (!inFlight.has(message)) return true
     // A message that is published without a connection is lost. One that may be stored has to wait
     // until the duplicate window of its stream is known.
-    if (!isConnected() || (message.unknownOutcome && !stream && !message.isIdInProcess)) {
+    if (!isConnected() || (message.unknownOutcomeError && !stream && !message.isIdInProcess)) {
       return false
     }
 
     // The stream must still know the ID when the message arrives, which can take the whole timeout.
     const age = performance.now() - message.firstSent
     const isPastDuplicateWindow =
-      message.unknownOutcome &&
+      message.unknownOutcomeError &&
       stream &&
       'duplicateWindow' in stream &&
       age + api.timeout > stream.duplicateWindow
@@ -235,14 +238,14 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
       refuse(message)
     } else {
       message.isResentOutOfOrder = message.number < inFlight.lastStoredNumber
-      inFlight.release(message)
+      inFlight.markResent(message)
       publish(message)
     }
 
     return true
   }
 
-  return {run, extendTime, isRunning: () => isRunning}
+  return {run, restartTimeLimit, isRunning: () => isRunning}
 }
 
 /**

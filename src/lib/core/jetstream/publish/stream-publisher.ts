@@ -1,7 +1,7 @@
-// Publishes to streams with thousands of messages in flight, in order, and with retries only where
-// they cannot store a duplicate.
-// A message whose attempt has failed or got no answer is held, and no new one is sent meanwhile.
-// Once all messages in flight are held, the recovery sends them again or refuses them.
+// `StreamPublisher` keeps thousands of messages in flight, in order, and retries only where that
+// cannot store a duplicate. A message whose attempt has failed or got no answer is held, and no new
+// one is sent meanwhile. Once all messages in flight are held, the recovery sends them again or
+// refuses them.
 import {nuid} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied, toCliError} from '#core/base/errors.ts'
 import {setCheckInterval} from '#core/base/timer.ts'
@@ -15,7 +15,7 @@ import type {Frame} from '#core/wire/scanner.ts'
 import {tapSubscription} from '#core/wire/tap.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {PublishCondition} from './condition.ts'
-import {InFlight, type PendingMessage} from './in-flight.ts'
+import {InFlight, type InFlightMessage} from './in-flight.ts'
 import {getIntendedStream, type IntendedStream} from './intended.ts'
 import {
   AckTimeoutError,
@@ -34,7 +34,7 @@ const TICK_MS = 50
 type StreamPublisherOptions<T> = {
   /**
    * Called for every stored message. There is no acknowledgement while the message waits for the
-   * rest of its batch.
+   * rest of its atomic batch.
    *
    * @param isDiscarded whether the stream had a message with this id from another publication
    */
@@ -85,16 +85,15 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   private readonly condition = new PublishCondition()
   private readonly recovery: ReturnType<typeof createRecovery>
   private readonly cleanups: (() => void)[] = []
-  private connected = true
-  private isFlushScheduled = false
-  /** Whether an answer arrived since the last tick. */
-  private hasNewAnswer = false
-  /** Since when no answer arrived (performance.now()). */
+  private isConnected = true
+  private isPingScheduled = false
+  private hasAnswerSinceTick = false
+  /** The last tick that had a new answer, had nothing in flight, or sent a PING. */
   private quietSince = 0
   /** Whether a PING checks a silent server. No new message is sent until the PONG. */
   private isAwaitingPong = false
   /** Set if this user may not receive answers. */
-  private inboxDenied: CliError | undefined
+  private inboxDeniedError: CliError | undefined
 
   constructor(api: JetStreamApi, options: StreamPublisherOptions<T>) {
     const {connection} = api
@@ -112,7 +111,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       condition: this.condition,
       mayRetry: retry,
       outOfOrder,
-      isConnected: () => this.connected,
+      isConnected: () => this.isConnected,
       publish: (message) => this.publish(message),
       reportStored: (message, ack) => this.reportStored(message, ack),
       refuse: (message, why) => this.refuse(message, why),
@@ -121,7 +120,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
     const subscription = tapSubscription(connection, `${this.inbox}*`, {
       message: (frame) => this.onAnswer(readReplyNumber(frame, this.inbox.length), frame),
-      chunk: () => this.wake(),
+      chunk: () => this.afterChange(),
       error: (thrown) =>
         isDenied(thrown) ? this.onDenied(thrown as Error) : this.condition.fail(thrown),
     })
@@ -144,7 +143,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       this.inFlight.full ||
       this.inFlight.heldCount > 0 ||
       this.recovery.isRunning() ||
-      !this.connected ||
+      !this.isConnected ||
       this.isAwaitingPong
     )
   }
@@ -161,12 +160,12 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   /** Sends a message and reports the outcome to the callbacks. Must not be called while `full`. */
   send(item: T): void {
-    if (this.inboxDenied) {
-      this.options.onRefused(item, this.inboxDenied)
+    if (this.inboxDeniedError) {
+      this.options.onRefused(item, this.inboxDeniedError)
       return
     }
 
-    let message: PendingMessage<T>
+    let message: InFlightMessage<T>
     try {
       message = this.inFlight.add(
         item,
@@ -192,16 +191,16 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
     // Only the wait for the connection has a time limit, and each new outage restarts it.
     do {
-      if (!(await this.condition.until(() => this.connected || isAborted(), timeout))) {
+      if (!(await this.condition.until(() => this.isConnected || isAborted(), timeout))) {
         throw new CliError(`no connection to a server for ${goDuration(timeout)}`, {
           exitCode: ExitCode.Unreachable,
           hint: RECONNECT_HINT,
         })
       }
       await this.condition.until(
-        () => (this.inFlight.hasRoomForMany && !this.full) || isAborted() || !this.connected,
+        () => (this.inFlight.hasRoomForMany && !this.full) || isAborted() || !this.isConnected,
       )
-    } while (!this.connected && !isAborted())
+    } while (!this.isConnected && !isAborted())
   }
 
   /**
@@ -223,7 +222,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     for (const cleanup of this.cleanups) cleanup()
   }
 
-  private publish(message: PendingMessage<T>): void {
+  private publish(message: InFlightMessage<T>): void {
     const {number, item, headerBlock} = message
     if (this.intended) message.responses = []
     const {connection} = this.api
@@ -231,49 +230,49 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       headers: encodedHeaders(headerBlock),
       reply: this.inbox + number,
     })
-    if (this.isFlushScheduled) return
+    if (this.isPingScheduled) return
 
-    this.isFlushScheduled = true
+    this.isPingScheduled = true
     // The server reports permission violations before it answers this PING.
     queueMicrotask(() => {
-      this.isFlushScheduled = false
+      this.isPingScheduled = false
       connection.flush().catch(() => {})
     })
   }
 
   private onAnswer(number: number, frame: Frame): void {
-    this.hasNewAnswer = true
+    this.hasAnswerSinceTick = true
     const {inFlight, intended} = this
     const message = inFlight.get(number)
     const outcome = readOutcome(frame, this.api)
     if (!message) {
-      intended?.noteLate(outcome)
+      intended?.warnIfCopy(outcome)
     } else if (intended && message.responses) {
       message.responses.push(outcome)
       const laterChoice = intended.choose(message.item.subject, message.responses, (chosen) => {
-        if (inFlight.has(message)) this.settle(message, chosen)
+        if (inFlight.has(message)) this.applyOutcome(message, chosen)
       })
       laterChoice?.then(
-        () => this.wake(),
+        () => this.afterChange(),
         (error) => this.condition.fail(error),
       )
     } else {
-      this.settle(message, outcome)
+      this.applyOutcome(message, outcome)
     }
   }
 
-  private settle(message: PendingMessage<T>, outcome: PublishOutcome): void {
+  private applyOutcome(message: InFlightMessage<T>, outcome: PublishOutcome): void {
     const {inFlight, options} = this
     if (outcome.kind === 'unavailable') {
-      // A remembered error means that no stream stores the subject.
+      // The lookup remembers an error for a subject that no stream stores.
       if (this.streams.get(message.item.subject) instanceof CliError) this.refuse(message)
-      else inFlight.hold(message, {error: outcome.error})
+      else inFlight.hold(message, {notStoredError: outcome.error})
     } else if (outcome.kind === 'pending') {
-      const unknownOutcome = new UnknownOutcomeError(
+      const unknownOutcomeError = new UnknownOutcomeError(
         'another message with the same ID is still being processed',
         ExitCode.Timeout,
       )
-      inFlight.hold(message, {unknownOutcome, isIdInProcess: true})
+      inFlight.hold(message, {unknownOutcomeError, isIdInProcess: true})
     } else if (outcome.kind === 'refused') {
       inFlight.remove(message)
       options.onRefused(message.item, outcome.error, message.hadUnansweredAttempt)
@@ -282,7 +281,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     }
   }
 
-  private reportStored(message: PendingMessage<T>, ack: PubAck | undefined): void {
+  private reportStored(message: InFlightMessage<T>, ack: PubAck | undefined): void {
     this.inFlight.markStored(message, ack)
     this.options.onStored(
       message.item,
@@ -291,45 +290,47 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     )
   }
 
-  /** Gives up a message, with `why` or else with the reason for which its last attempt failed. */
-  private refuse(message: PendingMessage<T>, why?: CliError): void {
-    const {item, unknownOutcome, error} = message
+  /** Gives up a message, with `why`, or else as possibly stored, or else as not stored. */
+  private refuse(message: InFlightMessage<T>, why?: CliError): void {
+    const {item, unknownOutcomeError, notStoredError} = message
     const stream = this.streams.get(item.subject)
     this.inFlight.remove(message)
     const notStored =
       stream instanceof CliError
         ? stream
-        : (error ?? createSilentStreamError(this.api, item.subject))
-    const reason = why ?? unknownOutcome ?? notStored
+        : (notStoredError ?? createSilentStreamError(this.api, item.subject))
+    const reason = why ?? unknownOutcomeError ?? notStored
     if (reason instanceof AckTimeoutError) withSubject(reason, this.api, item.subject)
     this.options.onRefused(item, reason)
   }
 
   private onDenied(denial: Error & {operation?: string; subject?: string}): void {
     const error = toCliError(denial)
-    if (denial.operation === 'subscription') this.inboxDenied = error
+    if (denial.operation === 'subscription') this.inboxDeniedError = error
     for (const message of this.inFlight) {
-      if (this.inboxDenied || denial.subject === message.item.subject) this.refuse(message, error)
+      if (this.inboxDeniedError || denial.subject === message.item.subject) {
+        this.refuse(message, error)
+      }
     }
-    this.wake()
+    this.afterChange()
   }
 
   private onConnectionLost(): void {
-    this.connected = false
-    const unknownOutcome = new UnknownOutcomeError(
+    this.isConnected = false
+    const unknownOutcomeError = new UnknownOutcomeError(
       'the connection broke before the acknowledgement',
       ExitCode.Unreachable,
     )
     for (const message of this.inFlight) {
-      if (!message.isHeld) this.inFlight.hold(message, {unknownOutcome})
+      if (!message.isHeld) this.inFlight.hold(message, {unknownOutcomeError})
     }
-    this.wake()
+    this.afterChange()
   }
 
   private onReconnected(): void {
-    this.connected = true
-    this.recovery.extendTime()
-    this.wake()
+    this.isConnected = true
+    this.recovery.restartTimeLimit()
+    this.afterChange()
   }
 
   /** Sends a PING if answers have stopped, well before the timeout, and holds overdue messages. */
@@ -338,34 +339,34 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const {timeout, connection} = this.api
     const now = performance.now()
 
-    if (this.hasNewAnswer || inFlight.size === 0) {
-      this.hasNewAnswer = false
+    if (this.hasAnswerSinceTick || inFlight.size === 0) {
+      this.hasAnswerSinceTick = false
       this.quietSince = now
     } else if (now - this.quietSince > timeout / 4 && !this.isAwaitingPong) {
       this.quietSince = now
       this.isAwaitingPong = true
       const end = () => {
         this.isAwaitingPong = false
-        this.wake()
+        this.afterChange()
       }
       connection.flush().then(end, end)
     }
 
     for (const message of inFlight.listOverdue(timeout)) {
-      const unknownOutcome = new AckTimeoutError(this.api, message.firstSent)
-      inFlight.hold(message, {unknownOutcome})
+      const unknownOutcomeError = new AckTimeoutError(this.api, message.firstSent)
+      inFlight.hold(message, {unknownOutcomeError})
     }
 
-    this.wake()
+    this.afterChange()
   }
 
   /**
-   * To be called after each change: adapts the window, calls `onBatchEnd`, starts the recovery once
-   * all messages in flight are held, and checks the conditions that are waited for.
+   * Adapts the limit on bytes, calls `onBatchEnd`, starts the recovery once all messages in flight
+   * are held, and checks the conditions that are waited for.
    */
-  private wake(): void {
+  private afterChange(): void {
     const {inFlight, recovery} = this
-    inFlight.resize()
+    inFlight.updateMaxBytes()
     try {
       this.options.onBatchEnd?.()
     } catch (thrown) {
@@ -375,7 +376,7 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     const isAllHeld = inFlight.heldCount > 0 && inFlight.heldCount === inFlight.size
     // After `condition` has failed, each recovery would end at once, and its end start the next.
     if (isAllHeld && !recovery.isRunning() && !this.condition.hasFailed) {
-      const end = () => this.wake()
+      const end = () => this.afterChange()
       recovery.run().then(end, end)
     }
 
@@ -383,13 +384,13 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
   }
 }
 
-const ZERO = 48
+const ASCII_ZERO = 48
 
 /** The number behind the prefix of a reply subject, or 0, which no message has. */
 function readReplyNumber({chunk, subjectStart, subjectEnd}: Frame, prefixLength: number): number {
   let number = 0
   for (let i = subjectStart + prefixLength; i < subjectEnd; i++) {
-    const digit = chunk[i]! - ZERO
+    const digit = chunk[i]! - ASCII_ZERO
     if (digit < 0 || digit > 9) return 0
     number = 10 * number + digit
   }

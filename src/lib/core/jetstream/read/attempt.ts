@@ -1,5 +1,7 @@
-// An attempt reads a slice with one temporary consumer, until the slice ends or the consumer is
-// lost. The plan and the session outlast it. Only `message` advances their position.
+// An attempt reads a slice (a part of a stream: subjects, a start and perhaps an end) with one
+// temporary consumer, until the slice ends or the consumer is lost. The session has the position
+// and the state of the stream, and the plan has the settings for the next consumer. Both outlast
+// it.
 // The consumer, the timer, the connection and the signal can all call `end`, also before the
 // attempt has opened, and the first outcome counts. After the end, its requests fail and its
 // consumer passes on nothing, so an abandoned attempt cannot change the session.
@@ -31,7 +33,7 @@ import {type CreatedConsumer, HEARTBEAT_MS} from './temporary.ts'
 const MISSED_HEARTBEATS = 2
 const MAX_MISSED_HEARTBEATS = 60
 /** How often the leader may report unread messages while the consumer stays idle. */
-const MAX_FAILED_END_CHECKS = 10
+const MAX_END_CHECKS_WITHOUT_PROGRESS = 10
 /** How long the first messages wait for the stream check, whose response may arrive after them. */
 const FIRST_CHECK_MS = 1000
 /**
@@ -50,13 +52,13 @@ export type Plan = {
   batch: number
   /** Where to start, unless a message was read. */
   start: Start
-  /** For a slice that ends at `pending`: how many of the first consumer's messages are left. */
+  /** If the slice ends at `pending`: the first consumer's messages that are left; else Infinity. */
   leftUntilEnd: number
   /** Number of consecutive consumers that were lost before their first message. */
   lostWithoutMessage: number
   /**
-   * Whether the consumer's counts decide where the end is: with --minimal-requests, or because the
-   * user may not ask the leader.
+   * Whether the consumer's pending count decides where the end is: with --minimal-requests, or
+   * because the user may not ask the leader.
    */
   trustsConsumer: boolean
 }
@@ -76,7 +78,7 @@ type Outcome =
  * other subjects as pending. Counting each filter also lets the server refuse an invalid one. The
  * count needs `filter_subjects`, which server 2.9 ignores.
  */
-const needsOwnCount = ({api, state}: ReadSession, slice: Slice): boolean =>
+const needsFilterCount = ({api, state}: ReadSession, slice: Slice): boolean =>
   isFilteredByClient(api, slice, state) && streamServerHas(api, state!, 'severalFilters')
 
 /** Server 2.9 can count too few pending messages for a consumer that starts in the middle. */
@@ -104,7 +106,7 @@ function hasUnreadMessages(
  *
  * 1. With `plan.trustsConsumer`: the consumer has no pending messages, or `plan.leftUntilEnd` is 0.
  *    The latter ends a read although new messages keep arriving.
- * 2. The consumer has no pending messages, and `leftOnLeader` is 0, so none was missed.
+ * 2. The consumer has no pending messages, and `leftByLeaderCount` is 0, so none was missed.
  * 3. A get shows that the leader has no more messages of the slice.
  */
 export class Attempt implements OrderedReader {
@@ -116,21 +118,21 @@ export class Attempt implements OrderedReader {
   private readonly start: Start
   private readonly consumer: OrderedConsumer
   private readonly ended = new AbortController()
-  private resolve: (outcome: Outcome) => void = () => {}
+  private resolveOutcome: (outcome: Outcome) => void = () => {}
   /** Whether the consumer was created and started. It stays true after the end. */
   hasOpened = false
-  private isCheckingEnd = false
+  private isAskingLeader = false
   /** Whether the user may not check the end with gets. */
   private isGetDenied = false
   /** Consecutive checks in which the leader had more messages, and none arrived. */
-  private failedEndChecks = 0
+  private endChecksWithoutProgress = 0
   /**
    * How many of the messages that the consumer had at first have not arrived. Infinity unless that
    * count is reliable and comes from the leader.
    */
-  private leftOnLeader = Infinity
-  /** With `needsOwnCount`: how many wanted messages are left. It only corrects their `pending`. */
-  private leftMatching: number | undefined
+  private leftByLeaderCount = Infinity
+  /** With `needsFilterCount`: the wanted messages that are left. It only corrects `pending`. */
+  private leftByFilterCount: number | undefined
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, plan: Plan) {
     this.session = session
@@ -141,8 +143,8 @@ export class Attempt implements OrderedReader {
 
     // A consumer for the last message of each subject has to start from the beginning. Messages
     // that were read already are skipped.
-    const continues = session.position > 0 && !('lastPerSubject' in plan.start)
-    const start = continues ? {sequence: plus(session.position, 1)} : plan.start
+    const continuesAfterPosition = session.position > 0 && !('lastPerSubject' in plan.start)
+    const start = continuesAfterPosition ? {sequence: plus(session.position, 1)} : plan.start
     this.start = start
     const mayRaiseThreshold = !plan.mode.isPush && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
@@ -157,7 +159,7 @@ export class Attempt implements OrderedReader {
   async run(): Promise<Outcome> {
     const {api, session} = this
     const outcome = new Promise<Outcome>((resolve) => {
-      this.resolve = resolve
+      this.resolveOutcome = resolve
     })
 
     const disconnected = () => this.onLost('the connection was lost', ExitCode.Unreachable)
@@ -189,15 +191,15 @@ export class Attempt implements OrderedReader {
 
   private async open(): Promise<void> {
     const {api, session, slice, plan, consumer} = this
-    if (needsOwnCount(session, slice)) {
-      this.leftMatching = await countEachSubject(api, slice, this.start)
+    if (needsFilterCount(session, slice)) {
+      this.leftByFilterCount = await countEachSubject(api, slice, this.start)
     }
 
     const creating = consumer.create()
     // A reader without an end checks the stream while its first consumer is created.
     const needsFirstCheck = session.isFollowing && !session.hasBegun
     const firstCheck = needsFirstCheck ? session.checkAndRefreshState(api) : undefined
-    // An error of the consumer is reported first. `finishFirstCheck` handles that of the check.
+    // An error of the consumer is reported first. That of the check is handled below.
     firstCheck?.catch(() => {})
     const created = await creating
     const {pending, isUnused} = created
@@ -213,7 +215,7 @@ export class Attempt implements OrderedReader {
     const needsSameStream = session.hasBegun || ('last' in plan.start && !session.isFollowing)
     // The consumer must exist first: if the stream is replaced later, the consumer ends with it.
     if (needsSameStream) await session.checkAndRefreshState(api)
-    else if (firstCheck) await this.finishFirstCheck(firstCheck)
+    else if (firstCheck) await this.waitBrieflyForFirstCheck(firstCheck)
     this.ended.signal.throwIfAborted()
 
     // Without `isPushBound`, our subscription has not reached the server of the consumer, and may
@@ -244,7 +246,7 @@ export class Attempt implements OrderedReader {
     }
     const isOnLeader = session.state?.isSingle || (leader && leader === session.state?.leader)
     if (isOnLeader && isUnused && isPendingCountReliable(session, plan.start)) {
-      this.leftOnLeader = pending
+      this.leftByLeaderCount = pending
     }
     // A follower that is catching up reports too few pending messages.
     if (!isOnLeader && hasUnreadMessages(session, slice)) plan.trustsConsumer = false
@@ -255,7 +257,7 @@ export class Attempt implements OrderedReader {
    * read before, so messages of two streams cannot be mixed yet. The server can respond to that
    * check before it creates the consumer, so another one follows.
    */
-  private async finishFirstCheck(check: Promise<void>): Promise<void> {
+  private async waitBrieflyForFirstCheck(check: Promise<void>): Promise<void> {
     const {api, session} = this
     await waitAtMost(FIRST_CHECK_MS + getLink(api.connection).roundTrip, check)
     check
@@ -266,19 +268,20 @@ export class Attempt implements OrderedReader {
   private end(outcome: Outcome): void {
     this.ended.abort()
     this.consumer.stop()
-    this.resolve(outcome)
+    this.resolveOutcome(outcome)
   }
 
+  /** The only place that advances the position of the session. */
   message(frame: Frame, delivery: Delivery): void {
     const {session, slice, plan} = this
     const {sequence, pending} = delivery
     plan.lostWithoutMessage = 0
-    this.leftOnLeader--
+    this.leftByLeaderCount--
 
     const isWanted = plan.isWanted(frame)
-    if (isWanted && this.leftMatching !== undefined) {
-      this.leftMatching = Math.max(0, this.leftMatching - 1)
-      delivery.pending = Math.min(pending, this.leftMatching)
+    if (isWanted && this.leftByFilterCount !== undefined) {
+      this.leftByFilterCount = Math.max(0, this.leftByFilterCount - 1)
+      delivery.pending = Math.min(pending, this.leftByFilterCount)
     }
 
     let isDone = isAfterEnd(slice, delivery)
@@ -288,17 +291,16 @@ export class Attempt implements OrderedReader {
     }
 
     if (isDone || sequence === slice.end) this.end({kind: 'done'})
-    else if ((pending === 0 && !this.expectsMore) || plan.leftUntilEnd <= 0) this.onIdle()
+    else if ((pending === 0 && !this.isZeroPendingDoubtful) || plan.leftUntilEnd <= 0) this.onIdle()
   }
 
   /**
-   * Whether a pending count of 0 is doubtful. A consumer for the last message of each subject also
-   * lowers it when an older revision is deleted. If no more messages come, its next heartbeat leads
-   * to the end.
+   * A consumer for the last message of each subject also lowers its pending count when an older
+   * revision is deleted. If no more messages come, its next heartbeat leads to the end.
    */
-  private get expectsMore(): boolean {
-    const {plan, leftOnLeader} = this
-    const isCounted = leftOnLeader > 0 && leftOnLeader < Infinity
+  private get isZeroPendingDoubtful(): boolean {
+    const {plan, leftByLeaderCount} = this
+    const isCounted = leftByLeaderCount > 0 && leftByLeaderCount < Infinity
     return 'lastPerSubject' in plan.start && plan.mode.isPush && isCounted
   }
 
@@ -354,15 +356,17 @@ export class Attempt implements OrderedReader {
       // get shows the end. The get is tried only with --minimal-requests, until one is refused.
       if (!api.isMinimal || this.isGetDenied) return
     }
-    if (this.leftOnLeader === 0 && this.consumer.pending() === 0) return this.end({kind: 'done'})
-    if (!this.isCheckingEnd) return this.askLeaderForEnd()
+    if (this.leftByLeaderCount === 0 && this.consumer.pending() === 0) {
+      return this.end({kind: 'done'})
+    }
+    if (!this.isAskingLeader) return this.askLeaderForEnd()
   }
 
   /** If the user may not ask, the consumer is trusted from then on. */
   private async askLeaderForEnd(): Promise<void> {
     const {api, session, slice, plan} = this
     const {position} = session
-    this.isCheckingEnd = true
+    this.isAskingLeader = true
     try {
       const isEnd = await reachedEnd(
         {api, stream: slice.stream, state: session.state},
@@ -370,12 +374,12 @@ export class Attempt implements OrderedReader {
         position,
       )
       if (position !== session.position) {
-        this.failedEndChecks = 0
+        this.endChecksWithoutProgress = 0
       } else if (isEnd) {
         this.end({kind: 'done'})
       } else {
-        this.failedEndChecks++
-        if (this.failedEndChecks > MAX_FAILED_END_CHECKS) {
+        this.endChecksWithoutProgress++
+        if (this.endChecksWithoutProgress > MAX_END_CHECKS_WITHOUT_PROGRESS) {
           this.onLost('the consumer has not delivered all messages')
         }
       }
@@ -388,7 +392,7 @@ export class Attempt implements OrderedReader {
       this.isGetDenied = true
       this.onIdle()
     } finally {
-      this.isCheckingEnd = false
+      this.isAskingLeader = false
     }
   }
 
@@ -407,7 +411,7 @@ export class Attempt implements OrderedReader {
       MISSED_HEARTBEATS * 2 ** plan.lostWithoutMessage,
       MAX_MISSED_HEARTBEATS,
     )
-    const isLost = consumer.beat(allowedMisses)
+    const isLost = consumer.tickAndCheckLost(allowedMisses)
     if (!isLost) return
 
     plan.lostWithoutMessage++

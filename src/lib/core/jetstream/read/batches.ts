@@ -1,6 +1,6 @@
-// Reads a range of sequences with gets. A get returns the next message of one subject from a
-// sequence on, so each request depends on the response before it. To send several at a time, the
-// sequences ahead are divided into sections, which are read concurrently and make up a batch.
+// This file reads a range of sequences with gets. A get returns the next message of one subject
+// from a sequence on, so each request depends on the response before it. To send several at a time,
+// the sequences ahead are divided into sections, which are read concurrently and make up a batch.
 // Each subject has a `Cursor`, which plans the number and length of its sections from its last
 // batch. `getBatches` merges the batches of all cursors in the order of the stream.
 
@@ -13,7 +13,7 @@ import {BASE64_GROWTH} from './stored-message.ts'
 /** A batch has this many times the sections of the one before, because many readers stop early. */
 const SECTION_GROWTH = 4
 /** A section is as long as this many messages need, going by the batch before. */
-const SECTION_MESSAGES = 4
+const PLANNED_SECTION_MESSAGES = 4
 /** A section with more messages ends its batch, because the other sections would wait for it. */
 const MAX_SECTION_MESSAGES = 16
 /** Up to this average distance of messages, a request for each sequence wastes few requests. */
@@ -51,8 +51,9 @@ export async function* getBatches(
   for (let next = first; next <= last; ) {
     const unfinished = cursors.filter((cursor) => cursor.next <= last)
     await forEachConcurrently(unfinished, CONCURRENCY.requests, (cursor) =>
-      retry(() => cursor.fill(1 / unfinished.length)),
+      retry(() => cursor.readBatchIfEmpty(1 / unfinished.length)),
     )
+    // Only the sequences that all cursors have read can be put in order.
     next = cursors.map((cursor) => cursor.next).reduce(minInteger)
 
     // Subjects can overlap.
@@ -80,7 +81,7 @@ class Cursor {
   private readonly last: Integer
   private readonly stream: Range['stream']
   /** Messages that were read, but not taken yet. */
-  private messages: Fetched[] = []
+  private untaken: Fetched[] = []
   /** The number of sections for the next batch, if the limits allow it. It can be a fraction. */
   private wantedSections = SECTION_GROWTH
   /** Average distance between the sequences of the last batch. */
@@ -97,44 +98,44 @@ class Cursor {
   }
 
   takeBefore(sequence: Integer): Fetched[] {
-    const index = this.messages.findIndex(({delivered}) => delivered.sequence >= sequence)
-    return this.messages.splice(0, index < 0 ? this.messages.length : index)
+    const index = this.untaken.findIndex(({delivered}) => delivered.sequence >= sequence)
+    return this.untaken.splice(0, index < 0 ? this.untaken.length : index)
   }
 
   /**
    * Reads the next batch, unless messages of the last one are left.
    *
-   * @param share the part of the limits that this subject may use
+   * @param limitFraction the part of the limits on bytes and requests that this subject may use
    */
-  async fill(share: number): Promise<void> {
+  async readBatchIfEmpty(limitFraction: number): Promise<void> {
     const {next: first, last} = this
-    if (this.messages.length > 0) return
+    if (this.untaken.length > 0) return
 
     // A batch waits in memory. And one message of each section is in flight at a time, in base64,
     // which together must not exceed the receive window of the link.
-    const maxBytesForLink = (SECTION_MESSAGES * this.getter.receiveWindow()) / BASE64_GROWTH
-    const maxBytes = share * Math.min(MAX_REQUESTED_BYTES, maxBytesForLink)
-    const {concurrency, length} = this.planBatch(share, maxBytes)
+    const maxBytesForLink = (PLANNED_SECTION_MESSAGES * this.getter.receiveWindow()) / BASE64_GROWTH
+    const maxBytes = limitFraction * Math.min(MAX_REQUESTED_BYTES, maxBytesForLink)
+    const {sectionCount, sectionLength} = this.planBatch(limitFraction, maxBytes)
 
-    // If this attempt fails, the next one asks for less.
+    // This value only stays if a request below fails or finds nothing: the next batch is small.
     this.wantedSections = 1
 
-    const cost = {requests: 0, bytes: 0, maxBytes}
-    const starts = Array.from({length: concurrency}, (_, i) => plus(first, i * length)).filter(
-      (start) => start <= last,
-    )
+    const usage = {requests: 0, bytes: 0, maxBytes}
+    const starts = Array.from({length: sectionCount}, (_, i) =>
+      plus(first, i * sectionLength),
+    ).filter((start) => start <= last)
     const sections = await Promise.all(
-      starts.map((start) => this.readSection(start, plus(start, length), cost)),
+      starts.map((start) => this.readSection(start, plus(start, sectionLength), usage)),
     )
 
     for (const {messages, next, isComplete} of sections) {
-      this.messages.push(...messages)
+      this.untaken.push(...messages)
       this.next = next
       if (!isComplete || next > last) break
     }
 
-    const found = this.messages.length
-    const newest = this.messages.at(-1)
+    const foundCount = this.untaken.length
+    const newest = this.untaken.at(-1)
     if (!newest) {
       // The whole batch was in a gap. The next one needs sections of several sequences to find out
       // how far the messages are apart.
@@ -145,16 +146,21 @@ class Cursor {
     // `next` is after the gap that follows the newest message. One gap after many messages says
     // little about the next ones, so it is then left out of the average.
     const measuredEnd =
-      found > MAX_SECTION_MESSAGES ? plus(newest.delivered.sequence, 1) : this.next
-    this.averageDistance = Number(minus(measuredEnd, first)) / found
-    this.averageBytes = cost.bytes / cost.requests
+      foundCount > MAX_SECTION_MESSAGES ? plus(newest.delivered.sequence, 1) : this.next
+    this.averageDistance = Number(minus(measuredEnd, first)) / foundCount
+    this.averageBytes = usage.bytes / usage.requests
     // Requests are wasted where the distances between messages vary a lot.
     this.wantedSections =
-      cost.requests > 2 * found ? Math.min(concurrency / 2, found) : concurrency * SECTION_GROWTH
+      usage.requests > 2 * foundCount
+        ? Math.min(sectionCount / 2, foundCount)
+        : sectionCount * SECTION_GROWTH
   }
 
-  /** The number of sections (`concurrency`), and the number of sequences in each (`length`). */
-  private planBatch(share: number, maxBytes: number): {concurrency: number; length: number} {
+  /** The number of sections, and the number of sequences in each. */
+  private planBatch(
+    limitFraction: number,
+    maxBytes: number,
+  ): {sectionCount: number; sectionLength: number} {
     const messages = Number(this.stream?.messages ?? 0)
     const bytes = Number(this.stream?.bytes ?? 0)
 
@@ -162,42 +168,45 @@ class Cursor {
     // requested too much. If the stream is about as large as the last batch suggests, it cannot
     // have many large messages.
     const unexplainedBytes = bytes - messages * (this.averageBytes + STORAGE_OVERHEAD)
-    const isPredictable = messages > 0 && unexplainedBytes <= MAX_REQUESTED_BYTES
-    const maxRequests = share * (isPredictable ? CONCURRENCY.messages : CONCURRENCY.requests)
+    const hasFewLargeMessages = messages > 0 && unexplainedBytes <= MAX_REQUESTED_BYTES
+    const maxRequests =
+      limitFraction * (hasFewLargeMessages ? CONCURRENCY.messages : CONCURRENCY.requests)
     const messageBytes = Math.max(this.averageBytes, messages > 0 ? bytes / messages : 0)
-    const sectionsInMaxBytes = maxBytes / (SECTION_MESSAGES * messageBytes)
-    const concurrency = Math.ceil(Math.min(this.wantedSections, sectionsInMaxBytes, maxRequests))
+    const sectionsInMaxBytes = maxBytes / (PLANNED_SECTION_MESSAGES * messageBytes)
+    const sectionCount = Math.ceil(Math.min(this.wantedSections, sectionsInMaxBytes, maxRequests))
 
     // Sections of one sequence need only one round trip, but request a run of large messages at
     // once. That is safe if there is no such run, or with few sections.
-    const isSafe = isPredictable || concurrency <= CONCURRENCY.tasks
-    if (this.averageDistance <= MAX_DENSE_DISTANCE && isSafe) return {concurrency, length: 1}
+    const mayRequestEachSequence = hasFewLargeMessages || sectionCount <= CONCURRENCY.tasks
+    if (this.averageDistance <= MAX_DENSE_DISTANCE && mayRequestEachSequence) {
+      return {sectionCount, sectionLength: 1}
+    }
     // The upper limit keeps the offsets of the sections exact numbers.
     return {
-      concurrency,
-      length: Math.min(Math.ceil(SECTION_MESSAGES * this.averageDistance), 2 ** 32),
+      sectionCount,
+      sectionLength: Math.min(Math.ceil(PLANNED_SECTION_MESSAGES * this.averageDistance), 2 ** 32),
     }
   }
 
   /**
    * Reads the messages from `start` on and before `end`.
    *
-   * @param cost is shared by the sections of a batch, which stop when it exceeds `maxBytes`
+   * @param usage is shared by the sections of a batch, which stop when it exceeds `maxBytes`
    */
   private async readSection(
     start: Integer,
     end: Integer,
-    cost: {requests: number; bytes: number; maxBytes: number},
+    usage: {requests: number; bytes: number; maxBytes: number},
   ): Promise<Section> {
     const messages: Fetched[] = []
     let next = start
     while (next < end && next <= this.last) {
-      if (messages.length === MAX_SECTION_MESSAGES || cost.bytes > cost.maxBytes) {
+      if (messages.length === MAX_SECTION_MESSAGES || usage.bytes > usage.maxBytes) {
         return {messages, next, isComplete: false}
       }
       const message = await this.getter.get({seq: next, next_by_subj: this.subject})
-      cost.requests++
-      cost.bytes += message?.frame.chunk.length ?? 0
+      usage.requests++
+      usage.bytes += message?.frame.chunk.length ?? 0
       if (!message) return {messages, next: plus(this.last, 1), isComplete: true}
 
       const {sequence} = message.delivered

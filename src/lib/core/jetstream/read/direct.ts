@@ -1,5 +1,6 @@
-// Reads a slice for --direct. Each request is a batched direct get (ADR-31): any replica responds
-// with many messages, and then with a status that says whether it has more.
+// For --direct, this file reads a slice (a part of a stream: subjects, a start and perhaps an end)
+// without a consumer. Each request is a batched direct get (ADR-31): any replica responds with many
+// messages, and then with a status that says whether it has more.
 
 import {createInbox} from '@nats-io/nats-core'
 import {CliError, deferredRejection, ExitCode} from '#core/base/errors.ts'
@@ -26,23 +27,23 @@ import {readStatus} from './protocol/status.ts'
 import type {ReadSession} from './session.ts'
 import {isAfterEnd, reachedEnd, type Slice} from './slice.ts'
 
-const BATCH = 1000
+const MAX_BATCH_MESSAGES = 1000
 /** Maximum bytes of a batch, because its messages may wait in memory. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024
 /** Time between requests when the stream has no new messages. */
 const POLL_MS = 250
 /** A request without a response is lost after this time. */
-const SILENCE_MS = 2000
+const NO_RESPONSE_MS = 2000
 const STATUS = {endOfBatch: 204, notFound: 404, tooManyResults: 413, noResponders: 503}
 
 /**
  * How a batch ended:
  * - `more`: the replica has more messages
- * - `all`: the replica has no more for now
+ * - `caught up`: the replica has no more for now
  * - `done`: the slice has ended, or the receiver wants no more
  * - an error: the batch is incomplete, and another request may succeed
  */
-type Outcome = 'more' | 'all' | 'done' | CliError
+type Outcome = 'more' | 'caught up' | 'done' | CliError
 
 /**
  * A method for `readSlice`, for at most one subject. Each batch starts after the last message, so
@@ -62,24 +63,26 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
 
   receiver.ready?.()
   for (;;) {
-    const {position} = session
+    const {position: positionBefore} = session
     const batch = new Batch(session, slice, receiver, getsOneResponse)
     const outcome = await batch.run()
     await receiver.busy
     signal.throwIfAborted()
 
     if (outcome instanceof CliError) {
-      getsOneResponse ||= api.isForeign && batch.isCutShort
+      getsOneResponse ||= api.isForeign && batch.stoppedAfterOneResponse
       await waitForStream(session, outcome)
-      if (session.position === position) await checkNextMessageSize(session, slice)
+      if (session.position === positionBefore) await checkNextMessageSize(session, slice)
       continue
     }
 
     session.noteProgress()
-    if (outcome === 'done' || (outcome === 'all' && (await isEnd(session, slice)))) break
+    if (outcome === 'done' || (outcome === 'caught up' && (await hasSliceEnded(session, slice)))) {
+      break
+    }
     // The response to a get does not show whether the stream was created again.
     if (session.isCheckDue) await session.retry(() => session.checkAndRefreshState())
-    if (outcome === 'all') await delay(POLL_MS, signal)
+    if (outcome === 'caught up') await delay(POLL_MS, signal)
   }
 
   await session.retry(() => session.checkAndRefreshState())
@@ -124,7 +127,7 @@ async function waitForStream(session: ReadSession, cause: CliError): Promise<voi
  * Whether the slice has ended when a replica has no more messages. The replica may be behind, so
  * the leader decides, if there is one that this user may ask.
  */
-async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
+async function hasSliceEnded(session: ReadSession, slice: Slice): Promise<boolean> {
   const {api, position, reporter} = session
   const {end} = slice
   if (end === undefined) return false
@@ -143,8 +146,7 @@ async function isEnd(session: ReadSession, slice: Slice): Promise<boolean> {
 
 /** One request with its own inbox, so that late responses cannot count for another one. */
 class Batch implements Listener {
-  /** Whether the first response was the only one. */
-  isCutShort = false
+  stoppedAfterOneResponse = false
   private readonly session: ReadSession
   private readonly slice: Slice
   private readonly receiver: Receiver
@@ -152,12 +154,13 @@ class Batch implements Listener {
   /** Whether the server's number of pending messages includes the message that carries it. */
   private readonly pendingIncludesOwn: boolean
   private readonly failure = deferredRejection()
-  private resolve = () => {}
+  private resolveEnded = () => {}
+  /** The first outcome counts. Frames that arrive after it are ignored. */
   private outcome: Outcome | undefined
   /** Each response must name this sequence as the one before it. Otherwise a message was lost. */
   private previousSequence: Integer = 0
-  private responses = 0
-  private readonly silence: ResponseWait
+  private responseCount = 0
+  private readonly responseWait: ResponseWait
   private hasResponseInChunk = false
 
   constructor(session: ReadSession, slice: Slice, receiver: Receiver, getsOneResponse: boolean) {
@@ -168,7 +171,7 @@ class Batch implements Listener {
     const {version} = session.state ?? getServerInfo(session.api.connection)
     this.pendingIncludesOwn =
       !('lastPerSubject' in slice.start) && !serverHas(version, 'pendingExcludesOwn')
-    this.silence = new ResponseWait(session.api.connection)
+    this.responseWait = new ResponseWait(session.api.connection)
   }
 
   async run(): Promise<Outcome> {
@@ -178,21 +181,21 @@ class Batch implements Listener {
     const reply = `${createInbox(inboxPrefix(connection))}.1`
     const subscription = tapSubscription(connection, reply, this)
     const ended = new Promise<void>((resolve) => {
-      this.resolve = resolve
+      this.resolveEnded = resolve
     })
 
     // `multi_last` is always sent with a batch size, even if only its first response arrives.
     const asksForOne = this.getsOneResponse && !('lastPerSubject' in this.slice.start)
     // The server sends the message that reaches the limit, however large it is.
     const bytes = Math.min(MAX_BATCH_BYTES, getLink(connection).receiveWindow)
-    const size = asksForOne ? {} : {batch: BATCH, max_bytes: bytes}
+    const size = asksForOne ? {} : {batch: MAX_BATCH_MESSAGES, max_bytes: bytes}
     connection.publish(subject, toJson({...queryAfter(position, this.slice), ...size}), {reply})
 
     try {
       await whileConnected(connection, Promise.race([ended, this.failure.failed]), {
         interrupt: signal,
-        check: () => this.checkSilence(),
-        lost: () => this.lost('the connection was lost', ExitCode.Unreachable),
+        check: () => this.endIfResponseIsLate(),
+        lost: () => this.endIncomplete('the connection was lost', ExitCode.Unreachable),
         refused: (error) => error.subject === subject && this.error(error),
       })
     } finally {
@@ -208,14 +211,14 @@ class Batch implements Listener {
     if (this.outcome) return
 
     this.hasResponseInChunk = true
-    this.responses++
+    this.responseCount++
     const answer = readDirectMessage(frame)
     if (!answer) {
       this.end(readOutcome(frame, session.stream))
       return
     }
     if (answer.previous !== this.previousSequence) {
-      this.lost('messages were lost in transit')
+      this.endIncomplete('messages were lost in transit')
       return
     }
 
@@ -230,7 +233,7 @@ class Batch implements Listener {
 
   /** Is called after each read of the socket, so that the wait restarts once for many messages. */
   chunk(): void {
-    if (this.hasResponseInChunk) this.silence.restart()
+    if (this.hasResponseInChunk) this.responseWait.restart()
     this.hasResponseInChunk = false
     this.receiver.chunk?.()
   }
@@ -239,19 +242,19 @@ class Batch implements Listener {
     this.failure.fail(thrown)
   }
 
-  private checkSilence(): void {
-    if (!this.silence.exceeds(SILENCE_MS)) return
-    this.isCutShort = this.responses === 1
-    this.lost('the stream does not answer')
+  private endIfResponseIsLate(): void {
+    if (!this.responseWait.exceeds(NO_RESPONSE_MS)) return
+    this.stoppedAfterOneResponse = this.responseCount === 1
+    this.endIncomplete('the stream does not answer')
   }
 
-  private lost(reason: string, exitCode: number = ExitCode.Timeout): void {
+  private endIncomplete(reason: string, exitCode: number = ExitCode.Timeout): void {
     this.end(new CliError(reason, {exitCode}))
   }
 
   private end(outcome: Outcome): void {
     this.outcome ??= outcome
-    this.resolve()
+    this.resolveEnded()
   }
 }
 
@@ -278,8 +281,8 @@ function readOutcome(frame: Frame, stream: string): Outcome {
   const pending = Number(
     /^Nats-Num-Pending: *(\d+)/m.exec(frame.headers.toString('latin1'))?.[1] ?? 0,
   )
-  if (code === STATUS.endOfBatch) return pending > 0 ? 'more' : 'all'
-  if (code === STATUS.notFound) return 'all'
+  if (code === STATUS.endOfBatch) return pending > 0 ? 'more' : 'caught up'
+  if (code === STATUS.notFound) return 'caught up'
   if (code === STATUS.noResponders) {
     return new CliError('the stream is unreachable', {exitCode: ExitCode.NoResponders})
   }

@@ -1,6 +1,7 @@
-// Finds the sequence from which a read gets the last N messages of some subjects. The server has no
-// request for that. Without gaps and filters it is a subtraction. Otherwise a search compares the
-// pending counts of temporary consumers or, where these are wrong or not safe, reads with gets.
+// This file finds the sequence from which a read gets the last N messages of some subjects. The
+// server has no request for that. Without gaps and filters it is a subtraction. Otherwise a search
+// compares the pending counts of temporary consumers or, where these are wrong or not safe, reads
+// with gets.
 
 import {half, type Integer, maxInteger, minus, plus, times} from '#core/base/integers.ts'
 import {serverHas} from '#core/base/server-versions.ts'
@@ -23,7 +24,7 @@ export async function startOfLast(
   state: StreamSummary,
 ): Promise<Integer> {
   if (wanted === 0 || (hasNoGaps(state) && subjects.length === 0)) {
-    return countBackFromEnd(state, wanted)
+    return sequenceBeforeEnd(state, wanted)
   }
 
   // If the client filters, it counts each filter with a consumer of its own. Those of server 2.9
@@ -33,7 +34,8 @@ export async function startOfLast(
     return searchWithGets(new Getter({api, stream, state}), subjects, wanted, state)
   }
 
-  // No warnings are needed here, because reading the messages afterwards prints the same ones.
+  // There is a getter if a consumer could delete messages. No warnings are needed here, because
+  // reading the messages afterwards prints the same ones.
   const getter = await chooseGetter({api, stream, state}, state.retention, SILENT)
   if (getter) return searchWithGets(getter, subjects, wanted, state)
   try {
@@ -73,25 +75,25 @@ export async function getNewestSequence(
 /** Like `getNewestSequence`, with consumers. Without such a message, returns the next sequence. */
 export async function searchNewestSequence(
   api: JetStreamApi,
-  {stream, subjects}: Source,
+  {stream, subjects}: StreamSubjects,
   state: StreamSummary,
 ): Promise<Integer> {
-  const source = {stream, subjects}
-  const isEmpty = subjects.length > 0 && (await countMessagesFrom(api, source, 1, state)) === 0
-  return isEmpty ? plus(state.lastSequence, 1) : searchWithConsumers(api, source, 1, state)
+  const target = {stream, subjects}
+  const isEmpty = subjects.length > 0 && (await countMessagesFrom(api, target, 1, state)) === 0
+  return isEmpty ? plus(state.lastSequence, 1) : searchWithConsumers(api, target, 1, state)
 }
 
-type Source = {stream: string; subjects: string[]}
+type StreamSubjects = {stream: string; subjects: string[]}
 
 /**
- * Whether the consumer gets no filters, and the client applies them instead. Server 2.9 ignores
- * several filters, and later servers without `matchesSeveralFilters` may omit messages. They do
- * match separate literal subjects correctly, but can need milliseconds for each message. So they
- * get such filters only for the keys of a bucket, which have few revisions.
+ * Whether a consumer for several subjects gets no filters, and the client applies them instead.
+ * Server 2.9 ignores several filters, and later servers without `matchesSeveralFilters` may omit
+ * messages. Those match separate literal subjects correctly, but can need milliseconds for each
+ * message, which is acceptable only for the keys of a bucket, as these have few revisions.
  */
 export function isFilteredByClient(
   api: JetStreamApi,
-  {stream, subjects}: Source,
+  {stream, subjects}: StreamSubjects,
   state?: StreamSummary,
 ) {
   if (subjects.length <= 1 || !state) return false
@@ -113,19 +115,19 @@ const hasOverlap = (subjects: string[]): boolean =>
 /** The number of messages from a sequence on. */
 function countMessagesFrom(
   api: JetStreamApi,
-  source: Source,
+  target: StreamSubjects,
   sequence: Integer,
   state: StreamSummary,
 ) {
-  return isFilteredByClient(api, source, state)
-    ? countEachSubject(api, source, {sequence})
-    : countPending(api, source, {sequence})
+  return isFilteredByClient(api, target, state)
+    ? countEachSubject(api, target, {sequence})
+    : countPending(api, target, {sequence})
 }
 
 /** A message counts once for each filter that matches it. */
 export async function countEachSubject(
   api: JetStreamApi,
-  {stream, subjects}: Source,
+  {stream, subjects}: StreamSubjects,
   start: Start,
 ): Promise<number> {
   let sum = 0
@@ -135,8 +137,8 @@ export async function countEachSubject(
   return sum
 }
 
-/** The sequence `distance` before the end, or the first one. */
-const countBackFromEnd = ({firstSequence, lastSequence}: StreamSummary, distance: Integer) =>
+/** The first of the last `distance` sequences, but none before the start of the stream. */
+const sequenceBeforeEnd = ({firstSequence, lastSequence}: StreamSummary, distance: Integer) =>
   maxInteger(firstSequence, minus(plus(lastSequence, 1), distance))
 
 /**
@@ -145,7 +147,7 @@ const countBackFromEnd = ({firstSequence, lastSequence}: StreamSummary, distance
  */
 async function searchWithConsumers(
   api: JetStreamApi,
-  source: Source,
+  target: StreamSubjects,
   wanted: number,
   state: StreamSummary,
 ): Promise<Integer> {
@@ -153,30 +155,30 @@ async function searchWithConsumers(
   // Messages that are stored during the search are pending too, so those from `end` on are
   // subtracted.
   const countFrom = async (sequence: Integer) =>
-    (await countMessagesFrom(api, source, sequence, state)) -
-    (await countMessagesFrom(api, source, end, state))
+    (await countMessagesFrom(api, target, sequence, state)) -
+    (await countMessagesFrom(api, target, end, state))
 
-  // The search goes back in growing steps, and then halves the last one. From `tooFew` on there are
-  // fewer than `wanted` messages; from `enough` on there are enough, or it is the first sequence.
-  let tooFew = end
-  let enough = state.firstSequence
+  // The search goes back in growing steps, and then halves the last one. `startWithEnough` can also
+  // be the first sequence, if the stream has fewer than `wanted` messages.
+  let startWithTooFew = end
+  let startWithEnough = state.firstSequence
   for (
     let distance: Integer = wanted;
-    countBackFromEnd(state, distance) > enough;
+    sequenceBeforeEnd(state, distance) > startWithEnough;
     distance = times(distance, 4)
   ) {
-    const sequence = countBackFromEnd(state, distance)
-    if ((await countFrom(sequence)) < wanted) tooFew = sequence
-    else enough = sequence
+    const sequence = sequenceBeforeEnd(state, distance)
+    if ((await countFrom(sequence)) < wanted) startWithTooFew = sequence
+    else startWithEnough = sequence
   }
 
-  while (minus(tooFew, enough) > 1) {
-    const middle = plus(enough, half(minus(tooFew, enough)))
-    if ((await countFrom(middle)) < wanted) tooFew = middle
-    else enough = middle
+  while (minus(startWithTooFew, startWithEnough) > 1) {
+    const middle = plus(startWithEnough, half(minus(startWithTooFew, startWithEnough)))
+    if ((await countFrom(middle)) < wanted) startWithTooFew = middle
+    else startWithEnough = middle
   }
 
-  return enough
+  return startWithEnough
 }
 
 /** `startOfLast` with gets: reads the messages before the end, in growing steps. */
@@ -186,20 +188,20 @@ async function searchWithGets(
   wanted: number,
   state: StreamSummary,
 ): Promise<Integer> {
-  let missing = wanted
+  let stillWanted = wanted
   let rangeEnd = state.lastSequence
   for (let distance: Integer = wanted; ; distance = times(distance, 2)) {
-    const first = countBackFromEnd(state, distance)
+    const first = sequenceBeforeEnd(state, distance)
     const range = {subjects, first: maxInteger(1, first), last: rangeEnd, stream: state}
     const sequences: Integer[] = []
     for await (const batch of getBatches(getter, range)) {
       sequences.push(...batch.map(({delivered}) => delivered.sequence))
     }
-    if (sequences.length >= missing || first === state.firstSequence) {
-      return sequences.at(-missing) ?? first
+    if (sequences.length >= stillWanted || first === state.firstSequence) {
+      return sequences.at(-stillWanted) ?? first
     }
 
-    missing -= sequences.length
+    stillWanted -= sequences.length
     rangeEnd = minus(first, 1)
   }
 }

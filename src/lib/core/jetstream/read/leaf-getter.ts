@@ -1,9 +1,10 @@
-// Gets messages through a leaf node, whose connection is closed by a response above `max_payload`.
-// There are three methods, with ever smaller responses: the leader sends a message in base64, a
-// direct get adds a few headers, and a temporary consumer adds nothing. Only the leader's response
-// is certain to be current. So a message that may be large is first read without base64, which
-// shows its size. The leader is then asked for it if it is small, or else asked to confirm it.
-// A request whose response may be too large is sent only once (`…Once`).
+// `LeafGetter` gets messages through a leaf node, whose connection is closed by a response above
+// `max_payload`. There are three methods, with ever smaller responses: the leader sends a message
+// in base64, a direct get adds a few headers, and a temporary consumer adds nothing. Only the
+// leader's response is certain to be current. So a message that may be large is first read without
+// base64, which shows its size. The leader is then asked for it if it is small, or else to confirm
+// it.
+// Methods whose names end in `Once` do not repeat their request, as it may close the connection.
 
 import {createLimiter, type Limiter} from '#core/base/concurrent.ts'
 import {describeError, ExitCode} from '#core/base/errors.ts'
@@ -47,14 +48,14 @@ const SMALL_BYTES = 8 * 1024
 const FEW_MESSAGES = 4
 
 /** What all getters of a command share for one stream. */
-type SharedState = {
-  state?: Promise<StreamSummary | undefined>
+type SharedByGetters = {
+  stateRequest?: Promise<StreamSummary | undefined>
   /** Consumers whose message was small enough for the leader's response, or that found none. */
   needlessConsumers: number
   oneAtATime: Limiter
 }
 /** Each command has its own `Permissions`. The inner key is the API prefix and the stream. */
-const sharedByCommand = new WeakMap<Permissions, Map<string, SharedState>>()
+const sharedByCommand = new WeakMap<Permissions, Map<string, SharedByGetters>>()
 
 /**
  * The result of a method that has worked: `message` is undefined if there is none. The `try…`
@@ -65,17 +66,18 @@ type Found = {message?: DirectMessage}
 export class LeafGetter {
   private readonly api: JetStreamApi
   private readonly stream: string
-  private readonly shared: SharedState
+  private readonly shared: SharedByGetters
+  /** The one that the caller gave, or else `fromLeader` requests it. Undefined while unknown. */
   private state: StreamSummary | undefined
-  /** Whether this getter has requested the state itself. An older one can lack new messages. */
-  private isStateFresh = false
+  /** False if the state comes from the caller or another getter, and so can lack new messages. */
+  private hasRequestedState = false
 
   constructor(api: JetStreamApi, stream: string, state?: StreamSummary) {
     this.api = api
     this.stream = stream
     this.state = state
 
-    const streams = sharedByCommand.get(api.permissions) ?? new Map<string, SharedState>()
+    const streams = sharedByCommand.get(api.permissions) ?? new Map<string, SharedByGetters>()
     const key = `${api.prefix}.${stream}`
     this.shared = streams.get(key) ?? {needlessConsumers: 0, oneAtATime: createLimiter(1)}
     sharedByCommand.set(api.permissions, streams.set(key, this.shared))
@@ -83,8 +85,8 @@ export class LeafGetter {
 
   /** Like `getDirect`. */
   async fromReplica(query: MessageQuery): Promise<DirectMessage | undefined> {
-    if (!this.mayBeLarge(query, 1)) return getDirect(this.api, this.stream, query)
-    const found = this.hasLargeMessages ? await this.tryConsumer(query) : undefined
+    if (!this.mayExceedPayload(query, 1)) return getDirect(this.api, this.stream, query)
+    const found = this.hasLargeAverageSize ? await this.tryConsumer(query) : undefined
     return (found ?? (await this.getDirectOnce(this.api, query))).message
   }
 
@@ -92,9 +94,9 @@ export class LeafGetter {
   async fromLeader(query: MessageQuery): Promise<StoredMessage | undefined> {
     const {api, stream} = this
     this.state ??= await this.readState()
-    if (!this.mayBeLarge(query, BASE64_GROWTH)) return requestMessage(api, stream, query)
+    if (!this.mayExceedPayload(query, BASE64_GROWTH)) return requestMessage(api, stream, query)
 
-    // Without a message only the leader is left, which may have one that the replica lacks.
+    // If no other method finds a message, the leader may still have one that a replica lacks.
     const message = (await this.tryWithoutBase64(query))?.message
     if (!message) return this.askLeaderOnce(query)
 
@@ -102,7 +104,7 @@ export class LeafGetter {
     const isFromMirror = message.stream !== stream
     // The only server of a stream is its leader.
     if (!isFromMirror && this.state?.isSingle) return toStoredMessage(message)
-    if (this.fitsBase64(size) && (size <= SMALL_BYTES || isFromMirror)) {
+    if (this.fitsInBase64(size) && (size <= SMALL_BYTES || isFromMirror)) {
       return requestMessage(api, stream, query)
     }
 
@@ -114,27 +116,27 @@ export class LeafGetter {
   /** Undefined if the user may not ask for it, or it is not imported. */
   private async readState(): Promise<StreamSummary | undefined> {
     const {api, stream, shared} = this
-    this.isStateFresh = shared.state === undefined
+    this.hasRequestedState = shared.stateRequest === undefined
     // Other getters wait for the same request, so the signal of this one must not abort it.
-    shared.state ??= api.unaborted.safetyCheck((api) =>
+    shared.stateRequest ??= api.unaborted.safetyCheck((api) =>
       streamInfo(api, stream).then(toStreamSummary),
     )
     try {
-      return await shared.state
+      return await shared.stateRequest
     } catch (error) {
       if (describeError(error).exitCode === ExitCode.NoResponders) return undefined
-      shared.state = undefined
+      shared.stateRequest = undefined
       throw error
     }
   }
 
   /** @param growth by how much the method enlarges a message */
-  private mayBeLarge(query: MessageQuery, growth: number): boolean {
+  private mayExceedPayload(query: MessageQuery, growth: number): boolean {
     const {api, state} = this
     if (!state) return true
     if (!mayCrossLeaf(api, state)) return false
 
-    const isAfterState = !this.isStateFresh && 'seq' in query && query.seq > state.lastSequence
+    const isAfterState = !this.hasRequestedState && 'seq' in query && query.seq > state.lastSequence
     // `max_msg_size` proves nothing, because it may have been lowered.
     return isAfterState || !fitsResponse(api, Number(state.bytes) * growth)
   }
@@ -143,12 +145,12 @@ export class LeafGetter {
    * Whether messages may be so close to `max_payload` that the headers of a direct get exceed it.
    * If not, a direct get is the cheapest way to read one.
    */
-  private get hasLargeMessages(): boolean {
+  private get hasLargeAverageSize(): boolean {
     const {bytes = 0, messages = 0} = this.state ?? {}
     return !fitsResponse(this.api, (FEW_MESSAGES * Number(bytes)) / Math.max(1, Number(messages)))
   }
 
-  private fitsBase64(size: number): boolean {
+  private fitsInBase64(size: number): boolean {
     return fitsResponse(this.api, size * BASE64_GROWTH)
   }
 
@@ -159,7 +161,7 @@ export class LeafGetter {
 
   /** Tries a direct get and a consumer. The consumer comes first if messages are large. */
   private async tryWithoutBase64(query: MessageQuery): Promise<Found | undefined> {
-    const consumed = this.hasLargeMessages ? await this.tryConsumer(query) : undefined
+    const consumed = this.hasLargeAverageSize ? await this.tryConsumer(query) : undefined
     if (consumed) return consumed
 
     const allowsDirect = this.state?.allowsDirect !== false
@@ -177,9 +179,9 @@ export class LeafGetter {
     try {
       return {message: await getDirect(api, this.stream, query, {canRepeat: false})}
     } catch (error) {
-      const explained = await this.explainTimeout(query, error)
-      const found = explained instanceof LargeResponseError && (await this.tryConsumer(query))
-      if (!found) throw explained
+      const explainedError = await this.explainTimeout(query, error)
+      const found = explainedError instanceof LargeResponseError && (await this.tryConsumer(query))
+      if (!found) throw explainedError
       return found
     }
   }
@@ -198,7 +200,7 @@ export class LeafGetter {
       }))
       // If a consumer has failed, the limit keeps further ones from being tried.
       if (!found) shared.needlessConsumers = MAX_NEEDLESS_CONSUMERS
-      else if (this.fitsBase64(found.message?.frame.chunk.length ?? 0)) shared.needlessConsumers++
+      else if (this.fitsInBase64(found.message?.frame.chunk.length ?? 0)) shared.needlessConsumers++
       return found
     })
   }
@@ -210,15 +212,16 @@ export class LeafGetter {
    */
   private async confirmWithLeader(query: MessageQuery, message: DirectMessage) {
     let newest = toStoredMessage(message)
-    const counted = await this.api.ifPermitted((api) =>
+    const leaderCount = await this.api.ifPermitted((api) =>
       countSubjects(api, this.stream, newest.subject),
     )
-    const isDeleted = counted && (counted.total === 0 || newest.seq < counted.info.state.first_seq)
+    const isDeleted =
+      leaderCount && (leaderCount.total === 0 || newest.seq < leaderCount.info.state.first_seq)
     if (!('last_by_subj' in query)) return isDeleted ? this.askLeaderOnce(query) : newest
 
     // The recursion ends, because each step is a query by sequence, which returns above. If the
     // user may not ask for the last sequence, there is only one step.
-    const searchEnd: Integer = counted?.info.state.last_seq ?? plus(newest.seq, 1)
+    const searchEnd: Integer = leaderCount?.info.state.last_seq ?? plus(newest.seq, 1)
     while (newest.seq < searchEnd) {
       const next = await this.fromLeader({
         seq: plus(newest.seq, 1),

@@ -1,7 +1,7 @@
-// A temporary consumer whose consumer sequence shows lost messages (ADR-17). The order of the calls
-// is `create`, `start`, `stop` and `remove`. Its modes slow down for a slow reader in different
-// ways, none of which pauses the connection: a push consumer delays its answer to flow control
-// (ADR-9), and a pull consumer delays its next request.
+// `OrderedConsumer` is a temporary consumer whose consumer sequence shows lost messages (ADR-17).
+// The order of the calls is `create`, `start`, `stop` and `remove`. It slows down for a slow reader
+// without pausing the connection: a push consumer delays its answer to flow control (ADR-9), and a
+// pull consumer delays its next request.
 
 import {
   createInbox,
@@ -58,7 +58,7 @@ const MAX_SINGLE_REQUESTS = 100
  * An idle consumer gets a request after this many heartbeats, because servers delete it after 5
  * seconds without one.
  */
-const KEEP_ALIVE_BEATS = 2
+const KEEP_ALIVE_INTERVALS = 2
 /** How long to wait for the creation of a consumer before removing it. */
 const CREATION_WAIT_MS = 300
 /**
@@ -92,7 +92,7 @@ export class OrderedConsumer {
   private readonly subscription: Subscription
   private readonly stopWatching: () => void
   /** What has arrived before `start`; undefined after it. */
-  private heldFrames: Frame[] | undefined = []
+  private framesBeforeStart: Frame[] | undefined = []
   private creation: Promise<CreatedConsumer> | undefined
   /**
    * Resolves if messages arrive long before the response to the creation. The consumer's details
@@ -104,13 +104,12 @@ export class OrderedConsumer {
   /** Only in the modes `pull` and `single`, after `create`. */
   private requests: PullRequests | undefined
 
-  /** Messages of a pull request. */
-  private batch = 0
-  /** Messages after the newest one that has arrived. */
-  private remaining = 0
-  private deliveredCount = 0
+  private messagesPerRequest = 0
+  /** The messages that the consumer has after the newest one that has arrived. */
+  private pendingCount = 0
+  private receivedCount = 0
 
-  /** Messages and statuses. */
+  /** It counts messages and statuses, while `receivedCount` counts only messages. */
   private responseCount = 0
   private hasResponseInChunk = false
   /**
@@ -119,15 +118,14 @@ export class OrderedConsumer {
    */
   private noRespondersDeadline = 0
 
-  /** Number of heartbeat intervals since the last response. */
-  private silentBeats = 0
-  /** Unlike `silentBeats`, this leaves out the time in which other data delays a response. */
+  /** `tickAndCheckLost` counts it up, and each response resets it. */
+  private intervalsWithoutResponse = 0
+  /** The same time, without the part in which other data delays a response. */
   private readonly sinceLastResponse: ResponseWait
-  /** Number of heartbeats since the last message, while the consumer has more. */
-  private stalledBeats = 0
+  /** It only counts while the consumer has more messages, and the reader is not busy. */
+  private heartbeatsWithoutMessage = 0
 
-  /** Whether the reader is busy. */
-  private isPaused = false
+  private isReaderBusy = false
   private isStopped = false
 
   constructor(api: JetStreamApi, options: ReadOptions, mode: Mode, reader: OrderedReader) {
@@ -158,7 +156,7 @@ export class OrderedConsumer {
 
   /** Number of messages after the newest one. */
   pending(): number {
-    return this.remaining
+    return this.pendingCount
   }
 
   /** Whether a message or status has arrived. */
@@ -180,8 +178,8 @@ export class OrderedConsumer {
 
     // Messages that the consumer has already delivered are not pending, but the reader still has to
     // get them. So the count of such a consumer must not be 0.
-    this.remaining = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
-    this.batch = Math.min(options.batch, consumer.maxBatch)
+    this.pendingCount = consumer.isUnused ? consumer.pending : Math.max(1, consumer.pending)
+    this.messagesPerRequest = Math.min(options.batch, consumer.maxBatch)
     if (mode !== 'push') {
       this.requests = new PullRequests(api, consumer.stream, consumer.name, inbox)
       // `handleRefusal` reports a refusal, so the connection need not warn of it.
@@ -192,14 +190,14 @@ export class OrderedConsumer {
 
   /** Passes on what has arrived so far, and begins to request messages. */
   start(): void {
-    const {heldFrames = []} = this
-    this.heldFrames = undefined
+    const {framesBeforeStart = []} = this
+    this.framesBeforeStart = undefined
     this.sinceLastResponse.restart()
     this.noRespondersDeadline = performance.now() + INTEREST.timeout
     try {
-      for (const frame of heldFrames) this.message(frame)
+      for (const frame of framesBeforeStart) this.message(frame)
       this.afterChunk()
-      this.refill()
+      this.allowMoreMessages()
     } catch (thrown) {
       this.reader.onError(thrown)
     }
@@ -230,30 +228,31 @@ export class OrderedConsumer {
   }
 
   /**
-   * To be called once per heartbeat interval. Sends a request if that is needed to keep a paused
-   * pull consumer alive.
+   * To be called once per heartbeat interval. Sends a request if that is needed to keep a pull
+   * consumer alive while the reader is busy.
    *
-   * @returns whether the consumer is lost: for more than `allowed` intervals, it has sent nothing,
-   *   or only heartbeats although it has more messages
+   * @returns whether the consumer is lost: for more than `allowedMisses` intervals, it has sent
+   *   nothing, or only heartbeats although it has more messages
    */
-  beat(allowed: number): boolean {
-    this.silentBeats++
+  tickAndCheckLost(allowedMisses: number): boolean {
+    this.intervalsWithoutResponse++
     if (this.requests?.expected === 0) {
       // No messages are wanted, but without requests the server deletes the consumer.
-      if (this.silentBeats % KEEP_ALIVE_BEATS === 0) this.request({batch: 1})
+      if (this.intervalsWithoutResponse % KEEP_ALIVE_INTERVALS === 0) this.request({batch: 1})
       return false
     }
 
     const isSilent =
-      this.silentBeats > allowed && this.sinceLastResponse.exceeds(allowed * HEARTBEAT_MS)
-    return isSilent || this.stalledBeats > allowed
+      this.intervalsWithoutResponse > allowedMisses &&
+      this.sinceLastResponse.exceeds(allowedMisses * HEARTBEAT_MS)
+    return isSilent || this.heartbeatsWithoutMessage > allowedMisses
   }
 
   private message(frame: Frame) {
     if (this.isStopped) return
-    if (this.heldFrames) {
-      if (this.heldFrames.length === 0) this.inferFromFirstMessage(frame)
-      this.heldFrames.push(frame.copy())
+    if (this.framesBeforeStart) {
+      if (this.framesBeforeStart.length === 0) this.inferFromFirstMessage(frame)
+      this.framesBeforeStart.push(frame.copy())
       return
     }
     if (this.responseCount === 0) {
@@ -263,16 +262,16 @@ export class OrderedConsumer {
 
     this.responseCount++
     this.hasResponseInChunk = true
-    this.silentBeats = 0
+    this.intervalsWithoutResponse = 0
     // Only a message has a reply subject with delivery data.
     if (!this.delivery.read(frame)) return this.handleStatus(frame)
-    if (this.delivery.consumerSequence !== this.deliveredCount + 1) {
+    if (this.delivery.consumerSequence !== this.receivedCount + 1) {
       return this.reader.onLost('messages were lost in transit')
     }
 
-    this.deliveredCount++
-    this.stalledBeats = 0
-    this.remaining = this.delivery.pending
+    this.receivedCount++
+    this.heartbeatsWithoutMessage = 0
+    this.pendingCount = this.delivery.pending
     this.requests?.noteMessage(frame)
     this.reader.message(frame, this.delivery)
   }
@@ -305,10 +304,10 @@ export class OrderedConsumer {
   }
 
   private requestAgainSoon(status: PullStatus): void {
-    this.silentBeats = 0
+    this.intervalsWithoutResponse = 0
     this.requests?.noteEnd(status)
     const requestAgain = () => {
-      if (!this.api.connection.isClosed()) this.refill()
+      if (!this.api.connection.isClosed()) this.allowMoreMessages()
     }
     setTimeout(requestAgain, INTEREST.interval).unref()
   }
@@ -317,8 +316,8 @@ export class OrderedConsumer {
     const status = readStatus(frame)
     if (!status) return
 
-    const {meaning, code, description, answerTo, delivered: newest = 0} = status
-    if (newest > this.deliveredCount) {
+    const {meaning, code, description, answerTo, delivered: sentCount = 0} = status
+    if (sentCount > this.receivedCount) {
       this.reader.onLost('messages were lost in transit')
     } else if (answerTo) {
       this.flowControl.noteQuestion(answerTo, frame.reply !== '')
@@ -331,7 +330,7 @@ export class OrderedConsumer {
     } else if (meaning !== 'alive') {
       this.reader.onLost(description.toLowerCase() || 'the consumer is unreachable')
     } else {
-      if (this.remaining > 0 && !this.isPaused) this.stalledBeats++
+      if (this.pendingCount > 0 && !this.isReaderBusy) this.heartbeatsWithoutMessage++
       this.reader.onIdle()
     }
   }
@@ -351,30 +350,32 @@ export class OrderedConsumer {
     if (this.isStopped) return
 
     const {busy} = this.reader
-    if (busy && !this.isPaused) {
-      this.isPaused = true
+    if (busy && !this.isReaderBusy) {
+      this.isReaderBusy = true
       busy.then(() => {
-        this.isPaused = false
-        this.refill()
+        this.isReaderBusy = false
+        this.allowMoreMessages()
       }, this.reader.onError)
     }
 
-    this.refill()
+    this.allowMoreMessages()
   }
 
   /** Lets the server send more messages, unless the reader is behind. */
-  private refill(): void {
-    if (this.isPaused || this.isStopped) return
+  private allowMoreMessages(): void {
+    if (this.isReaderBusy || this.isStopped) return
 
     this.flowControl.answer()
     const {requests} = this
     if (!requests) return
 
     // Without a limit in bytes, the number of messages has to suit the link.
-    const batch = this.limitsBytes ? this.batch : Math.min(this.batch, requests.maxBatchForLink)
+    const batch = this.limitsBytes
+      ? this.messagesPerRequest
+      : Math.min(this.messagesPerRequest, requests.maxBatchForLink)
     if (this.mode === 'single') {
       // There is one open request for each remaining message, and at least one.
-      const wanted = Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.remaining))
+      const wanted = Math.max(1, Math.min(MAX_SINGLE_REQUESTS, this.pendingCount))
       this.request({batch: 1, expires: HEARTBEAT_MS * 1e6}, wanted - requests.expected)
     } else if (requests.expected <= batch / 2) {
       this.request({batch: batch - requests.expected, idle_heartbeat: HEARTBEAT_MS * 1e6})

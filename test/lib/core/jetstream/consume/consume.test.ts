@@ -111,20 +111,20 @@ describe('WaitLimit', () => {
   test('gives a consumer more time if it becomes unreachable after it has responded', () => {
     const limit = new WaitLimit(1000)
     expect(limit.beginOutage()).toBe(false)
-    expect(limit.left).toBeLessThanOrEqual(1000)
+    expect(limit.msLeft).toBeLessThanOrEqual(1000)
     limit.restart()
     expect(limit.beginOutage()).toBe(true)
     expect(limit.beginOutage()).toBe(false)
-    expect(limit.left).toBeGreaterThan(29_000)
+    expect(limit.msLeft).toBeGreaterThan(29_000)
     limit.noteResponse()
-    expect(limit.left).toBeLessThanOrEqual(1000)
+    expect(limit.msLeft).toBeLessThanOrEqual(1000)
   })
 
   test('keeps a longer timeout during an outage', () => {
     const limit = new WaitLimit(600_000)
     limit.restart()
     limit.beginOutage()
-    expect(limit.left).toBeGreaterThan(590_000)
+    expect(limit.msLeft).toBeGreaterThan(590_000)
   })
 })
 

@@ -1,7 +1,7 @@
 import {expect, onTestFinished, test} from 'vitest'
 import {JetStreamApi} from '#core/jetstream/api/api.ts'
 import {PublishCondition} from '#core/jetstream/publish/condition.ts'
-import {InFlight, type PendingMessage} from '#core/jetstream/publish/in-flight.ts'
+import {InFlight, type InFlightMessage} from '#core/jetstream/publish/in-flight.ts'
 import {createRecovery} from '#core/jetstream/publish/recovery.ts'
 import type {Outgoing} from '#core/message/outgoing.ts'
 import {connectAsCommand} from '#support/servers/connection.ts'
@@ -23,7 +23,7 @@ test('a message is not sent again if the connection is lost during the search fo
   }, 10)
   onTestFinished(() => clearInterval(ticks))
 
-  const reportStored = (message: PendingMessage<Outgoing>) =>
+  const reportStored = (message: InFlightMessage<Outgoing>) =>
     inFlight.markStored(message, undefined)
   const recovery = createRecovery({
     api: new JetStreamApi(connection, {timeout: 5000}),

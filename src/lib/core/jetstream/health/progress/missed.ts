@@ -12,7 +12,7 @@ import {hasPosition, INTERVAL_MS, measureAge, type Sample, subtract} from './sam
 // So a loss is proven only if the consumer wanted a message of the gap, and the state of the stream
 // shows a limit that deletes. If a limit only may have been reached, the loss is possible.
 
-/** The sequences that a consumer has not delivered, and that its stream no longer has. */
+/** The `size` sequences that a consumer has not delivered, and that its stream no longer has. */
 type Gap = {info: StreamInfo; consumer: ConsumerInfo; size: number}
 
 /** Finds the consumers whose next messages a limit has deleted. */
@@ -31,8 +31,8 @@ export const findPossiblySkipped = (sample: Sample): {consumer: string; evidence
   listGaps(sample).flatMap((gap) => {
     const {info, consumer, size} = gap
     // With a filter, the position stays behind other subjects while there is nothing to deliver.
-    const isUnread = Boolean(consumer.num_pending) && !hasClient(consumer)
-    if (!receivesAll(info, consumer) && !isUnread) return []
+    const hasBacklogWithoutClient = Boolean(consumer.num_pending) && !hasClient(consumer)
+    if (!receivesAll(info, consumer) && !hasBacklogWithoutClient) return []
     if (describeProvenLoss(gap) || !mayHaveReachedAnyLimit(gap)) return []
 
     const evidence = `may have missed up to ${counted(size, 'message')} that the stream no longer has`
@@ -52,32 +52,34 @@ function listGaps({info, consumers}: Sample): Gap[] {
 
 /** Describes the limit that has deleted a message of the consumer, if their state shows that. */
 function describeProvenLoss(gap: Gap): string | undefined {
-  if (!hasWantedMessage(gap) || mayHaveMovedOn(gap)) return undefined
+  if (!containsMessageForConsumer(gap) || mayHaveOutdatedPosition(gap)) return undefined
   // A limit per subject leaves gaps by replacing old values, which is no loss. Only the expiry of
   // the last message is proof in spite of such a limit, so it is checked first.
   if (hasLastMessageExpired(gap)) return describeMaxAge(gap.info)
-  if (mayHaveReplaced(gap.info)) return undefined
-  return describeReachedLimit(gap) ?? describeOnlyPossibleCause(gap)
+  if (mayBeAtSubjectLimit(gap.info)) return undefined
+  return describeReachedLimit(gap) ?? describeIfOnlyLimitsDelete(gap)
 }
 
 /** Whether the gap has a message that the consumer would have delivered. */
-function hasWantedMessage({info, consumer, size}: Gap): boolean {
+function containsMessageForConsumer({info, consumer, size}: Gap): boolean {
   const {mirror} = info.config
   // A mirror leaves out the sequences that it does not copy.
-  const hasOwnGaps = mirror?.filter_subject || mirror?.subject_transforms?.length
-  if (hasOwnGaps || (mirror && info.state.num_deleted) || !receivesAll(info, consumer)) return false
+  const isFilteredMirror = mirror?.filter_subject || mirror?.subject_transforms?.length
+  if (isFilteredMirror || (mirror && info.state.num_deleted) || !receivesAll(info, consumer)) {
+    return false
+  }
 
-  const predatesMessages =
+  const isOlderThanAllMessages =
     info.state.messages === 0 || wasCreatedBefore(consumer, info.state.first_ts)
   switch (consumer.config.deliver_policy) {
     case 'last_per_subject':
       // Such a consumer skips old messages on purpose, but not those from after its creation.
-      return predatesMessages
+      return isOlderThanAllMessages
     case 'last':
       // Server 2.10 starts at the last sequence even if that is gone, and with replicas reports
       // position 0 until the first delivery. So neither a gap of 1 nor position 0 is proof alone.
       if (hasDelivered(consumer)) return true
-      return size > 1 && (predatesMessages || Boolean(consumer.delivered?.stream_seq))
+      return size > 1 && (isOlderThanAllMessages || Boolean(consumer.delivered?.stream_seq))
     case 'by_start_time':
       // A new consumer whose start is after the last message has skipped the gap on purpose.
       return (
@@ -93,25 +95,26 @@ function hasWantedMessage({info, consumer, size}: Gap): boolean {
 const wasCreatedBefore = ({created = ''}: ConsumerInfo, time = ''): boolean =>
   Date.parse(created) < Date.parse(time)
 
-/** Whether a busy consumer was asked before its stream, and may have moved on since. */
-const mayHaveMovedOn = ({info, consumer}: Gap): boolean =>
+/** Whether a busy consumer was looked up before its stream, and may have moved on since. */
+const mayHaveOutdatedPosition = ({info, consumer}: Gap): boolean =>
   serverClock(consumer) < Date.parse(info.state.last_ts ?? '') &&
   isTime(consumer.delivered?.last_active) &&
   measureAge(consumer, consumer.delivered.last_active) < INTERVAL_MS
 
 /** Whether a subject can be at its limit, where each new message replaces an older one. */
-function mayHaveReplaced({config, state}: StreamInfo): boolean {
-  const {max_msgs_per_subject: limit = 0, discard_new_per_subject: refuses} = config
+function mayBeAtSubjectLimit({config, state}: StreamInfo): boolean {
+  const {max_msgs_per_subject: limit = 0, discard_new_per_subject: refusesNew} = config
   // Every other subject has at least one message.
   const mostOnOneSubject = subtract(state.messages, state.num_subjects || 1) + 1
-  return limit > 0 && !refuses && (state.messages === 0 || mostOnOneSubject >= limit)
+  return limit > 0 && !refusesNew && (state.messages === 0 || mostOnOneSubject >= limit)
 }
 
 /** Whether the consumer would have delivered every message of the gap. */
 const isCountExact = ({info, consumer, size}: Gap): boolean =>
-  size === 1 || (!mayHaveReplaced(info) && consumer.config.deliver_policy !== 'last_per_subject')
+  size === 1 ||
+  (!mayBeAtSubjectLimit(info) && consumer.config.deliver_policy !== 'last_per_subject')
 
-/** Whether the max age has passed since a time. */
+/** Whether the max age (in nanoseconds) has passed since a time. */
 const hasMaxAgePassed = (info: StreamInfo, time: string | undefined): boolean =>
   Boolean(info.config.max_age) &&
   isTime(time) &&
@@ -125,11 +128,11 @@ function hasLastMessageExpired({info, consumer}: Gap): boolean {
   const {config, state} = info
   // With other retentions, messages from before the creation of this consumer may have been removed
   // because other consumers acknowledged them.
-  const wasForConsumer =
+  const cannotBeAckedByOthers =
     config.retention === 'limits' ||
     !hasDelivered(consumer) ||
     wasCreatedBefore(consumer, state.last_ts)
-  return state.messages === 0 && hasMaxAgePassed(info, state.last_ts) && wasForConsumer
+  return state.messages === 0 && hasMaxAgePassed(info, state.last_ts) && cannotBeAckedByOthers
 }
 
 /** Describes a limit on messages, bytes or age at which the stream is deleting messages. */
@@ -144,7 +147,7 @@ function describeReachedLimit({info, consumer, size}: Gap): string | undefined {
     }
     // The free space is less than the last deleted message, whose size is not known. Near the
     // limit, assume as many average messages as the gap has. Otherwise, assume one.
-    if (hasNoRoom(info, isNearLimit(state.bytes, maxBytes) ? size : 1)) {
+    if (wouldExceedMaxBytes(info, isNearLimit(state.bytes, maxBytes) ? size : 1)) {
       return `the stream is at its limit of ${bytes(maxBytes)}`
     }
   }
@@ -153,14 +156,20 @@ function describeReachedLimit({info, consumer, size}: Gap): string | undefined {
   // that was away for the whole max age has also left its next messages time to expire.
   const isFirstExpiring = isNearLimit(measureAge(info, state.first_ts) * 1e6, config.max_age)
   const {last_active: lastDelivery} = consumer.delivered ?? {}
-  const wasAway = hasMaxAgePassed(info, hasDelivered(consumer) ? lastDelivery : consumer.created)
-  return (isFirstExpiring && mayHaveReachedMaxAge(info)) || wasAway
+  const wasIdleForMaxAge = hasMaxAgePassed(
+    info,
+    hasDelivered(consumer) ? lastDelivery : consumer.created,
+  )
+  return (isFirstExpiring && mayHaveReachedMaxAge(info)) || wasIdleForMaxAge
     ? describeMaxAge(info)
     : undefined
 }
 
 /** Whether this many more messages of the average size would exceed the limit on bytes. */
-function hasNoRoom({config: {max_bytes: limit = 0}, state}: StreamInfo, count: number): boolean {
+function wouldExceedMaxBytes(
+  {config: {max_bytes: limit = 0}, state}: StreamInfo,
+  count: number,
+): boolean {
   const needed = (count * Number(state.bytes)) / Number(state.messages)
   return limit > 0 && needed > subtract(limit, state.bytes)
 }
@@ -177,18 +186,21 @@ const mayHaveReachedMaxAge = (info: StreamInfo): boolean =>
 function mayHaveReachedAnyLimit({info, size}: Gap): boolean {
   const {config, state} = info
   const {max_msgs: maxMessages = 0} = config
-  const isOverflow =
-    (maxMessages > 0 && size > subtract(maxMessages, state.messages)) || hasNoRoom(info, size)
+  const exceedsSizeLimit =
+    (maxMessages > 0 && size > subtract(maxMessages, state.messages)) ||
+    wouldExceedMaxBytes(info, size)
   return (
-    (isOverflow && config.discard !== 'new') ||
+    (exceedsSizeLimit && config.discard !== 'new') ||
     mayHaveReachedMaxAge(info) ||
     config.allow_msg_ttl === true
   )
 }
 
 /** If clients may not delete messages, only a limit can have done so. */
-function describeOnlyPossibleCause(gap: Gap): string | undefined {
+function describeIfOnlyLimitsDelete(gap: Gap): string | undefined {
   const {deny_delete, retention, mirror, max_msgs_per_subject: perSubject = 0} = gap.info.config
-  const hasNoOther = deny_delete && retention === 'limits' && !mirror && perSubject <= 0
-  return hasNoOther && mayHaveReachedAnyLimit(gap) ? 'only limits can delete messages' : undefined
+  const onlyLimitsDelete = deny_delete && retention === 'limits' && !mirror && perSubject <= 0
+  return onlyLimitsDelete && mayHaveReachedAnyLimit(gap)
+    ? 'only limits can delete messages'
+    : undefined
 }
