@@ -111,12 +111,8 @@ async function createWithCorrections(
     // An existing stream must be found before another size or number of replicas is chosen. The
     // duplicate window is corrected from the error alone, so there the search can wait for the next
     // attempt.
-    const existing = await findIdenticalStream(
-      api,
-      wanted,
-      error,
-      isCorrectable && field !== 'duplicate_window',
-    )
+    const refusedSizeOrReplicas = isCorrectable && field !== 'duplicate_window'
+    const existing = await findIdenticalStream(api, wanted, error, refusedSizeOrReplicas)
     if (existing) return {info: existing, sent: config, isExisting: true}
 
     const corrected = isCorrectable
@@ -223,8 +219,9 @@ export async function updateStream(
   const request = checkReplicaChange(api, before, config, announcement)
     .then(() => send(config))
     .catch((error) => {
-      const limit = wanted.open?.includes('duplicate_window') && readWindowLimit(error)
-      if (limit) return send({...config, ...limit})
+      const isWindowOpen = wanted.open?.includes('duplicate_window')
+      const shorterWindow = isWindowOpen ? readWindowLimit(error) : undefined
+      if (shorterWindow) return send({...config, ...shorterWindow})
       if (hasErrorCode(error, ErrorCode.StreamMirrorNotUpdatable) && !config.mirror) {
         error.hint = `a mirror can only stop mirroring on nats-server ${firstVersion('promotesMirror')} or newer; update the server`
       }
@@ -263,8 +260,8 @@ export async function updateSubjects(
     const {subjects: present = []} = info.config
     const subjects = mergeSubjects(old, wanted, present)
     if (updates > 0 && sameValue(subjects.toSorted(), present.toSorted())) return info
-    // No subject is left if others have removed all those that the user wanted to keep.
-    if (updates === MAX_SUBJECT_UPDATES || (subjects.length === 0 && wanted.length > 0)) {
+    const othersRemovedAllWanted = subjects.length === 0 && wanted.length > 0
+    if (updates === MAX_SUBJECT_UPDATES || othersRemovedAllWanted) {
       throw createOverwrittenError(`Stream ${name}`, ['subjects'])
     }
     await updateStream(api, info.config, {config: {...info.config, subjects}}, announcement)
@@ -312,22 +309,18 @@ export async function putConsumer(
   const userChangesPause = !isSamePause(config, before)
   let info = userChangesPause ? await pauseAsWanted(api, response, config) : response
   const sent = userChangesPause ? config : {...config, pause_until: info.config.pause_until}
-  const outcome = {sent: deriveConsumer(sent), saved: info.config, fields: CONSUMER_FIELDS}
-  const findDroppedError = () =>
-    findDroppedFeaturesError(
-      `consumer ${stream} > ${name} was saved, but`,
-      requiredFeatures,
-      outcome,
-    )
+  let outcome = {sent: deriveConsumer(sent), saved: info.config, fields: CONSUMER_FIELDS}
+  const errorPrefix = `consumer ${stream} > ${name} was saved, but`
+  let error = findDroppedFeaturesError(errorPrefix, requiredFeatures, outcome)
 
   // The response to the first update of a restored consumer has its old configuration. So before
   // anything is reported, read the consumer again, and judge that configuration instead.
-  if (findDroppedError() || listIgnoredValues(outcome).length > 0) {
+  if (error || listIgnoredValues(outcome).length > 0) {
     info = (await api.ifPermitted((api) => consumerInfo(api, stream, name))) ?? info
-    outcome.saved = info.config
+    outcome = {...outcome, saved: info.config}
+    error = findDroppedFeaturesError(errorPrefix, requiredFeatures, outcome)
   }
 
-  const error = findDroppedError()
   if (error) throw error
   warnOfIgnoredValues(`Consumer ${stream} > ${name}`, outcome, api.reporter)
   return info

@@ -199,7 +199,10 @@ const CHECKS: {
 /** Like `listInvalidFields`, for one value. Each text begins with `path`. */
 export function valueFaults(value: unknown, kind: FieldKind, path: string): string[] {
   const expected = (what: string) => [`${path}: must be ${what} but is ${shorten(toJson(value))}`]
-  if (typeof kind === 'string') return CHECKS[kind][0](value) ? [] : expected(CHECKS[kind][1])
+  if (typeof kind === 'string') {
+    const [isValid, description] = CHECKS[kind]
+    return isValid(value) ? [] : expected(description)
+  }
   if ('fields' in kind) {
     return isObject(value) ? listInvalidFields(value, kind.fields, path) : expected('an object')
   }
@@ -293,7 +296,7 @@ export function listDifferences(
     if (isObject(old) || isObject(newValue)) {
       const left = isObject(old) ? old : {}
       const right = isObject(newValue) ? newValue : {}
-      return listDifferences(left, right, getNestedFields(field), `${prefix}${name}.`)
+      return listDifferences(left, right, getNestedFields(field?.kind), `${prefix}${name}.`)
     }
 
     // Null becomes undefined, so that the two are equal.
@@ -304,8 +307,8 @@ export function listDifferences(
   })
 }
 
-const getNestedFields = (field: Field | undefined): Fields =>
-  typeof field?.kind === 'object' && 'fields' in field.kind ? field.kind.fields : {}
+const getNestedFields = (kind: FieldKind | undefined): Fields =>
+  typeof kind === 'object' && 'fields' in kind ? kind.fields : {}
 
 /** Renders `- description: "old"` in red and `+ description: "new"` in green. */
 export async function renderDifferences(list: Difference[], fields: Fields): Promise<Span> {
@@ -323,7 +326,7 @@ export async function renderDifferences(list: Difference[], fields: Fields): Pro
 export function findFieldKind([name, ...deeper]: string[], fields: Fields): FieldKind | undefined {
   if (name === undefined) return undefined
   const field = fields[name]
-  return deeper.length > 0 ? findFieldKind(deeper, getNestedFields(field)) : field?.kind
+  return deeper.length > 0 ? findFieldKind(deeper, getNestedFields(field?.kind)) : field?.kind
 }
 
 export function renderValue(kind: FieldKind | undefined, value: unknown): string {
@@ -350,10 +353,7 @@ export function sameValue(one: unknown, other: unknown, kind?: FieldKind): boole
   }
 
   if (isObject(one) && isObject(other)) {
-    return (
-      listDifferences(one, other, typeof kind === 'object' && 'fields' in kind ? kind.fields : {})
-        .length === 0
-    )
+    return listDifferences(one, other, getNestedFields(kind)).length === 0
   }
 
   return kind === 'time' ? toComparableTime(one) === toComparableTime(other) : one === other
@@ -374,9 +374,8 @@ export function listRequiredFeatures(
 ): Requirement[] {
   const features = Object.entries(fields).flatMap(([name, field]): Requirement[] => {
     const value = config[name]
-    if (isZero(value) || value === unsetValue(field, config) || sameValue(value, before[name])) {
-      return []
-    }
+    const isUnused = isZero(value) || value === unsetValue(field, config)
+    if (isUnused || sameValue(value, before[name])) return []
     // All servers keep the metadata that another server added.
     if (name === 'metadata' && isZero(ownMetadata(config))) return []
     return listFeaturesOfValue(value, field, path + name)

@@ -204,11 +204,9 @@ export function defaultStreamConfig(name: string): StreamConfig {
 export function changeStream(before: StreamConfig, changes: Json): StreamConfig {
   const config = changeFields(before, changes) as StreamConfig
   const {duplicate_window: window, max_age: age} = config
-  // The window follows a new maximum age, unless the change also sets the window. A sealed stream
-  // loses its maximum age.
-  if ('duplicate_window' in changes || !window || age === before.max_age || config.sealed) {
-    return config
-  }
+  // The window only follows a new maximum age. Sealing removes that age, which does not count.
+  const hasNewAge = age !== before.max_age && !config.sealed
+  if (!hasNewAge || !window || 'duplicate_window' in changes) return config
 
   // A window equal to the previous age was probably limited by it. With sources, the default of the
   // server is no window.
@@ -244,18 +242,24 @@ export function deriveStream(config: StreamConfig, before: StreamConfig | undefi
     derived.mirror_direct = before.mirror_direct
   }
 
-  // A stream with sources keeps a window that is probably the default one, from this program or a
-  // server before 2.14. With subjects, a shorter window can be the default too, because this
-  // program shortens it to the limit of the server. The window is kept only if `config` lacks the
-  // key: a `duplicate_window` of undefined asks for the server's choice.
+  // A stream with sources keeps a default window, but only if `config` lacks the key: a
+  // `duplicate_window` of undefined asks for the server's choice.
   const {duplicate_window: oldWindow = 0} = before ?? {}
-  const defaultWindow = defaultDuplicateWindow(config)
-  const mayBeDefault =
-    oldWindow === defaultWindow || (oldWindow < defaultWindow && !isZero(config.subjects))
-  if (oldWindow > 0 && mayBeDefault && !isZero(config.sources) && !('duplicate_window' in config)) {
+  if (!('duplicate_window' in config) && mayBeDefaultWindowWithSources(oldWindow, config)) {
     derived.duplicate_window = oldWindow
   }
   return derived
+}
+
+/**
+ * Whether a stream with sources probably has its window as a default, from this program or a server
+ * before 2.14. With subjects, a shorter window can be the default too, because this program
+ * shortens it to the limit of the server.
+ */
+function mayBeDefaultWindowWithSources(window: Integer, config: StreamConfig): boolean {
+  const defaultWindow = defaultDuplicateWindow(config)
+  const mayBeShortened = window < defaultWindow && !isZero(config.subjects)
+  return window > 0 && !isZero(config.sources) && (window === defaultWindow || mayBeShortened)
 }
 
 /**
@@ -268,11 +272,8 @@ export function checkTransforms(config: StreamConfig, before: StreamConfig): voi
     ['republish', 'republish'],
   ] as const) {
     const transform = config[field]
-    if (
-      transform &&
-      transform !== before[field] &&
-      (transform.src === undefined || !transform.dest)
-    ) {
+    const isChanged = transform && transform !== before[field]
+    if (isChanged && (transform.src === undefined || !transform.dest)) {
       throw new UsageError(`--${flag}-source and --${flag}-destination must be used together`)
     }
   }
