@@ -78,14 +78,16 @@ function findObstacle(cluster: ClusterInfo, now: number): string | undefined {
   if (offline) return `${offline.name} is offline`
 
   // Each move begins with peers that were never seen, and waits briefly for a quorum.
-  if (!isTime(created) || now - Date.parse(created) < NO_CONTACT_LIMIT_MS) return undefined
+  const mayHaveJustBegun = !isTime(created) || now - Date.parse(created) < NO_CONTACT_LIMIT_MS
+  if (mayHaveJustBegun) return undefined
   if (status?.type === 'quorum' || status?.type === 'unavailable') {
     return status.description || status.type
   }
 
   // Only the leader is in contact with the peers. By now, it should have seen every member.
   if (!cluster.leader) return undefined
-  const unreachable = peers.find((peer) => hasLostContact(peer) || !(peer.pending || wasSeen(peer)))
+  const isUnseenMember = (peer: PeerInfo) => !peer.pending && !wasSeen(peer)
+  const unreachable = peers.find((peer) => hasLostContact(peer) || isUnseenMember(peer))
   return unreachable && `${unreachable.name} does not answer`
 }
 
@@ -216,7 +218,8 @@ export const describeDown = (servers: string[]): string =>
 export function isOneFailureAway(cluster: ClusterInfo | null | undefined): boolean {
   const size = 1 + listFollowers(cluster).filter(({pending}) => !pending).length
   const down = listOfflinePeers(cluster).filter(({pending}) => !pending).length
-  return Boolean(cluster?.leader) && down > 0 && size - down === Math.floor(size / 2) + 1
+  const quorum = Math.floor(size / 2) + 1
+  return Boolean(cluster?.leader) && down > 0 && size - down === quorum
 }
 
 /** Describes replicas that are offline or behind: `has an offline replica: …`. */

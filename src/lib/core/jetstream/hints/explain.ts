@@ -169,9 +169,9 @@ async function explainRequest(error: CliError, request: FailedRequest, command: 
   // A hint that has changed since the request failed comes from a caller that knows the cause.
   if (error.hint !== request.hint) return
 
-  const explainUnansweredRequest =
-    error.exitCode === ExitCode.Timeout ? findOutage : explainNoResponders
-  const findCause = request.isMessage ? findPublishOutage : explainUnansweredRequest
+  let findCause: FindHint = explainNoResponders
+  if (request.isMessage) findCause = findPublishOutage
+  else if (error.exitCode === ExitCode.Timeout) findCause = findOutage
   error.hint = (await findCause(failure)) ?? error.hint
 }
 

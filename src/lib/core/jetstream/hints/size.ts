@@ -72,7 +72,7 @@ async function findBudget(
   const streams = listing?.items.map((info) => info.config)
   const existing = listing?.items.find((info) => info.config.name === config.name)
   const maxPerStream = Number(limits?.[`${kind}_max_stream_bytes`] ?? 0)
-  // Only the payload of a restore has a state. A new stream has stored nothing.
+  // Of all payloads, only that of a restore has a state. So a new stream has stored nothing.
   const {state} = existing && isOnline(existing) ? existing : (failure.payload as Backup)
   const storedBytes = Number(state?.bytes ?? 0)
   const unreserved =
@@ -106,8 +106,7 @@ const needsRoomForBackupFiles = (
 
 /** Rounds `size` down to a whole unit for a flag: by at most 1%, and not below `least`. */
 function formatSize(size: number, least: number): string {
-  for (const [i, unit] of ['GiB', 'MiB', 'KiB'].entries()) {
-    const factor = 1024 ** (3 - i)
+  for (const [unit, factor] of Object.entries({GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10})) {
     const whole = Math.floor(size / factor)
     if (whole * factor >= Math.max(0.99 * size, least)) return `${whole}${unit}`
   }
@@ -125,7 +124,9 @@ export async function explainSize(failure: RequestFailure): Promise<string | und
   const budget = await findBudget(failure, config)
   const lacksStorage = /insufficient \w+ resources/.test(failure.description)
   const wanted = Math.max(0, Number(config.max_bytes ?? 0))
-  if (budget?.reservable === undefined) return suggestWithoutSize(failure, lacksStorage, wanted)
+  if (budget?.reservable === undefined) {
+    return suggestWithoutSize(failure, {lacksStorage, mayLowerLimit: wanted > 0})
+  }
 
   const {account, reservable, storedBytes} = budget
   const storage = config.storage ?? 'file'
@@ -192,22 +193,20 @@ function suggestSize(
 }
 
 /**
- * The hint if no size can be worked out, for example without the streams of the account.
- *
- * @param wanted the size limit in the request; 0 gives no advice to lower it
+ * The hint if no size can be worked out, for example without the streams of the account. It advises
+ * to lower the size limit of the stream only with `mayLowerLimit`.
  */
 function suggestWithoutSize(
   failure: RequestFailure,
-  lacksStorage: boolean,
-  wanted: number,
+  {lacksStorage, mayLowerLimit}: {lacksStorage: boolean; mayLowerLimit: boolean},
 ): string {
   const flag = findFlag(failure, 'max_bytes')
-  const change = flag && `${wanted > 0 ? 'lower' : 'set'} ${flag}`
+  const change = flag && `${mayLowerLimit ? 'lower' : 'set'} ${flag}`
   if (!lacksStorage) return change ? `${change}; ${SEE_LIMITS}` : SEE_LIMITS
 
   const other = 'lower the size limit of another stream or bucket'
   const remedy = either(
-    wanted > 0 && change,
+    mayLowerLimit && change,
     isBenchmark(failure.command) ? 'raise its limit' : other,
   )
   return `the account or the server has too little storage left: ${remedy}; ${RESERVED}; ${SEE_LIMITS}`
@@ -229,11 +228,16 @@ function explainFullStorage(
   }
 
   // The files of a backup can be larger than its messages.
-  if (isRestore(failure) && unused < Infinity) return suggestWithoutSize(failure, true, 0)
+  if (isRestore(failure) && unused < Infinity) {
+    return suggestWithoutSize(failure, {lacksStorage: true, mayLowerLimit: false})
+  }
 
   const flag = Number(config.max_bytes) > 0 && findFlag(failure, 'max_bytes')
+  const lowerAnyLimit = isBenchmark(failure.command)
+    ? undefined
+    : 'lower the size limit of a stream'
   const remedy = either(
-    flag ? `lower ${flag}` : !isBenchmark(failure.command) && 'lower the size limit of a stream',
+    flag ? `lower ${flag}` : lowerAnyLimit,
     `raise ${nameServerLimit(config)} in its configuration`,
   )
   return `the server has too little ${storage} storage left, regardless of the account's limit: ${remedy}; ${RESERVED}`

@@ -155,8 +155,8 @@ async function estimateInterestFilterChange(
 }
 
 /**
- * A consumer does not go back for new subjects. The work queue treats their messages as acknowledged
- * when it next checks, as after an election.
+ * A consumer does not go back for new subjects. The work queue treats their messages as
+ * acknowledged when it next checks, as after an election.
  */
 async function estimateWorkQueueFilterChange(
   api: JetStreamApi,

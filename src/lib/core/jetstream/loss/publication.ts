@@ -188,14 +188,10 @@ async function estimateEffect(
   const newExceedLimits =
     amountAboveLimit(keptNew.messages, config.max_msgs) > 0 ||
     amountAboveLimit(keptNew.bytes, config.max_bytes) > 0
-
-  return {
-    stream,
-    // Sizes are only estimated, and two limits can delete the same messages.
-    loss: toLoss(deleted, isExact && excessBytes === 0 && limits.length < 2),
-    limits,
-    dropsNew: subjectLimit.dropsNew || newExceedLimits,
-  }
+  // Sizes are only estimated, and two limits can delete the same messages.
+  const isCountExact = isExact && excessBytes === 0 && limits.length < 2
+  const dropsNew = subjectLimit.dropsNew || newExceedLimits
+  return {stream, loss: toLoss(deleted, isCountExact), limits, dropsNew}
 }
 
 /**
@@ -338,16 +334,16 @@ async function countOldestToFree(
   const message: Receiver['message'] = ({subject, headers, body}) => {
     count++
     bytesLeft -= storedSize(config, subject, headers.length + body.length)
-    // True stops the reading.
-    return bytesLeft <= 0
+    const hasFreedEnough = bytesLeft <= 0
+    return hasFreedEnough
   }
 
-  const slice = {
+  const wholeStream = {
     stream: config.name,
     subjects: [],
     start: {sequence: state.first_seq},
     end: state.last_seq,
   }
-  await api.ifPermitted((api) => readSlice(api, slice, {message}, {reporter: SILENT}))
+  await api.ifPermitted((api) => readSlice(api, wholeStream, {message}, {reporter: SILENT}))
   return count + Math.ceil(Math.max(0, bytesLeft) / smallestMessage)
 }

@@ -28,7 +28,7 @@ export type Destination = {
   subject: string
   /**
    * The previous stream, from which this one copies the message, or which republishes it. It is
-   * absent if this stream gets the published message itself, and acknowledges it.
+   * absent for the first stream, which is the one that acknowledges a published message.
    */
   from?: Destination
   /** False if the stream may store only some of the messages, or none. */
@@ -153,7 +153,8 @@ export class Routes {
 
     // It depends on the version of the server whether a stream republishes what it has copied from
     // another one.
-    const isCertain = from.isCertain && !from.from && covers(republish.src || '>', from.subject)
+    const isFirstStream = from.from === undefined
+    const isCertain = from.isCertain && isFirstStream && covers(republish.src || '>', from.subject)
     const addedBytes =
       from.addedBytes + REPUBLISH_HEADER_BYTES + Buffer.byteLength(name + from.subject)
     return this.findBySubject(subject, {from, isCertain, addedBytes})

@@ -147,22 +147,18 @@ function describeReachedLimit({info, consumer, size}: Gap): string | undefined {
     }
     // The free space is less than the last deleted message, whose size is not known. Near the
     // limit, assume as many average messages as the gap has. Otherwise, assume one.
-    if (wouldExceedMaxBytes(info, isNearLimit(state.bytes, maxBytes) ? size : 1)) {
+    const assumedCount = isNearLimit(state.bytes, maxBytes) ? size : 1
+    if (wouldExceedMaxBytes(info, assumedCount)) {
       return `the stream is at its limit of ${bytes(maxBytes)}`
     }
   }
 
   // The gap is older than the first message, so it has expired if that one is about to. A consumer
   // that was away for the whole max age has also left its next messages time to expire.
-  const isFirstExpiring = isNearLimit(measureAge(info, state.first_ts) * 1e6, config.max_age)
-  const {last_active: lastDelivery} = consumer.delivered ?? {}
-  const wasIdleForMaxAge = hasMaxAgePassed(
-    info,
-    hasDelivered(consumer) ? lastDelivery : consumer.created,
-  )
-  return (isFirstExpiring && mayHaveReachedMaxAge(info)) || wasIdleForMaxAge
-    ? describeMaxAge(info)
-    : undefined
+  const firstAgeNs = measureAge(info, state.first_ts) * 1e6
+  const isFirstExpiring = isNearLimit(firstAgeNs, config.max_age) && mayHaveReachedMaxAge(info)
+  const idleSince = hasDelivered(consumer) ? consumer.delivered?.last_active : consumer.created
+  return isFirstExpiring || hasMaxAgePassed(info, idleSince) ? describeMaxAge(info) : undefined
 }
 
 /** Whether this many more messages of the average size would exceed the limit on bytes. */
