@@ -152,11 +152,13 @@ export class Acknowledger {
    */
   private async waitUntilRead({replies, taken, end, pending}: AckBlock): Promise<void> {
     if (taken) await taken
-    while (this.blocksInPipe[0] && this.blocksInPipe[0].end <= end - PIPE_BYTES) {
+    const readUpTo = end - PIPE_BYTES
+    while (this.blocksInPipe[0] && this.blocksInPipe[0].end <= readUpTo) {
       this.blocksInPipe.shift()!.release()
     }
-    // There is no wait for a single message, or if the system does not report the exit of a reader.
-    if (this.acksOnceWritten || replies.length < 2 || !this.stdoutReader?.isWatched) return
+    const isSingleMessage = replies.length < 2
+    // Unless the reader `isWatched`, the system does not report its exit, so a wait is useless.
+    if (this.acksOnceWritten || isSingleMessage || !this.stdoutReader?.isWatched) return
     const leftPipe = new Promise<void>((release) => this.blocksInPipe.push({end, release}))
     await Promise.race([leftPipe, this.stdoutReader.stays(pending > 0 ? BUSY_EXIT_MS : EXIT_MS)])
   }

@@ -28,6 +28,7 @@ import {type ConsumerLookup, createConsumerLookup, isAtEnd} from './look-up.ts'
 import {createLateError, describeKeptPin, explainFilters} from './pull-hints.ts'
 
 const RETRY_MS = 250
+const NO_RESPONDERS = 503
 /** If less time is left when a request expires, the time limit counts as reached. */
 const MIN_TIME_LEFT_MS = 50
 /** How long a consumer that responded before may be unavailable, also with a shorter timeout. */
@@ -84,27 +85,30 @@ export class Pull implements Listener {
   private readonly outageReports: Outage
   private readonly ackWaitMs: number
   private readonly untilBlockedRequestMs: number
+
+  // `subscribe` replaces these three after each lost request.
   private subscription: Subscription | undefined
   private requests: PullRequests | undefined
-  /** The ID of the current subscription. Frames of earlier ones can still arrive. */
+  /** The ID of the subscription, or -1. Frames of earlier ones can still arrive. */
   private sid = -1
-  /** What the current chunk of the socket contained for this subscription. */
+
+  // `request` sets these three for each request.
+  /** Milliseconds without a frame after which it is lost. `endRequest` resets it to Infinity. */
+  private maxSilence = Infinity
+  /** Whether only the speed of the link limits its bytes, so that the next one can have more. */
+  private canRequestMoreBytes = false
+  /** Resolves the promise of `request`. Only the first outcome counts. */
+  private endRequest: (outcome: RequestOutcome) => void = () => {}
+
+  /** What this read of the socket has contained. `message` sets it, and `chunk` resets it. */
   private chunkContent: 'nothing' | 'status' | 'message' = 'nothing'
   /** The time since the last request or frame. */
   private readonly responseWait: ResponseWait
-  /** Milliseconds without a frame after which a request is lost; Infinity while none is open. */
-  private maxSilence = Infinity
-  /**
-   * Whether only the speed of the link limits the bytes of the last request, so more can follow.
-   */
-  private canRequestMoreBytes = false
   /** `received` at the last call of `finishIfEmptyOrPause`; -1 before the first. */
   private receivedAtEmptyCheck = -1
   /** The receiver has asked to stop, the consumer is empty, or `run` has ended. */
   private isFinished = false
   private isDeleted = false
-  /** Ends the wait for the open request. Each request replaces this function. */
-  private endRequest: (outcome: RequestOutcome) => void = () => {}
   private readonly failure = deferredRejection()
 
   constructor(api: JetStreamApi, info: ConsumerInfo, receiver: Receiver, options: PullOptions) {
@@ -170,8 +174,10 @@ export class Pull implements Listener {
     }
   }
 
+  /** Such a request may still deliver messages, so the reader waits beyond the user's timeout. */
   private get isRequestOpenAfterTimeout(): boolean {
-    return this.maxSilence < Infinity && this.waitLimit.msLeft < -NOTICE_MS && !this.receiver.busy
+    const isRequestOpen = this.maxSilence < Infinity
+    return isRequestOpen && this.waitLimit.msLeft < -NOTICE_MS && !this.receiver.busy
   }
 
   private async receiveAll(): Promise<void> {
@@ -317,8 +323,9 @@ export class Pull implements Listener {
     if (meaning === 'gone') throw this.noteDeleted()
     if (meaning === 'refused') throw this.createRefusedError(description, code)
     if (meaning === 'retry') {
-      if (code === 503) await this.throwIfAbsent()
-      return this.prepareRetry(code === 503 ? 'has no leader' : `says: ${description}`)
+      const hasNoResponders = code === NO_RESPONDERS
+      if (hasNoResponders) await this.throwIfAbsent()
+      return this.prepareRetry(hasNoResponders ? 'has no leader' : `says: ${description}`)
     }
 
     this.waitLimit.noteResponse()
@@ -368,8 +375,8 @@ export class Pull implements Listener {
     } else {
       const info = await this.lookUp.look()
       if (info === 'gone') throw this.noteDeleted()
-      // Without its info, the consumer is empty if no message came at all, or since the last call.
-      if (info === 'denied') this.isFinished = received === 0 || received === receivedAtEmptyCheck
+      const hasNoNewMessage = received === 0 || received === receivedAtEmptyCheck
+      if (info === 'denied') this.isFinished = hasNoNewMessage
       else if (info !== 'silent') this.isFinished = isAtEnd(info, this.options.untilBlocked)
     }
 
