@@ -74,7 +74,7 @@ export class InFlight<T extends Outgoing> {
   private readonly maxLocalBytes: number | undefined
   /** The bytes that may be in flight, as `updateMaxBytes` has last worked them out. */
   private maxBytes: number
-  /** The oldest message that waits for an answer, and when it was last sent. */
+  /** The message that `oldestWait` measures: the oldest unanswered one at the last check. */
   private oldestUnanswered = {number: 0, lastSent: 0}
   private readonly oldestWait: ResponseWait
 
@@ -207,40 +207,42 @@ export class InFlight<T extends Outgoing> {
   }
 
   /**
-   * Returns overdue messages: none until the oldest message has been the oldest for `timeout`
-   * milliseconds. Then, if a later message was stored, all messages before that one; otherwise all
-   * that were sent at least `timeout` milliseconds ago. Call it regularly.
+   * Returns overdue messages: none until the oldest unanswered message has been the oldest for
+   * `timeout` milliseconds. Then, if a later message was stored, all messages before that one;
+   * otherwise all that were sent at least `timeout` milliseconds ago. Call it regularly.
    */
   *listOverdue(timeout: number): Generator<InFlightMessage<T>> {
     const {lastStoredNumber} = this
     const now = performance.now()
-    let isHead = true
-    let isStalled = false
+    const oldest = this.findOldestUnanswered()
+    if (!oldest) return
 
+    this.restartWaitIfChanged(oldest)
+    if (!this.oldestWait.exceeds(timeout)) return
+
+    // If no later message was stored, the stream may have stopped altogether.
+    const isLaterOneStored = oldest.number <= lastStoredNumber
     for (const message of this.messages.values()) {
       if (message.isHeld) continue
-
-      if (isHead) {
-        const {number, lastSent} = message
-        // The wait begins anew for another oldest message, or if this one was sent again.
-        if (number !== this.oldestUnanswered.number || lastSent > this.oldestUnanswered.lastSent) {
-          this.restartHead(message)
-        }
-        if (!this.oldestWait.exceeds(timeout)) return
-        // No later message was stored, so the stream may have stopped altogether.
-        isStalled = message.number > lastStoredNumber
-      }
-
-      isHead = false
-      const isOverdue = isStalled
-        ? now - message.lastSent >= timeout
-        : message.number <= lastStoredNumber
+      const isOverdue = isLaterOneStored
+        ? message.number <= lastStoredNumber
+        : now - message.lastSent >= timeout
       if (!isOverdue) return
       yield message
     }
   }
 
-  private restartHead({number, lastSent}: InFlightMessage<T>): void {
+  private findOldestUnanswered(): InFlightMessage<T> | undefined {
+    for (const message of this.messages.values()) {
+      if (!message.isHeld) return message
+    }
+    return undefined
+  }
+
+  /** The wait begins anew for another oldest message, or if the same one was sent again. */
+  private restartWaitIfChanged({number, lastSent}: InFlightMessage<T>): void {
+    const known = this.oldestUnanswered
+    if (number === known.number && lastSent <= known.lastSent) return
     this.oldestUnanswered = {number, lastSent}
     this.oldestWait.restart()
   }

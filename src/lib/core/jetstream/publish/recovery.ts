@@ -90,7 +90,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
 
   /** Restarts the time limit: at the start, after progress, and after a reconnect. */
   function restartTimeLimit(): void {
-    const hasStream = inFlight.lastStoredNumber > 0 || streams.isCertain
+    const hasStream = hasStoredAny() || streams.isCertain
     deadline = performance.now() + (hasStream ? Math.max(api.timeout, ELECTION_MS) : api.timeout)
   }
 
@@ -120,15 +120,18 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
         return
       }
 
-      // The condition never holds, so this is a pause.
-      await condition.until(() => false, pause)
+      await pauseFor(pause)
     }
   }
+
+  /** Unlike a timer, it rejects when the publisher fails. */
+  const pauseFor = (ms: number) => condition.until(() => false, ms)
 
   /** From far away, a round trip for each message would outlast the duplicate window. */
   const hasTimeForOneByOne = () =>
     inFlight.size * getLink(api.connection).roundTrip <= ONE_BY_ONE_MS
 
+  const hasStoredAny = () => inFlight.lastStoredNumber > 0
   const isConnectedAndInTime = () => isConnected() && performance.now() < deadline
 
   /**
@@ -188,7 +191,7 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
             : unknownOutcomeError,
         )
       } else {
-        const probablyExists = inFlight.lastStoredNumber > 0
+        const probablyExists = hasStoredAny()
         const stream = mayContinue
           ? await streams.find(message.item.subject, probablyExists)
           : undefined
@@ -216,15 +219,14 @@ export function createRecovery<T extends Outgoing>(options: RecoveryOptions<T>) 
    * false if neither is possible yet.
    */
   async function resendOrRefuse(message: InFlightMessage<T>): Promise<boolean> {
-    const probablyExists = inFlight.lastStoredNumber > 0
+    const probablyExists = hasStoredAny()
     const stream = await streams.find(message.item.subject, probablyExists)
     // A late answer can arrive during the search.
     if (!inFlight.has(message)) return true
     // A message that is published without a connection is lost. One that may be stored has to wait
     // until the duplicate window of its stream is known.
-    if (!isConnected() || (message.unknownOutcomeError && !stream && !message.isIdInProcess)) {
-      return false
-    }
+    const needsDuplicateWindow = message.unknownOutcomeError && !message.isIdInProcess
+    if (!isConnected() || (needsDuplicateWindow && !stream)) return false
 
     // The stream must still know the ID when the message arrives, which can take the whole timeout.
     const age = performance.now() - message.firstSent

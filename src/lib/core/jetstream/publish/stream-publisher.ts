@@ -283,11 +283,8 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
 
   private reportStored(message: InFlightMessage<T>, ack: PubAck | undefined): void {
     this.inFlight.markStored(message, ack)
-    this.options.onStored(
-      message.item,
-      ack,
-      ack?.duplicate === true && !message.hadUnansweredAttempt,
-    )
+    const isDiscarded = ack?.duplicate === true && !message.hadUnansweredAttempt
+    this.options.onStored(message.item, ack, isDiscarded)
   }
 
   /** Gives up a message, with `why`, or else as possibly stored, or else as not stored. */
@@ -333,8 +330,17 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
     this.afterChange()
   }
 
-  /** Sends a PING if answers have stopped, well before the timeout, and holds overdue messages. */
   private tick(): void {
+    this.pingIfAnswersHaveStopped()
+    for (const message of this.inFlight.listOverdue(this.api.timeout)) {
+      const unknownOutcomeError = new AckTimeoutError(this.api, message.firstSent)
+      this.inFlight.hold(message, {unknownOutcomeError})
+    }
+    this.afterChange()
+  }
+
+  /** Checks the server with a PING, well before messages become overdue. */
+  private pingIfAnswersHaveStopped(): void {
     const {inFlight} = this
     const {timeout, connection} = this.api
     const now = performance.now()
@@ -351,13 +357,6 @@ export class StreamPublisher<T extends Outgoing = Outgoing> {
       }
       connection.flush().then(end, end)
     }
-
-    for (const message of inFlight.listOverdue(timeout)) {
-      const unknownOutcomeError = new AckTimeoutError(this.api, message.firstSent)
-      inFlight.hold(message, {unknownOutcomeError})
-    }
-
-    this.afterChange()
   }
 
   /**
