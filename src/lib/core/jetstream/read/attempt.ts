@@ -146,6 +146,7 @@ export class Attempt implements OrderedReader {
     const continuesAfterPosition = session.position > 0 && !('lastPerSubject' in plan.start)
     const start = continuesAfterPosition ? {sequence: plus(session.position, 1)} : plan.start
     this.start = start
+    // A stream with a limit for the inactive threshold could refuse a higher one.
     const mayRaiseThreshold = !plan.mode.isPush && session.state?.limitsInactivity === false
     const isSlow = getLink(this.api.connection).isSlow
     const inactiveThreshold = mayRaiseThreshold && isSlow ? SLOW_INACTIVE_MS : undefined
@@ -220,7 +221,8 @@ export class Attempt implements OrderedReader {
 
     // Without `isPushBound`, our subscription has not reached the server of the consumer, and may
     // never do so. With --minimal-requests, we wait for it, except in another account or domain.
-    const mayPull = !plan.mode.isPullDenied && (!api.isMinimal || api.isForeign)
+    const waitsForPush = api.isMinimal && !api.isForeign
+    const mayPull = !plan.mode.isPullDenied && !waitsForPush
     if (plan.mode.isPush && !created.isPushBound && mayPull) {
       plan.mode.fallBackToPull()
       return this.end({kind: 'again'})
@@ -354,7 +356,8 @@ export class Attempt implements OrderedReader {
       if (plan.leftUntilEnd <= 0 || this.consumer.pending() === 0) return this.end({kind: 'done'})
       // The consumer is idle, but has pending messages. Server 2.9 counts deleted ones, so only a
       // get shows the end. The get is tried only with --minimal-requests, until one is refused.
-      if (!api.isMinimal || this.isGetDenied) return
+      const mayTryGet = api.isMinimal && !this.isGetDenied
+      if (!mayTryGet) return
     }
     if (this.leftByLeaderCount === 0 && this.consumer.pending() === 0) {
       return this.end({kind: 'done'})
@@ -373,7 +376,8 @@ export class Attempt implements OrderedReader {
         {...slice, start: plan.start},
         position,
       )
-      if (position !== session.position) {
+      const hasProgressed = position !== session.position
+      if (hasProgressed) {
         this.endChecksWithoutProgress = 0
       } else if (isEnd) {
         this.end({kind: 'done'})
@@ -403,7 +407,8 @@ export class Attempt implements OrderedReader {
 
     // A cluster restores the consumers of a server that restarts, also if their stream is now empty.
     const {isClustered, replicas} = session.state ?? {}
-    if (isClustered && replicas === 1 && session.isCheckDue) {
+    const consumerMayOutliveMessages = isClustered && replicas === 1
+    if (consumerMayOutliveMessages && session.isCheckDue) {
       session.checkAndRefreshState(api).catch((error) => this.end({kind: 'lost', error}))
     }
 

@@ -16,6 +16,8 @@ const SECTION_GROWTH = 4
 const PLANNED_SECTION_MESSAGES = 4
 /** A section with more messages ends its batch, because the other sections would wait for it. */
 const MAX_SECTION_MESSAGES = 16
+/** This limit keeps the offsets of the sections exact numbers. */
+const MAX_SECTION_LENGTH = 2 ** 32
 /** Up to this average distance of messages, a request for each sequence wastes few requests. */
 const MAX_DENSE_DISTANCE = 1.25
 /** The most bytes that a stream counts for a message besides its subject, headers and body. */
@@ -150,10 +152,10 @@ class Cursor {
     this.averageDistance = Number(minus(measuredEnd, first)) / foundCount
     this.averageBytes = usage.bytes / usage.requests
     // Requests are wasted where the distances between messages vary a lot.
-    this.wantedSections =
-      usage.requests > 2 * foundCount
-        ? Math.min(sectionCount / 2, foundCount)
-        : sectionCount * SECTION_GROWTH
+    const hasWastedMost = usage.requests > 2 * foundCount
+    this.wantedSections = hasWastedMost
+      ? Math.min(sectionCount / 2, foundCount)
+      : sectionCount * SECTION_GROWTH
   }
 
   /** The number of sections, and the number of sequences in each. */
@@ -181,11 +183,8 @@ class Cursor {
     if (this.averageDistance <= MAX_DENSE_DISTANCE && mayRequestEachSequence) {
       return {sectionCount, sectionLength: 1}
     }
-    // The upper limit keeps the offsets of the sections exact numbers.
-    return {
-      sectionCount,
-      sectionLength: Math.min(Math.ceil(PLANNED_SECTION_MESSAGES * this.averageDistance), 2 ** 32),
-    }
+    const plannedLength = Math.ceil(PLANNED_SECTION_MESSAGES * this.averageDistance)
+    return {sectionCount, sectionLength: Math.min(plannedLength, MAX_SECTION_LENGTH)}
   }
 
   /**

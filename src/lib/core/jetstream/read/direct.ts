@@ -77,9 +77,8 @@ export async function readDirect(session: ReadSession, given: Slice, receiver: R
     }
 
     session.noteProgress()
-    if (outcome === 'done' || (outcome === 'caught up' && (await hasSliceEnded(session, slice)))) {
-      break
-    }
+    if (outcome === 'done') break
+    if (outcome === 'caught up' && (await hasSliceEnded(session, slice))) break
     // The response to a get does not show whether the stream was created again.
     if (session.isCheckDue) await session.retry(() => session.checkAndRefreshState())
     if (outcome === 'caught up') await delay(POLL_MS, signal)

@@ -41,12 +41,8 @@ export async function startOfLast(
   try {
     return await searchWithConsumers(api, {stream, subjects}, wanted, state)
   } catch (error) {
-    return searchWithGets(
-      await fallBackToGetter({api, stream, state}, error),
-      subjects,
-      wanted,
-      state,
-    )
+    const fallback = await fallBackToGetter({api, stream, state}, error)
+    return searchWithGets(fallback, subjects, wanted, state)
   }
 }
 
@@ -69,7 +65,8 @@ export async function getNewestSequence(
 
   const filters = subjects.length > 0 ? subjects : ['>']
   const newest = await Promise.all(filters.map((subject) => getter.get({last_by_subj: subject})))
-  return newest.map((message) => message?.delivered.sequence ?? 0).reduce(maxInteger) || undefined
+  const highest = newest.map((message) => message?.delivered.sequence ?? 0).reduce(maxInteger)
+  return highest > 0 ? highest : undefined
 }
 
 /** Like `getNewestSequence`, with consumers. Without such a message, returns the next sequence. */

@@ -46,12 +46,15 @@ const MAX_NEEDLESS_CONSUMERS = 20
 const SMALL_BYTES = 8 * 1024
 /** If this many average messages exceed `max_payload`, some are likely to be close to it. */
 const FEW_MESSAGES = 4
+/** Unlike base64, a direct get does not enlarge the body. */
+const DIRECT_GROWTH = 1
 
 /** What all getters of a command share for one stream. */
 type SharedByGetters = {
   stateRequest?: Promise<StreamSummary | undefined>
   /** Consumers whose message was small enough for the leader's response, or that found none. */
   needlessConsumers: number
+  hasConsumerFailed: boolean
   oneAtATime: Limiter
 }
 /** Each command has its own `Permissions`. The inner key is the API prefix and the stream. */
@@ -79,13 +82,17 @@ export class LeafGetter {
 
     const streams = sharedByCommand.get(api.permissions) ?? new Map<string, SharedByGetters>()
     const key = `${api.prefix}.${stream}`
-    this.shared = streams.get(key) ?? {needlessConsumers: 0, oneAtATime: createLimiter(1)}
+    this.shared = streams.get(key) ?? {
+      needlessConsumers: 0,
+      hasConsumerFailed: false,
+      oneAtATime: createLimiter(1),
+    }
     sharedByCommand.set(api.permissions, streams.set(key, this.shared))
   }
 
   /** Like `getDirect`. */
   async fromReplica(query: MessageQuery): Promise<DirectMessage | undefined> {
-    if (!this.mayExceedPayload(query, 1)) return getDirect(this.api, this.stream, query)
+    if (!this.mayExceedPayload(query, DIRECT_GROWTH)) return getDirect(this.api, this.stream, query)
     const found = this.hasLargeAverageSize ? await this.tryConsumer(query) : undefined
     return (found ?? (await this.getDirectOnce(this.api, query))).message
   }
@@ -189,17 +196,16 @@ export class LeafGetter {
   private tryConsumer(query: MessageQuery): Promise<Found | undefined> {
     const {stream, shared} = this
     return shared.oneAtATime(async () => {
-      if (!this.allowsConsumer || shared.needlessConsumers >= MAX_NEEDLESS_CONSUMERS) {
-        return undefined
-      }
+      const hasGivenUp =
+        shared.hasConsumerFailed || shared.needlessConsumers >= MAX_NEEDLESS_CONSUMERS
+      if (!this.allowsConsumer || hasGivenUp) return undefined
 
       const found = await this.tryMethod(async (api) => ({
         message: await consumeOne(api, stream, query).catch(async (error) => {
           throw await this.explainTimeout(query, error)
         }),
       }))
-      // If a consumer has failed, the limit keeps further ones from being tried.
-      if (!found) shared.needlessConsumers = MAX_NEEDLESS_CONSUMERS
+      if (!found) shared.hasConsumerFailed = true
       else if (this.fitsInBase64(found.message?.frame.chunk.length ?? 0)) shared.needlessConsumers++
       return found
     })
@@ -275,15 +281,15 @@ export class LeafGetter {
   }
 
   /**
-   * Returns undefined if a method fails, so that the next one is tried. It throws if another method
-   * would close the connection again. It also throws for a bug, which is the only kind of error
-   * that `describeError` gives a stack.
+   * Returns undefined if a method fails, so that the next one is tried. It throws for a bug, and if
+   * another method would close the connection again.
    */
   private async tryMethod<T>(work: (api: JetStreamApi) => Promise<T>): Promise<T | undefined> {
     try {
       return await this.api.safetyCheck(work)
     } catch (error) {
-      if (error instanceof LargeResponseError || describeError(error).stack) throw error
+      const isBug = Boolean(describeError(error).stack)
+      if (error instanceof LargeResponseError || isBug) throw error
       return undefined
     }
   }

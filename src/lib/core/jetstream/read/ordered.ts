@@ -236,7 +236,8 @@ export class OrderedConsumer {
    */
   tickAndCheckLost(allowedMisses: number): boolean {
     this.intervalsWithoutResponse++
-    if (this.requests?.expected === 0) {
+    const hasNoOpenRequest = this.requests?.expected === 0
+    if (hasNoOpenRequest) {
       // No messages are wanted, but without requests the server deletes the consumer.
       if (this.intervalsWithoutResponse % KEEP_ALIVE_INTERVALS === 0) this.request({batch: 1})
       return false
@@ -320,7 +321,9 @@ export class OrderedConsumer {
     if (sentCount > this.receivedCount) {
       this.reader.onLost('messages were lost in transit')
     } else if (answerTo) {
-      this.flowControl.noteQuestion(answerTo, frame.reply !== '')
+      // A heartbeat repeats an open question in a header, and has no reply subject.
+      const isNewQuestion = frame.reply !== ''
+      this.flowControl.noteQuestion(answerTo, isNewQuestion)
     } else if (meaning === 'expired' || meaning === 'complete') {
       this.requests?.noteEnd(status)
     } else if (meaning === 'refused') {
