@@ -1,7 +1,8 @@
-// A session has what outlasts a consumer, a connection and a slice: the position, the time of an
-// outage, and the identity of the stream. Each `ReadMethod` retries its requests through the
-// session, which waits out an outage unless the error is final. It also asks the session to check
-// that the stream was not replaced.
+// A `ReadSession` is one reading of a stream. It can use several consumers and connections, and can
+// read several parts of the stream (`Slice`) in turn. The session has three jobs:
+// - It keeps the position, from which a new consumer continues.
+// - It repeats requests while the stream is unavailable, which is called an outage.
+// - It checks that the stream was not replaced, so that its sequences still mean the same messages.
 
 import {describeError, ExitCode, isDenied, NotFoundError} from '#core/base/errors.ts'
 import type {Integer} from '#core/base/integers.ts'
@@ -51,29 +52,33 @@ export class ReadSession {
   /** Whether a receiver wants no more messages. */
   isSatisfied = false
   /**
-   * Whether the stream has been available. From then on, an error is probably temporary, and each
-   * new consumer needs a check of the stream. The methods of reading set it when they have started.
+   * False only during the first requests, whose errors probably mean a wrong name or setup. Once it
+   * is true, errors are retried, and each new consumer needs a check of the stream. Readers set it
+   * when they have found their start or begun to read, and `waitToRetry` at the first outage.
    */
   hasBegun: boolean
-  /** Whether it reads with gets, which do not fail if the stream is replaced between them. */
-  usesGets = false
-  /** Whether a replica is read because the stream had no leader at the last check. */
-  isReadingWithoutLeader = false
   /** Temporary consumers that may still exist. */
   readonly consumers = new Set<OrderedConsumer>()
-  private readonly ended = new AbortController()
+  private readonly endController = new AbortController()
   private readonly outage: Outage
-  /** Undefined if the user may not ask for the state of the stream, and in benchmarks. */
-  private identity: StreamIdentity | undefined
-  /** It stays true: during an outage, the stream may have gone back and grown again. */
-  private hadOutage = false
-  private needsLeader = true
-  /** The last request whose response may have been too large. */
+  /** The last timeout of a request whose response may have been too large to arrive. */
   private lastLargeTimeout: {position: Integer; time: number} | undefined
-  private checkedAt = performance.now()
+
+  /** What is known of the stream. Undefined in benchmarks, and if the user may not ask for it. */
+  private identity: StreamIdentity | undefined
+  private streamCheckedAt = performance.now()
+  /** Readers set this when they first fetch messages with gets instead of a consumer. */
+  usesGets = false
+  /** `waitToRetry` sets this, and it stays true after the outage. */
+  private hadOutage = false
+
+  /** False after `allowReadingWithoutLeader`. */
+  private waitsForLeader = true
+  /** True from a warning that the stream has no leader until a check finds one again. */
+  isReadingWithoutLeader = false
 
   private constructor(api: JetStreamApi, {stream, reporter, isFollowing, resumes}: SessionOptions) {
-    this.signal = this.ended.signal
+    this.signal = this.endController.signal
     this.api = api.until(this.signal)
     this.stream = stream
     this.reporter = reporter
@@ -103,7 +108,7 @@ export class ReadSession {
       if (error instanceof StreamReplacedError) error.hint = session.describeProgress()
       throw error
     } finally {
-      session.ended.abort()
+      session.endController.abort()
       await session.removeConsumers()
     }
   }
@@ -122,7 +127,7 @@ export class ReadSession {
 
   /** For direct gets: while the stream has no leader, warn and go on instead of waiting for one. */
   allowReadingWithoutLeader(): void {
-    this.needsLeader = false
+    this.waitsForLeader = false
     if (this.state && isLeaderlessState(this.state)) this.warnOfNoLeader()
   }
 
@@ -143,7 +148,7 @@ export class ReadSession {
     return this.isSatisfied
   }
 
-  /** Ends an outage. */
+  /** Call this after a message or a response. If there was an outage, it reports its end. */
   noteProgress(): void {
     const {cause} = this.outage
     if (cause === undefined) return
@@ -160,7 +165,7 @@ export class ReadSession {
    * @throws StreamReplacedError; as JetStreamApi.request
    */
   async checkAndRefreshState(api = this.api): Promise<void> {
-    this.checkedAt = performance.now()
+    this.streamCheckedAt = performance.now()
     try {
       // Messages are compared with a get only if a replacement can have gone unnoticed. A consumer
       // ends with its stream, and its user may lack the permission for gets.
@@ -168,7 +173,7 @@ export class ReadSession {
       await this.identity?.check(api, comparesMessages)
       this.isReadingWithoutLeader = false
     } catch (error) {
-      if (error instanceof NoLeaderError && !this.needsLeader) return this.warnOfNoLeader()
+      if (error instanceof NoLeaderError && !this.waitsForLeader) return this.warnOfNoLeader()
       // The permissions of a user can change.
       if (!isDenied(error)) throw error
       this.identity = undefined
@@ -176,10 +181,10 @@ export class ReadSession {
   }
 
   get isCheckDue(): boolean {
-    return performance.now() - this.checkedAt >= STREAM_CHECK_MS
+    return performance.now() - this.streamCheckedAt >= STREAM_CHECK_MS
   }
 
-  /** Like `retry`, but before `hasBegun` only a lost connection is waited for. */
+  /** Like `retry`, but before `hasBegun` it throws every error except that of a lost connection. */
   async retryIfBegun<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()
@@ -208,7 +213,7 @@ export class ReadSession {
   }
 
   /**
-   * Resolves when the next attempt is due after a failed one.
+   * Begins or continues an outage after a failed attempt, and resolves when the next one is due.
    *
    * @throws NotFoundError if the stream was deleted; the error if another attempt would not help;
    *   as Outage.report
@@ -228,7 +233,7 @@ export class ReadSession {
     this.hadOutage = true
     outage.report(error)
     const {message, cause} = error as Error & {cause?: Error}
-    // An outage is only reported after 5 s, but the user expects a word when --timeout has passed.
+    // `outage` says nothing for the first 5 s, but the user expects a notice after --timeout.
     if (!wasInOutage && cause?.name === 'TimeoutError') {
       getLink(api.connection).explainDelay(`${message}; trying again`)
     }

@@ -1,3 +1,6 @@
+// Commands read a stream through temporary consumers, which need no acknowledgements. This file
+// creates and removes them. The server itself deletes one that stays inactive.
+
 import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {isDenied} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
@@ -15,16 +18,16 @@ export const REMOVE_MS = 500
 /** Heartbeat of idle consumers. */
 export const HEARTBEAT_MS = 1000
 
-/** Connections on which a consumer with the filter `>` was refused. */
-const withoutFilter = new WeakSet<NatsConnection>()
+/** After a refusal on a connection, its consumers for all subjects first try without a filter. */
+const connectionsOmittingFilter = new WeakSet<NatsConnection>()
 
 /** What to read with a temporary consumer. */
 export type ReadOptions = {
   stream: string
   subjects: string[]
   /**
-   * Never puts a filter into the subject of the request. So it needs the same permission as a
-   * request with several filters, which it replaces.
+   * Send even one subject in `filter_subjects`, and not in the subject of the request. The request
+   * then needs the same permission as one with several filters.
    */
   usesFilterList?: boolean
   start: Start
@@ -33,7 +36,7 @@ export type ReadOptions = {
   batch: number
   /** Milliseconds without a request after which the server deletes the consumer. */
   inactiveThreshold?: number
-  /** Set only by benchmarks, which create their consumers without the filter `>`. */
+  /** The retention policy of the stream, which only benchmarks give. */
   retention?: string
 }
 
@@ -64,8 +67,8 @@ export type CreatedConsumer = {
 }
 
 /**
- * Creates a temporary consumer without acknowledgements. That can delete messages: ask
- * `chooseGetter` first.
+ * Creates a temporary consumer without acknowledgements. Unless the retention policy is `limits`,
+ * that can delete messages. So call `chooseGetter` first, which decides whether to avoid consumers.
  */
 export async function createConsumer(
   api: JetStreamApi,
@@ -82,7 +85,8 @@ export async function createConsumer(
   // All messages are selected with the filter `>`, or without a filter. The filter is a part of the
   // request's subject, and a user may be permitted only one form. The first one is that of the Go
   // client, which sends `>` except in benchmarks.
-  const omitsFilter = options.retention !== undefined || withoutFilter.has(api.connection)
+  const omitsFilter =
+    options.retention !== undefined || connectionsOmittingFilter.has(api.connection)
   const [firstForm, secondForm] = omitsFilter ? [options, filtered] : [filtered, options]
   try {
     return await requestConsumer(api, firstForm)
@@ -91,7 +95,7 @@ export async function createConsumer(
     const isFormRefused =
       api.isDeniedOrNotImported(error) || hasErrorCode(error, ErrorCode.ConsumerFilterNotSubset)
     if (!isFormRefused) throw error
-    withoutFilter.add(api.connection)
+    connectionsOmittingFilter.add(api.connection)
     return requestConsumer(api, secondForm)
   }
 }
@@ -111,15 +115,15 @@ async function requestConsumer(
   } = options
 
   // With the filter in the subject of the request, the server can check permissions.
-  const single = subjects.length === 1 && !options.usesFilterList ? subjects[0] : undefined
+  const singleFilter = subjects.length === 1 && !options.usesFilterList ? subjects[0] : undefined
   const config = {
     name,
     ...deliverPolicy(start),
-    ...(single ? {filter_subject: single} : {}),
-    ...(subjects.length > 0 && !single ? {filter_subjects: subjects} : {}),
+    ...(singleFilter ? {filter_subject: singleFilter} : {}),
+    ...(subjects.length > 0 && !singleFilter ? {filter_subjects: subjects} : {}),
     ...(headersOnly ? {headers_only: true} : {}),
-    // A bucket that the Go client has shared with another account has no import for the answers to
-    // flow control.
+    // Another account or domain (`isForeign`) gets no flow control: when the Go client shares a
+    // bucket, it creates no import for the replies to flow control.
     ...(deliver
       ? {deliver_subject: deliver, flow_control: !api.isForeign, idle_heartbeat: HEARTBEAT_MS * 1e6}
       : {}),
@@ -132,8 +136,8 @@ async function requestConsumer(
     max_ack_pending: -1,
   }
 
-  const reader = api.with({hasOnlyInternalChanges: true})
-  const info = await sendConsumer(reader, stream, config, Announcement.forOwnData(stream))
+  const internalApi = api.with({hasOnlyInternalChanges: true})
+  const info = await sendConsumer(internalApi, stream, config, Announcement.forOwnData(stream))
   return {
     name,
     // An account can map the name of a stream to another one.
@@ -152,15 +156,15 @@ async function requestConsumer(
  * acknowledgements (10084 for pull consumers, 10098 for push consumers), or the stream or account
  * has its maximum number of consumers (10026).
  */
-const NO_CONSUMER: number[] = [
+const CONSUMER_NOT_ALLOWED_CODES: number[] = [
   ErrorCode.MaximumConsumersLimit,
   ErrorCode.ConsumerPullRequiresAck,
   ErrorCode.ConsumerWQRequiresExplicitAck,
 ]
 
-/** Whether the server would reject every consumer for reading. */
+/** Whether an error shows that the server would reject every consumer for reading. */
 export const allowsNoConsumer = (error: unknown) =>
-  error instanceof ApiError && NO_CONSUMER.includes(error.errCode)
+  error instanceof ApiError && CONSUMER_NOT_ALLOWED_CODES.includes(error.errCode)
 
 /** Like `api.ifPermitted`, and also undefined if the stream allows no consumer. */
 export async function ifConsumerAllowed<T>(
@@ -175,7 +179,7 @@ export async function ifConsumerAllowed<T>(
   }
 }
 
-/** The number of messages from a start on. */
+/** Counts the messages from `start` on, with a consumer that is removed at once. */
 export async function countPending(
   api: JetStreamApi,
   source: Pick<ReadOptions, 'stream' | 'subjects' | 'usesFilterList'>,

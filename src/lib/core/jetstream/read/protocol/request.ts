@@ -1,6 +1,8 @@
-// Pull requests (ADR-37). `planRequest` works out a body, and `PullRequests` sends bodies and
-// counts the messages that may still arrive. The window is the number of bytes that may be in
-// flight, so that a slow link can carry them in time.
+// A pull request (ADR-37) asks a consumer for a batch of messages. `planRequest` works out its
+// body. `PullRequests` sends the bodies, and counts the messages that may still arrive.
+//
+// A request asks for no more bytes than the connection can carry in time. That number is called the
+// window. A request that cannot be limited in bytes asks for about as many messages as fit into it.
 
 import type {Integer} from '#core/base/integers.ts'
 import {toJson} from '#core/base/json.ts'
@@ -12,32 +14,30 @@ import type {ConsumerConfig} from '../../api/consumers.ts'
 import {OTHER_PINNED, type PullStatus} from './status.ts'
 
 /**
- * Messages of a request: enough to hide round trips, and few enough to be processed before they are
- * redelivered.
+ * The most messages of a request. They are enough to hide round trips, and few enough to be
+ * processed before they are redelivered.
  */
 const MAX_BATCH = 5000
-/** Maximum number of concurrent requests for one message. */
+/** With the option `single`, this many requests can be open at the same time. */
 const MAX_SINGLE_REQUESTS = 100
 /** Maximum bytes of a request, because its messages may wait in memory. */
 const MAX_BYTES = 16 * 1024 * 1024
-/** More than any request has. */
+/** The window stops growing here, above the `max_bytes` of any request. */
 const MAX_WINDOW = 2 ** 30
 /** The size of messages until the first one has arrived. */
 const ASSUMED_BYTES = 16 * 1024
-/** The part that each message has in the average size. */
-const SIZE_WEIGHT = 1 / 16
+/** The weight of the newest message in the moving average of the sizes. */
+const NEWEST_SIZE_WEIGHT = 1 / 16
 const HEARTBEAT_MS = 500
 /** A heartbeat or the end of a request counts as lost when it is this late. */
 const MAX_LATE_MS = 2 * HEARTBEAT_MS
 const MAX_REQUEST_MS = 30_000
-/**
- * Maximum duration of a request without heartbeats: only a missing response shows that it was lost.
- */
-const MAX_SILENT_REQUEST_MS = 5000
+/** A `single` request is shorter: without heartbeats, its loss shows only when it is due to end. */
+const MAX_SINGLE_REQUEST_MS = 5000
 /** Maximum time for the response to a request with `no_wait`. */
-const ANSWER_MS = 5000
+const NO_WAIT_RESPONSE_MS = 5000
 /** The server refuses a heartbeat interval of more than half of the request's duration. */
-const MIN_HEARTBEATS = 2
+const MIN_HEARTBEATS_PER_REQUEST = 2
 
 /** A pull request (ADR-37), with durations in nanoseconds. */
 export type PullBody = {
@@ -58,13 +58,13 @@ type PullOptions = {
   timeLeft: number
   /** The server's maximum message size, in bytes. */
   maxPayload: number
-  /** The window, if the request may be limited in bytes. */
+  /** In bytes. Undefined if the caller limits `wanted` instead. */
   window?: number
   /** Return only messages that are available now. */
   noWait?: boolean
   /**
-   * A request gets only one response, so it asks for one message, without a heartbeat. This is so
-   * through an import with the response type `singleton`, which is the default.
+   * Ask for one message in each request, without a heartbeat. An import with the default response
+   * type, `singleton`, passes on only one response for each request.
    */
   single?: boolean
 }
@@ -78,20 +78,20 @@ type PullOptions = {
 export function planRequest(config: ConsumerConfig, options: PullOptions, maxBatch = MAX_BATCH) {
   const {wanted, maxPayload, window, noWait, single} = options
   const expiresMs = chooseExpiry(config, options)
-  const hasHeartbeat = !single && !noWait && expiresMs >= HEARTBEAT_MS * MIN_HEARTBEATS
+  const hasHeartbeat = !single && !noWait && expiresMs >= HEARTBEAT_MS * MIN_HEARTBEATS_PER_REQUEST
   const batch = single ? 1 : atMost(Math.min(wanted, maxBatch), config.max_batch)
   // The margin ensures that even the largest message fits, with its subjects.
-  const bytes = atMost(MAX_BYTES + 2 * maxPayload, window)
+  const maxBytes = atMost(MAX_BYTES + 2 * maxPayload, window)
   const [group] = config.priority_groups ?? []
 
   const body: PullBody = {batch}
-  if (batch > 1 && allowsByteLimit(config)) body.max_bytes = atMost(bytes, config.max_bytes)
+  if (batch > 1 && allowsByteLimit(config)) body.max_bytes = atMost(maxBytes, config.max_bytes)
   if (noWait) body.no_wait = true
   else body.expires = expiresMs * NS_PER_MS
   if (hasHeartbeat) body.idle_heartbeat = HEARTBEAT_MS * NS_PER_MS
   if (group) body.group = group
 
-  const endsAfterMs = noWait ? ANSWER_MS : expiresMs
+  const endsAfterMs = noWait ? NO_WAIT_RESPONSE_MS : expiresMs
   return {
     body,
     times: single ? atMost(Math.min(wanted, MAX_SINGLE_REQUESTS), config.max_waiting) : 1,
@@ -101,7 +101,7 @@ export function planRequest(config: ConsumerConfig, options: PullOptions, maxBat
 
 /** For how many milliseconds a request waits at the server. */
 function chooseExpiry(config: ConsumerConfig, {timeLeft, single}: PullOptions): number {
-  let ms = Math.min(timeLeft, single ? MAX_SILENT_REQUEST_MS : MAX_REQUEST_MS)
+  let ms = Math.min(timeLeft, single ? MAX_SINGLE_REQUEST_MS : MAX_REQUEST_MS)
   if (config.priority_policy === 'pinned_client') {
     // Request twice before the pin expires: requests show that the pinned client is alive.
     const pinMs = Number(config.priority_timeout ?? 0) / NS_PER_MS
@@ -112,8 +112,8 @@ function chooseExpiry(config: ConsumerConfig, {timeLeft, single}: PullOptions): 
 }
 
 /**
- * Reads the pin of a delivered message (ADR-42). The greedy `.*` finds the last such header,
- * because the stored message may have one too.
+ * Reads the id that the server gives the client to which it has pinned a priority group (ADR-42).
+ * The greedy `.*` finds the last such header, because the stored message may have one too.
  */
 export const readPin = ({headers}: Frame) =>
   /.*^Nats-Pin-Id: *(\S+)/ms.exec(headers.toString('latin1'))?.[1]
@@ -125,28 +125,28 @@ export const readPin = ({headers}: Frame) =>
 export const allowsByteLimit = ({deliver_policy: policy}: {deliver_policy?: unknown}): boolean =>
   policy !== 'last_per_subject'
 
-/** 0 means no limit. */
+/** The smaller of the two. A `limit` of 0 means no limit. */
 const atMost = (value: number, limit: Integer = 0) =>
   limit > 0 ? Math.min(value, Number(limit)) : value
 
 /** The open pull requests of a consumer. */
 export class PullRequests {
-  /** Number of messages that may still arrive. */
+  /** Number of messages that may still arrive. `send` raises it; messages and statuses lower it. */
   expected = 0
   /** The subject of the requests. */
   readonly subject: string
   private readonly api: JetStreamApi
   private readonly inbox: string
-  private sent = 0
-  /** The window is at least this large, because a message did not fit into a smaller one. */
+  private sentCount = 0
+  /** A lower limit for `window`. `noteEnd` raises it when a message did not fit. */
   minWindow = 0
   /** Whether a message has arrived since the last request or status. */
   private hasReceivedMessage = false
   /** Average bytes of the recent messages. */
   private averageBytes: number | undefined
-  /** Messages of each request. */
+  /** The `batch` of the last request that was sent. */
   batch = 0
-  /** The pin of this client (ADR-42), which later requests have to contain. */
+  /** The id from `readPin`, which requests must contain until another client is pinned. */
   pin: string | undefined
 
   /** @param inbox prefix of the reply subjects */
@@ -173,7 +173,9 @@ export class PullRequests {
     this.expected += body.batch * times
     const payload = toJson({...body, id: this.pin})
     for (let i = 0; i < times; i++) {
-      this.api.connection.publish(this.subject, payload, {reply: `${this.inbox}.${++this.sent}`})
+      this.api.connection.publish(this.subject, payload, {
+        reply: `${this.inbox}.${++this.sentCount}`,
+      })
     }
   }
 
@@ -183,7 +185,7 @@ export class PullRequests {
     this.averageBytes =
       this.averageBytes === undefined
         ? size
-        : this.averageBytes + SIZE_WEIGHT * (size - this.averageBytes)
+        : this.averageBytes + NEWEST_SIZE_WEIGHT * (size - this.averageBytes)
     this.expected--
     this.hasReceivedMessage = true
   }
