@@ -45,7 +45,7 @@ export type OutgoingOptions = {
   templates?: boolean
   /** How stdin is divided into messages: not at all, by line, or by record. */
   framing: 'eof' | 'newline' | 'ndjson'
-  /** Records need a time. */
+  /** For --pace: each record must have a valid `time`, which its message gets. */
   timed?: boolean
   encoder?: BodyEncoder
   reporter: Reporter
@@ -84,16 +84,16 @@ export class Composer {
   private readonly headers: HeaderTemplates
   private readonly options: OutgoingOptions
   private readonly warnedHeaderNames = new Set<string>()
-  /** Whether a template has {{Count}}. This only decides about a warning. */
-  private usesCount: boolean
+  /** For SAME_COUNT_WARNING: whether the subject, a header or a body from stdin had {{Count}}. */
+  private hasCountTemplate: boolean
   /** The number of the current line or record, from 1. Skipped ones count too. */
-  private bodiesRead = 0
-  /** `records` loads this before it yields the first record, because most commands have none. */
+  private bodyNumber = 0
+  /** `readRecords` loads these two before they are needed, because most input has no records. */
   private decodeRecord?: typeof decodeRecord
   private checkDecoded?: DecodedCheck
 
   constructor(options: OutgoingOptions) {
-    // This default is for the arguments. `renderBody` has the one for stdin.
+    // Arguments are templates by default. Stdin has another default, in `renderBody`.
     const {subject, body, header, forceStdin, templates = true, framing, encoder} = options
     const compileSubject = (text: string) =>
       templates ? compileTemplate(text, 'subject') : literal(text)
@@ -101,12 +101,14 @@ export class Composer {
     this.fromStdin = framing === 'ndjson' || readsStdin(body, forceStdin)
     this.hasOneBody = !this.fromStdin || framing === 'eof'
     this.subject = subject === undefined ? undefined : compileSubject(subject)
-    const text = this.fromStdin ? '' : (body ?? '')
-    this.body = templates ? compileBodyTemplate(options.reporter, text) : literal(text)
+    const bodyArgument = this.fromStdin ? '' : (body ?? '')
+    this.body = templates
+      ? compileBodyTemplate(options.reporter, bodyArgument)
+      : literal(bodyArgument)
     this.headers = compileHeaders(addMissingHeaders(parseHeaders(header), encoder?.headers), {
       templates,
     })
-    this.usesCount = templates && COUNT_ACTION.test([subject, header].join())
+    this.hasCountTemplate = templates && COUNT_ACTION.test([subject, header].join())
     this.isConstant =
       !this.fromStdin &&
       ![this.subject, this.body, this.headers].some((template) => template?.dynamic)
@@ -120,30 +122,33 @@ export class Composer {
   /**
    * Reads the bodies or records, in groups that arrived together.
    *
-   * @param limit maximum message size of the server, in bytes
+   * @param maxPayload maximum message size of the server, in bytes
    */
   async *readBodies(
     openInput: () => AsyncIterable<Uint8Array>,
-    limit: number,
+    maxPayload: number,
   ): AsyncGenerator<BodySource[]> {
     if (!this.fromStdin) {
       yield [undefined]
     } else if (this.options.framing === 'newline') {
-      yield* this.lines(openInput(), limit)
+      yield* this.readLineBodies(openInput(), maxPayload)
     } else if (this.options.framing === 'ndjson') {
-      // JSON needs up to six characters for a byte.
-      yield* this.records(openInput(), 6 * limit + 64 * 1024)
+      // JSON needs up to six characters for a byte of the body. The rest is for other fields.
+      yield* this.readRecords(openInput(), 6 * maxPayload + 64 * 1024)
     } else {
-      yield [await readBody(openInput(), limit)]
+      yield [await readBody(openInput(), maxPayload)]
     }
   }
 
   /** The Go client removes the CR of CRLF. Here, that happens only with NATS_COMPAT=go. */
-  private async *lines(input: AsyncIterable<Uint8Array>, limit: number): AsyncGenerator<Buffer[]> {
+  private async *readLineBodies(
+    input: AsyncIterable<Uint8Array>,
+    maxLineBytes: number,
+  ): AsyncGenerator<Buffer[]> {
     const hasCr = (line: Buffer) => line[line.length - 1] === CR
     let hasWarned = false
 
-    for await (const lines of readLines(input, limit)) {
+    for await (const lines of readLines(input, maxLineBytes)) {
       if (followsGoClient()) {
         yield lines.map((line) => (hasCr(line) ? line.subarray(0, -1) : line))
         continue
@@ -159,14 +164,14 @@ export class Composer {
     }
   }
 
-  private async *records(
+  private async *readRecords(
     input: AsyncIterable<Uint8Array>,
-    limit: number,
+    maxRecordBytes: number,
   ): AsyncGenerator<string[]> {
     const {encoder, openDecodedCheck} = this.options
     const {readObjects} = await import('./read-objects.ts')
     this.decodeRecord = (await import('./decode-record.ts')).decodeRecord
-    for await (const texts of readObjects(input, limit)) {
+    for await (const texts of readObjects(input, maxRecordBytes)) {
       // The check loads the code of all formats, which few inputs need.
       if (!encoder && texts.some((text) => text.includes('"decoded"'))) {
         this.checkDecoded ??= await openDecodedCheck?.()
@@ -175,7 +180,7 @@ export class Composer {
     }
   }
 
-  /** The unit of stdin; undefined for a single body. */
+  /** The word for one piece of stdin in errors and notices; undefined for a single body. */
   get unit(): 'line' | 'record' | undefined {
     if (this.hasOneBody) return undefined
     return this.options.framing === 'ndjson' ? 'record' : 'line'
@@ -184,34 +189,34 @@ export class Composer {
   /**
    * Creates `copies` messages for each body.
    *
-   * @param skip called for invalid lines or records, which are then skipped; without it, their
+   * @param onInvalid called for invalid lines or records, which are then skipped; without it, their
    *   errors are thrown
    */
   *createMessages(
     bodies: BodySource[],
     copies: number,
-    skip?: (error: CliError, number: number) => void,
+    onInvalid?: (error: CliError, number: number) => void,
   ): Generator<NumberedOutgoing> {
     for (const body of bodies) {
-      this.bodiesRead++
+      this.bodyNumber++
       // Warn at the second body, because rendering the first shows whether stdin has {{Count}}.
-      if (this.bodiesRead === 2 && copies === 1 && this.usesCount) {
+      if (this.bodyNumber === 2 && copies === 1 && this.hasCountTemplate) {
         this.options.reporter.warn(SAME_COUNT_WARNING)
       }
       for (let copy = 1; copy <= copies; copy++) {
-        const number = this.hasOneBody ? copy : this.bodiesRead
+        const number = this.hasOneBody ? copy : this.bodyNumber
         try {
           yield Object.assign(this.createMessage(body, copy), {number})
         } catch (error) {
-          if (!skip || !(error instanceof CliError)) throw this.withPosition(error, number)
-          skip(error, number)
+          if (!onInvalid || !(error instanceof CliError)) throw this.withPosition(error, number)
+          onInvalid(error, number)
           break
         }
       }
     }
   }
 
-  /** Adds the line or record to an error. */
+  /** Puts `line 3: ` or `record 3: ` before the message of an error. */
   withPosition(error: unknown, number: number): unknown {
     if (!this.unit || !(error instanceof CliError)) return error
     return new CliError(`${this.unit} ${formatNumber(number)}: ${error.message}`, {
@@ -225,6 +230,7 @@ export class Composer {
     if (typeof body === 'string') return this.fromRecord(body, copy)
 
     const values = {count: copy}
+    // Only records can do without a subject on the command line.
     const template = this.subject!
     const subject = template.render(values)
     if (template.dynamic) checkSubject(subject, 'subject')
@@ -241,7 +247,7 @@ export class Composer {
     const rendersStdin = this.options.templates ?? (followsGoClient() && isUtf8(body))
     if (!rendersStdin) return body
 
-    this.usesCount ||= COUNT_ACTION.test(body.toString())
+    this.hasCountTemplate ||= COUNT_ACTION.test(body.toString())
     return Buffer.from(
       compileBodyTemplate(this.options.reporter, body.toString()).render({count: copy}),
     )
@@ -259,10 +265,10 @@ export class Composer {
       encoder !== undefined,
     )
     const subject = checkSubject(this.subject?.render({count: copy}) ?? record.subject, 'subject')
-    const added = this.headers.render({count: copy})
-    const recorded = encoder ? withoutBodyHeaders(record.headers) : record.headers
-    const headers = added ? [...(recorded ?? []), ...added] : recorded
-    if (added && recorded) this.warnOfIgnoredHeaders(added, recorded)
+    const flagHeaders = this.headers.render({count: copy})
+    const recordHeaders = encoder ? withoutBodyHeaders(record.headers) : record.headers
+    const headers = flagHeaders ? [...(recordHeaders ?? []), ...flagHeaders] : recordHeaders
+    if (flagHeaders && recordHeaders) this.warnOfIgnoredHeaders(flagHeaders, recordHeaders)
     if (record.hasDecoded) this.checkDecoded?.(record, readDecoded(json))
     const data = encoder
       ? encodeRecordBody(encoder, {...record, subject, headers}, json)
@@ -278,10 +284,10 @@ export class Composer {
   }
 
   /** Servers read only the first value of their own headers, such as Nats-Msg-Id. */
-  private warnOfIgnoredHeaders(added: HeaderList, recorded: HeaderList): void {
-    for (const [name, value] of added) {
+  private warnOfIgnoredHeaders(flagHeaders: HeaderList, recordHeaders: HeaderList): void {
+    for (const [name, value] of flagHeaders) {
       if (!name.startsWith('Nats-') || this.warnedHeaderNames.has(name)) continue
-      const first = recorded.find(([other]) => other === name)
+      const first = recordHeaders.find(([other]) => other === name)
       if (!first || first[1] === value) continue
 
       this.warnedHeaderNames.add(name)
@@ -292,7 +298,7 @@ export class Composer {
   }
 }
 
-/** Reads the record again, because only this field can have numbers that must stay exact. */
+/** Parses a record again for `decoded`, whose large integers `decodeRecord` does not keep exact. */
 const readDecoded = (json: string): unknown => (parseJson(json) as {decoded?: unknown}).decoded
 
 /** Encodes `decoded` if a record has it, and otherwise its body. */

@@ -4,6 +4,9 @@
 //     stream get --json ("stored")      {subject, seq, time, hdrs, data}, the last two in base64
 //     a response to STREAM.MSG.GET      {type, message}, with a stored message
 //     kv get --json ("entry")           {key, value, encoding, operation}
+//
+// `headers` has the values by name, and `hdrs` is the exact header block. With --decode, commands
+// add the field `decoded`, which has the body as a JSON value.
 
 import {CliError} from '#core/base/errors.ts'
 import {parsePlainJson} from '#core/base/json.ts'
@@ -14,7 +17,7 @@ import {valuesByName} from './record.ts'
 export type RecordedMessage = Message & {
   /** The time in the record, if it has one. */
   time?: unknown
-  /** Whether the record has the field that --decode adds. */
+  /** Whether the record has the field `decoded`. */
   hasDecoded?: boolean
 }
 
@@ -30,20 +33,20 @@ export const NOT_A_RECORD_HINT =
  * Decodes a record in any of the four formats.
  *
  * @param defaultSubject for a record without a subject
- * @param usesDecoded whether `decoded` can take the place of the body
+ * @param encodesDecoded whether the caller makes the body from `decoded`, if the record has that
  * @throws CliError, also if the record has no body
  */
 export function decodeRecord(
   json: string,
   defaultSubject?: string,
-  usesDecoded = false,
+  encodesDecoded = false,
 ): RecordedMessage {
   const record = parseObject(json, NOT_A_RECORD_HINT) as Fields
   if (record.decoded === undefined) return readRecord(record, defaultSubject)
-  // If the caller encodes `decoded`, the record needs no body. An entry has its body in `value`.
+  // A record whose `decoded` is encoded needs no body, so it gets an empty one by default.
   const emptyBody = record.key === undefined ? {data: ''} : {value: ''}
   return {
-    ...readRecord(usesDecoded ? {...emptyBody, ...record} : record, defaultSubject),
+    ...readRecord(encodesDecoded ? {...emptyBody, ...record} : record, defaultSubject),
     hasDecoded: true,
   }
 }
@@ -78,11 +81,11 @@ function readResponse({error, message}: Fields, defaultSubject?: string): Record
   return readStored(message as Fields, defaultSubject)
 }
 
-/** What the server, the Go client and this program write for a message. */
+/** All fields that the stored format can have. */
 const STORED_FIELDS = ['subject', 'seq', 'hdrs', 'data', 'time', 'decoded']
 
 /**
- * Whether a record has the server's own format, in which the body is always base64.
+ * Whether a record has the stored format, in which the body is always base64.
  *
  * @throws CliError if it could be that format or an event of an application, with a body in text
  */
@@ -121,7 +124,7 @@ const isEntry = ({key, subject, data}: Fields): boolean =>
   key !== undefined && subject === undefined && data === undefined
 
 /** The header KV-Operation, by the operation of an entry. */
-const MARKERS = new Map<unknown, string>([
+const KV_OPERATION_HEADERS = new Map<unknown, string>([
   ['DELETE', 'DEL'],
   ['PURGE', 'PURGE'],
 ])
@@ -140,9 +143,11 @@ function readEntry(
     })
   }
 
-  const own = readHeaders(headers, hdrs) ?? []
-  const marker = MARKERS.get(operation)
-  const list: HeaderList = marker ? [['KV-Operation', marker], ...own] : own
+  const entryHeaders = readHeaders(headers, hdrs) ?? []
+  const kvOperation = KV_OPERATION_HEADERS.get(operation)
+  const list: HeaderList = kvOperation
+    ? [['KV-Operation', kvOperation], ...entryHeaders]
+    : entryHeaders
   return {
     subject,
     headers: list.length > 0 ? list : undefined,
@@ -160,21 +165,21 @@ function requireSubject(subject: unknown): string {
 /**
  * Reads a body, which is text or base64.
  *
- * @param name the field of the record that has the body, for errors
+ * @param field the field of the record that has the body, for errors
  *
  * @throws CliError
  */
-export function decodeRecordBody(name: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
+export function decodeRecordBody(field: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
   // Only messages have "data". The entries of a bucket have "value".
-  const hint = name === 'data' ? NOT_A_RECORD_HINT : undefined
+  const hint = field === 'data' ? NOT_A_RECORD_HINT : undefined
   if (body === undefined) {
-    const empty = `for an empty body, write "${name}": ""`
-    throw new CliError(`it has no body: "${name}" is missing`, {
-      hint: hint ? `${hint}; ${empty}` : empty,
+    const emptyBodyHint = `for an empty body, write "${field}": ""`
+    throw new CliError(`it has no body: "${field}" is missing`, {
+      hint: hint ? `${hint}; ${emptyBodyHint}` : emptyBodyHint,
     })
   }
-  if (typeof body !== 'string') throw new CliError(`"${name}" is not a string`, {hint})
-  if (encoding === 'base64') return decodeBase64(body, name)
+  if (typeof body !== 'string') throw new CliError(`"${field}" is not a string`, {hint})
+  if (encoding === 'base64') return decodeBase64(body, field)
   if (encoding !== 'utf8') throw new CliError('"encoding" must be "utf8" or "base64"')
   return Buffer.from(body)
 }
@@ -194,7 +199,7 @@ function decodeBase64(text: unknown, name: string): Buffer {
 const FIRST_WRITE_HEADER =
   /^Nmqtt-(Pub|Subject|Mapped)$|^Nats-(Stream-Source|Scheduler|Schedule-Next|Counter-Sources|Pin-Id|(Expected|Batch|Trace)-.*)$/i
 
-/** The headers for another copy of a stored message. */
+/** Keeps only the headers with which a stored message can be published again. */
 export const withoutFirstWriteHeaders = (list: HeaderList | undefined) =>
   list?.filter(([name]) => !FIRST_WRITE_HEADER.test(name))
 
@@ -230,12 +235,14 @@ export function readHeaders(headers: unknown, block: unknown): HeaderList | unde
   }
   if (block === undefined || block === null) return readHeaderValues(headers)
 
-  const exact = decodeHeaders(decodeBase64(block, 'hdrs'))
-  const byName = valuesByName(exact)
+  const blockHeaders = decodeHeaders(decodeBase64(block, 'hdrs'))
+  const blockValuesByName = valuesByName(blockHeaders)
   const given = Object.entries(headers)
-  const isSame = ([name, values]: [string, unknown]) =>
-    JSON.stringify(values) === JSON.stringify(byName.get(name))
-  return given.length === byName.size && given.every(isSame) ? exact : readHeaderValues(headers)
+  const isSameInBlock = ([name, values]: [string, unknown]) =>
+    JSON.stringify(values) === JSON.stringify(blockValuesByName.get(name))
+  return given.length === blockValuesByName.size && given.every(isSameInBlock)
+    ? blockHeaders
+    : readHeaderValues(headers)
 }
 
 function readHeaderValues(headers: object): HeaderList {

@@ -1,3 +1,6 @@
+// Flags such as --translate name a program to run for each message. This file splits such a command
+// line into arguments, runs the program without a shell, and passes it the message.
+
 import {CliError, UsageError} from '#core/base/errors.ts'
 import type {Variables} from '#core/connection/variables.ts'
 import {isWindows} from '#core/os/platform.ts'
@@ -5,19 +8,19 @@ import {waitForOwnSignal} from '#core/os/signals.ts'
 import type {Message} from './headers.ts'
 
 /**
- * Text in single or double quotes, an escaped character, a template action, white space, or any
- * other character.
+ * Matches the next piece of a command line: text in single or double quotes, an escaped character,
+ * a `{{template action}}`, white space, or any other character.
  */
 const PIECE =
   /'(?<singleQuoted>[^']*)'|"(?<doubleQuoted>(?:[^"\\]|\\.)*)"|\\(?<escaped>.)|\{\{.*?\}\}|(?<space>\s+)|./gsy
 
 /** The text that a match of `PIECE` adds to its argument. */
-function unquotePiece(match: RegExpExecArray, windows: boolean): string {
+function unquotePiece(match: RegExpExecArray, keepsBackslashes: boolean): string {
   const {singleQuoted, doubleQuoted, escaped} = match.groups ?? {}
   if (singleQuoted !== undefined) return singleQuoted
   // In double quotes, a backslash escapes only these four characters.
   if (doubleQuoted !== undefined) return doubleQuoted.replace(/\\(["\\$`])/g, '$1')
-  if (escaped !== undefined && !windows) return escaped
+  if (escaped !== undefined && !keepsBackslashes) return escaped
   return match[0]
 }
 
@@ -26,14 +29,16 @@ function unquotePiece(match: RegExpExecArray, windows: boolean): string {
  * variables, wildcards, `;` or `|`. A `{{template action}}` is not split. On Windows, a backslash
  * outside of quotes has no special meaning.
  *
+ * @param flag the flag that has the command line, for errors
  * @throws UsageError for an empty command or an open quote
  */
 export function splitCommand(
   line: string,
   flag: string,
-  windows = isWindows,
+  keepsBackslashes = isWindows,
 ): [string, ...string[]] {
   const words: string[] = []
+  // This is undefined between words. An empty text is a word, which comes from `''`.
   let word: string | undefined
   for (const match of line.matchAll(PIECE)) {
     const [piece] = match
@@ -41,9 +46,10 @@ export function splitCommand(
       if (word !== undefined) words.push(word)
       word = undefined
     } else if (piece === '"' || piece === "'") {
+      // PIECE matches a quote alone only if no second one follows.
       throw new UsageError(`${flag}: a quote is not closed in ${JSON.stringify(line)}`)
     } else {
-      word = (word ?? '') + unquotePiece(match, windows)
+      word = (word ?? '') + unquotePiece(match, keepsBackslashes)
     }
   }
 
@@ -85,7 +91,7 @@ export async function runProgram(
     const stdoutChunks: Buffer[] = []
     const stderrChunks: Buffer[] = []
     // The events 'error' and 'close' and an abort can all call this. The first call counts.
-    const end = (failure?: string) =>
+    const finish = (failure?: string) =>
       resolve({stdout: Buffer.concat(stdoutChunks), stderr: Buffer.concat(stderrChunks), failure})
     try {
       options.signal?.throwIfAborted()
@@ -98,26 +104,26 @@ export async function runProgram(
       child.stderr?.on('data', (chunk) => stderrChunks.push(chunk))
       // Node also reports an abort here, after it has sent SIGTERM to the running program.
       child.on('error', (error: NodeJS.ErrnoException) =>
-        end(error.code === 'ENOENT' ? 'no such program' : error.message),
+        finish(error.code === 'ENOENT' ? 'no such program' : error.message),
       )
 
       // A process that the program has started inherits the pipes, and can hold them for ever.
-      const abandon = () => {
+      const closePipes = () => {
         for (const pipe of child.stdio) pipe?.destroy()
-        if (child.exitCode !== null || child.signalCode !== null) end(OUTPUT_LEFT_OPEN)
+        if (child.exitCode !== null || child.signalCode !== null) finish(OUTPUT_LEFT_OPEN)
       }
-      options.signal?.addEventListener('abort', abandon, {once: true})
+      options.signal?.addEventListener('abort', closePipes, {once: true})
       child.on('close', async (code, exitSignal) => {
-        options.signal?.removeEventListener('abort', abandon)
+        options.signal?.removeEventListener('abort', closePipes)
         await waitForOwnSignal(code, exitSignal)
-        end(describeFailure(code, exitSignal))
+        finish(describeFailure(code, exitSignal))
       })
 
       // The program may exit without reading its input.
       child.stdin!.on('error', () => {})
       child.stdin!.end(input)
     } catch (error) {
-      end((error as Error).message)
+      finish((error as Error).message)
     }
   })
 }
@@ -134,11 +140,11 @@ export function describeFailure(
 /** Linux limits each variable to 128 KiB (MAX_ARG_STRLEN), including its name. */
 const MAX_VARIABLE_SIZE = 128 * 1024 - 64
 
-/** Returns undefined for a text that would prevent the start of a program. */
+/** Returns the text, or undefined if a program could not start with it in its environment. */
 export const fitVariable = (text: string): string | undefined =>
   Buffer.byteLength(text) <= MAX_VARIABLE_SIZE && !text.includes('\0') ? text : undefined
 
-/** The subject, and the body if a variable can contain it. stdin always has the body. */
+/** The environment variables for a message. A body that does not fit is still on stdin. */
 export function toVariables({subject, data}: Message): Variables {
   const isSmall = data.length <= MAX_VARIABLE_SIZE
   return {
@@ -147,7 +153,7 @@ export function toVariables({subject, data}: Message): Variables {
   }
 }
 
-const SUBJECT = /\{\{\s*Subject\s*\}\}/g
+const SUBJECT_ACTION = /\{\{\s*Subject\s*\}\}/g
 
 /**
  * `--translate COMMAND`: passes each body through a program. `{{Subject}}` is replaced after the
@@ -164,7 +170,7 @@ export class Translation {
   }
 
   run({subject, data}: Message, signal?: AbortSignal): Promise<ProgramResult> {
-    const args = this.args.map((arg) => arg.replace(SUBJECT, () => subject))
+    const args = this.args.map((arg) => arg.replace(SUBJECT_ACTION, () => subject))
     return runProgram([this.program, ...args], data, {signal})
   }
 

@@ -1,7 +1,7 @@
-// A request can have several replies. It ends with the last wanted one, or at one of two limits:
-// `timeout` since the request was sent, or a silence since the last reply. The silence is `gap`,
-// which the other options can only lengthen. A limit is the normal end if any number of replies
-// will do and at least one has arrived. Otherwise it is an error.
+// A request can have several replies. It ends with the last wanted one, or at one of two time
+// limits: `timeout` since the request was sent, or `gap` since the last reply. The other options
+// can only lengthen `gap`. Reaching a limit is the normal end if any number of replies will do and
+// at least one has arrived. Otherwise it is an error.
 
 import {createInbox, type Msg, type NatsConnection, type Subscription} from '@nats-io/nats-core'
 import {CliError, ExitCode, isDenied} from '#core/base/errors.ts'
@@ -16,8 +16,8 @@ import {fromMsg, type Message} from './headers.ts'
 import {createHeaderBlock, type Outgoing} from './outgoing.ts'
 
 /**
- * A request to an unknown number of services or servers stops after a silence of this many times
- * the round trip of the last reply, or `MIN_SILENCE_MS` if that is longer.
+ * A request to an unknown number of services or servers ends if no reply arrives for this many
+ * times the round trip of the last one, or for `MIN_SILENCE_MS` if that is longer.
  */
 export const SILENCE_FACTOR = 5
 export const MIN_SILENCE_MS = 300
@@ -62,7 +62,7 @@ export type Reply = {
 }
 
 /** The limit that has ended the wait. `limitText` follows "within" in the error: `5s`. */
-type Expired = {flag: string; limitText: string}
+type ReachedLimit = {flag: string; limitText: string}
 
 /** There are no responders (7), no reply in time (6), or too few replies (9). */
 export class IncompleteAnswer extends CliError {}
@@ -70,18 +70,18 @@ export class IncompleteAnswer extends CliError {}
 /** Sends one request at a time, and receives its replies. */
 export class Requester {
   private readonly nc: NatsConnection
-  private readonly inbox: string
+  private readonly inboxRoot: string
   private inboxCount = 0
-  /** The subject of the previous request, for which the permission was already checked. */
-  private lastSubject = ''
-  /** The last reply as nats.js has it, because only this form has the code of the status line. */
+  /** The subject of the previous request. A request to the same one skips the permission check. */
+  private checkedSubject = ''
+  /** `requestOnce` sets this, so that `requestAfterOutage` can read its status line. */
   private lastReply: Msg | undefined
-  /** The subscription of a request that has ended, until it is unsubscribed. */
+  /** The subscription of the last request, from its end until `unsubscribeFinished`. */
   private finishedSubscription: Subscription | undefined
 
   constructor(nc: NatsConnection) {
     this.nc = nc
-    this.inbox = createInbox(inboxPrefix(nc))
+    this.inboxRoot = createInbox(inboxPrefix(nc))
   }
 
   /**
@@ -121,7 +121,8 @@ export class Requester {
         return yield* this.requestOnce(request, options)
       } catch (error) {
         const hasNoResponders = (error as CliError).exitCode === ExitCode.NoResponders
-        // A service can send the header `Status: 503`, but `code` comes from the status line.
+        // A service that has received the request can cause the same error, with a header
+        // `Status: 503`. So this checks `code`, which only the status line sets.
         const isUnreceived = hasNoResponders && this.lastReply?.headers?.code === 503
         if (!isUnreceived || performance.now() + REPEAT_MS > deadline) throw error
       }
@@ -144,10 +145,10 @@ export class Requester {
       this.publish(request, inbox)
       // The server reports permission violations before it answers this PING. Ignore other errors,
       // because a reply may still arrive after the connection was lost.
-      if (request.subject !== this.lastSubject) {
+      if (request.subject !== this.checkedSubject) {
         this.nc.flush().catch((error) => isDenied(error) && pending.fail(error))
       }
-      this.lastSubject = request.subject
+      this.checkedSubject = request.subject
 
       yield* pending.readReplies()
     } finally {
@@ -176,7 +177,7 @@ export class Requester {
   }
 
   private newInbox(): string {
-    return `${this.inbox}.${++this.inboxCount}`
+    return `${this.inboxRoot}.${++this.inboxCount}`
   }
 
   private publish(request: Outgoing, reply: string): void {
@@ -193,12 +194,16 @@ class PendingRequest {
   private readonly request: Outgoing
   private readonly options: RequestOptions
   private readonly started = performance.now()
+  /** Replies that have arrived, and that `takeReply` has not yet taken. */
   private readonly queue: Reply[] = []
-  private received = 0
+  /** `takeReply` updates these three for each reply. */
+  private takenCount = 0
   private lastRtt = 0
   private totalRtt = 0
+  /** The first error and the first limit. They end the request only once `queue` is empty. */
   private failure: unknown
-  private expired: Expired | undefined
+  private reachedLimit: ReachedLimit | undefined
+  /** Ends `waitForChange`. */
   private wake = () => {}
 
   constructor(nc: NatsConnection, request: Outgoing, options: RequestOptions) {
@@ -221,7 +226,7 @@ class PendingRequest {
   async *readReplies(): AsyncGenerator<Reply> {
     const {timeout, waitsLikeGoClient} = this.options
     const cancelTimeout = new ResponseWait(this.nc).after(timeout, () =>
-      this.expire('--timeout', formatWaitedTime(timeout, this.started)),
+      this.noteLimit('--timeout', formatWaitedTime(timeout, this.started)),
     )
 
     try {
@@ -235,7 +240,7 @@ class PendingRequest {
         }
 
         if (this.failure) throw this.failure
-        if (this.expired) return this.checkEnough(this.expired)
+        if (this.reachedLimit) return this.throwIfTooFewReplies(this.reachedLimit)
         await this.waitForChange()
       }
     } finally {
@@ -246,9 +251,9 @@ class PendingRequest {
   private takeReply(): Reply | undefined {
     const reply = this.queue.shift()
     if (!reply) return undefined
-    if (isNoResponders(reply.message)) throw noResponders(this.request)
+    if (isNoResponders(reply.message)) throw createNoRespondersError(this.request)
 
-    this.received++
+    this.takenCount++
     this.lastRtt = reply.rtt
     this.totalRtt += reply.rtt
     return reply
@@ -256,17 +261,17 @@ class PendingRequest {
 
   private isLast({message}: Reply): boolean {
     const {replies, untilEmpty} = this.options
-    return this.received === replies || (untilEmpty && message.data.length === 0)
+    return this.takenCount === replies || (untilEmpty && message.data.length === 0)
   }
 
   /** @throws IncompleteAnswer unless the time limit is the normal end of the request */
-  private checkEnough(expired: Expired): void {
-    const {options, received} = this
+  private throwIfTooFewReplies(reachedLimit: ReachedLimit): void {
+    const {options, takenCount} = this
     const takesAnyNumber = options.replies === 0 && !options.untilEmpty
-    if (received > 0 && takesAnyNumber) return
+    if (takenCount > 0 && takesAnyNumber) return
     // This sends a PING, so that a server that hangs is noticed. It neither waits nor throws.
-    if (received === 0) checkLiveness(this.nc)
-    throw incomplete(this.request, options, received, expired)
+    if (takenCount === 0) checkLiveness(this.nc)
+    throw createTooFewRepliesError(this.request, options, takenCount, reachedLimit)
   }
 
   /** Waits for a reply, a failure or a time limit. */
@@ -281,20 +286,20 @@ class PendingRequest {
   /** Limits the time between two replies. Returns a function that cancels the limit. */
   private startGapTimer(): (() => void) | undefined {
     const {gap, silenceFactor = 0, minWait = 0, waitsLikeGoClient} = this.options
-    const {received, lastRtt, totalRtt} = this
-    if (gap === undefined || received === 0) return undefined
+    const {takenCount, lastRtt, totalRtt} = this
+    if (gap === undefined || takenCount === 0) return undefined
 
     // The last reply came `lastRtt` after the request, so `minWait - lastRtt` is left of `minWait`.
-    const silence = waitsLikeGoClient
-      ? gap + totalRtt / received
+    const extendedGap = waitsLikeGoClient
+      ? gap + totalRtt / takenCount
       : Math.max(gap, silenceFactor * lastRtt, minWait - lastRtt)
-    return new ResponseWait(this.nc).after(silence, () =>
-      this.expire('--reply-timeout', `${goDuration(gap)} of the last reply`),
+    return new ResponseWait(this.nc).after(extendedGap, () =>
+      this.noteLimit('--reply-timeout', `${goDuration(gap)} of the last reply`),
     )
   }
 
-  private expire(flag: string, limitText: string): void {
-    this.expired ??= {flag, limitText}
+  private noteLimit(flag: string, limitText: string): void {
+    this.reachedLimit ??= {flag, limitText}
     this.wake()
   }
 }
@@ -303,7 +308,7 @@ class PendingRequest {
 const isNoResponders = ({data, headers}: Message): boolean =>
   data.length === 0 && headers?.[0]?.[0] === 'Status' && headers[0][1] === '503'
 
-function noResponders({subject}: Outgoing): CliError {
+function createNoRespondersError({subject}: Outgoing): CliError {
   return new IncompleteAnswer(`No responders are available on "${subject}"`, {
     exitCode: ExitCode.NoResponders,
     kind: 'no reply',
@@ -311,11 +316,11 @@ function noResponders({subject}: Outgoing): CliError {
   })
 }
 
-function incomplete(
+function createTooFewRepliesError(
   {subject}: Outgoing,
   {replies, untilEmpty}: RequestOptions,
   received: number,
-  {flag, limitText}: Expired,
+  {flag, limitText}: ReachedLimit,
 ): CliError {
   if (received === 0) {
     return new IncompleteAnswer(`no reply on "${subject}" within ${limitText}`, {
@@ -325,10 +330,10 @@ function incomplete(
     })
   }
 
-  const missing = untilEmpty
+  const arrived = untilEmpty
     ? `${received === 1 ? '1 reply' : `${formatNumber(received)} replies`} but no empty one`
     : `only ${formatNumber(received)} of ${formatNumber(replies)} replies`
-  return new IncompleteAnswer(`${missing} arrived on "${subject}" within ${limitText}`, {
+  return new IncompleteAnswer(`${arrived} arrived on "${subject}" within ${limitText}`, {
     exitCode: ExitCode.Partial,
     kind: 'no reply',
     hint: `raise ${flag} to wait longer`,

@@ -1,6 +1,6 @@
 // A mapping has a source such as `orders.*.*`, and a destination such as `new.$2.{{left(1,3)}}`.
-// Each token of the destination is compiled to a `Part`: a literal, or a function whose arguments
-// refer to the `*` wildcards of the source by their number, from 1.
+// A token of the destination is a literal, or the call of a mapping function. A call refers to the
+// `*` wildcards of the source by their number, from 1. Each token is compiled to a `TokenBuilder`.
 
 import {UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
@@ -18,22 +18,22 @@ export function subjectMapping(
   destination: string,
 ): (subject: string) => string | undefined {
   checkSubject(source, 'SOURCE', {wildcards: true})
-  const from = source.split('.')
-  const to = destination.split('.')
-  const hasFullWildcard = from.at(-1) === '>'
-  const wrong = findDestinationProblem(to, hasFullWildcard)
-  if (wrong) throw new UsageError(`invalid mapping destination: ${quote(destination)} ${wrong}`)
+  const sourceTokens = source.split('.')
+  const destinationTokens = destination.split('.')
+  const hasFullWildcard = sourceTokens.at(-1) === '>'
+  const problem = findDestinationProblem(destinationTokens, hasFullWildcard)
+  if (problem) throw new UsageError(`invalid mapping destination: ${quote(destination)} ${problem}`)
 
-  const parts: Part[] = (hasFullWildcard ? to.slice(0, -1) : to).map(
-    (token) => parseFunction(token, from) ?? (() => token),
-  )
+  const builders: TokenBuilder[] = (
+    hasFullWildcard ? destinationTokens.slice(0, -1) : destinationTokens
+  ).map((token) => compileCall(token, sourceTokens) ?? (() => token))
   const matches = matcher([source])
 
   return (subject) => {
     if (!matches(subject)) return undefined
     const tokens = subject.split('.')
-    const rest = hasFullWildcard ? tokens.slice(from.length - 1) : []
-    return [...parts.map((part) => part(tokens, subject)), ...rest].join('.')
+    const rest = hasFullWildcard ? tokens.slice(sourceTokens.length - 1) : []
+    return [...builders.map((build) => build(tokens, subject)), ...rest].join('.')
   }
 }
 
@@ -54,26 +54,28 @@ function findDestinationProblem(
     : 'and SOURCE must both end with >, or neither'
 }
 
-/** Creates one or more tokens of the mapped subject. */
-type Part = (tokens: string[], subject: string) => string
+/** Creates one or more tokens of the new subject from the old `subject` and its `tokens`. */
+type TokenBuilder = (tokens: string[], subject: string) => string
 
 /**
- * Reads the arguments of a mapping function by their index.
+ * Reads the arguments of a call. `i` is the position of an argument, from 0.
  *
  * @throws UsageError
  */
-type Arguments = {
+type ArgumentReader = {
   text(i: number): string
   number(i: number): number
-  /** Reads the number of a wildcard, and returns the index of the token that it matches. */
+  /** Reads the number of a wildcard (from 1), and returns its position in a subject (from 0). */
   tokenIndex(i: number): number
-  /**
-   * As `tokenIndex`, for this argument and all later ones; empty if the source has no wildcards.
-   */
+  /** As `tokenIndex`, for this argument and all later ones. Empty for a literal source. */
   tokenIndexesFrom(i: number): number[]
 }
 
-type MappingFunction = {fewest: number; most: number; make(args: Arguments): Part}
+type MappingFunction = {
+  minArguments: number
+  maxArguments: number
+  compile(args: ArgumentReader): TokenBuilder
+}
 
 /** The server accepts each word of a name with or without a capital, and no other spelling. */
 const ACCEPTED_SPELLINGS =
@@ -81,54 +83,64 @@ const ACCEPTED_SPELLINGS =
 
 /** By their names in lower case. */
 const FUNCTIONS: Record<string, MappingFunction> = {
-  wildcard: withArguments(1, 1, (args) => {
-    const at = args.tokenIndex(0)
-    return (tokens) => tokens[at]!
+  wildcard: defineFunction(1, 1, (args) => {
+    const index = args.tokenIndex(0)
+    return (tokens) => tokens[index]!
   }),
-  partition: withArguments(1, Infinity, (args) => {
+  partition: defineFunction(1, Infinity, (args) => {
     const count = args.number(0)
-    const chosen = args.tokenIndexesFrom(1)
+    const keyIndexes = args.tokenIndexesFrom(1)
     return (tokens, subject) =>
-      partition(chosen.length ? chosen.map((at) => tokens[at]).join('') : subject, count)
+      partition(
+        keyIndexes.length ? keyIndexes.map((index) => tokens[index]).join('') : subject,
+        count,
+      )
   }),
-  random: withArguments(1, 1, (args) => {
+  random: defineFunction(1, 1, (args) => {
     const count = Math.max(args.number(0), 0)
     return () => String(Math.floor(Math.random() * count))
   }),
-  split: withArguments(2, 2, (args) => {
-    const at = args.tokenIndex(0)
+  split: defineFunction(2, 2, (args) => {
+    const index = args.tokenIndex(0)
     const delimiter = args.text(1)
-    return (tokens) => split(tokens[at]!, delimiter)
+    return (tokens) => split(tokens[index]!, delimiter)
   }),
-  splitfromleft: cutting((token, size) => [token.subarray(0, size), token.subarray(size)]),
-  splitfromright: cutting((token, size) => [token.subarray(0, -size), token.subarray(-size)]),
-  slicefromleft: cutting((token, size) => slices(token, size, size)),
+  splitfromleft: defineCutFunction((token, size) => [
+    token.subarray(0, size),
+    token.subarray(size),
+  ]),
+  splitfromright: defineCutFunction((token, size) => [
+    token.subarray(0, -size),
+    token.subarray(-size),
+  ]),
+  slicefromleft: defineCutFunction((token, size) => slices(token, size, size)),
   // Counted from the right, the first slice gets the bytes that are left over.
-  slicefromright: cutting((token, size) => slices(token, token.length % size || size, size)),
-  left: cutting((token, size) => [token.subarray(0, size)]),
-  right: cutting((token, size) => [token.subarray(-size)]),
+  slicefromright: defineCutFunction((token, size) =>
+    slices(token, token.length % size || size, size),
+  ),
+  left: defineCutFunction((token, size) => [token.subarray(0, size)]),
+  right: defineCutFunction((token, size) => [token.subarray(-size)]),
 }
 
-/** Creates a function that cuts a token after a number of bytes. Shorter tokens stay whole. */
-function cutting(cut: (token: Buffer, size: number) => Buffer[]): MappingFunction {
-  return withArguments(2, 2, (args) => {
-    const at = args.tokenIndex(0)
+/** Defines `name(wildcard, size)`, which cuts a token by bytes. Short tokens stay whole. */
+function defineCutFunction(cut: (token: Buffer, size: number) => Buffer[]): MappingFunction {
+  return defineFunction(2, 2, (args) => {
+    const index = args.tokenIndex(0)
     const size = args.number(1)
     return (tokens) => {
-      const token = tokens[at]!
+      const token = tokens[index]!
       const bytes = Buffer.from(token)
       return size > 0 && size < bytes.length ? cut(bytes, size).join('.') : token
     }
   })
 }
 
-/** Creates a function with at least `fewest` and at most `most` arguments. */
-function withArguments(
-  fewest: number,
-  most: number,
-  make: (args: Arguments) => Part,
+function defineFunction(
+  minArguments: number,
+  maxArguments: number,
+  compile: (args: ArgumentReader) => TokenBuilder,
 ): MappingFunction {
-  return {fewest, most, make}
+  return {minArguments, maxArguments, compile}
 }
 
 /** Whether a token of a destination is written as a function: `{{wildcard(1)}}`. */
@@ -146,39 +158,43 @@ function parseCall(token: string): {name: string; argumentText: string} | undefi
 }
 
 /**
- * The function that a token of the destination calls, if any.
+ * Compiles a token of the destination that calls a function. Undefined for a literal token.
  *
  * @throws UsageError
  */
-function parseFunction(destinationToken: string, source: string[]): Part | undefined {
+function compileCall(destinationToken: string, source: string[]): TokenBuilder | undefined {
   const call = parseCall(destinationToken)
   if (!call) return undefined
 
   const {name, argumentText} = call
   const known = ACCEPTED_SPELLINGS.test(name) ? FUNCTIONS[name.toLowerCase()] : undefined
-  if (!known) throw refusal('unknown function', destinationToken)
+  if (!known) throw createCallError('unknown function', destinationToken)
 
   const args = argumentText ? argumentText.split(/,\s*/) : []
-  const {fewest, most, make} = known
-  if (args.length < fewest) {
-    throw refusal('not enough arguments passed to the function', destinationToken)
+  const {minArguments, maxArguments, compile} = known
+  if (args.length < minArguments) {
+    throw createCallError('not enough arguments passed to the function', destinationToken)
   }
-  if (args.length > most) {
-    throw refusal('too many arguments passed to the function', destinationToken)
+  if (args.length > maxArguments) {
+    throw createCallError('too many arguments passed to the function', destinationToken)
   }
-  return make(readArguments(args, destinationToken, source))
+  return compile(createArgumentReader(args, destinationToken, source))
 }
 
-function refusal(why: string, token: string, detail = ''): UsageError {
+function createCallError(why: string, token: string, detail = ''): UsageError {
   return new UsageError(`invalid mapping destination: ${why} in ${token}${detail}`)
 }
 
-function readArguments(args: string[], destinationToken: string, source: string[]): Arguments {
-  const wildcards = source.flatMap((part, i) => (part === '*' ? [i] : []))
-  const isLiteral = wildcards.length === 0 && source.at(-1) !== '>'
+function createArgumentReader(
+  args: string[],
+  destinationToken: string,
+  source: string[],
+): ArgumentReader {
+  const wildcardIndexes = source.flatMap((part, i) => (part === '*' ? [i] : []))
+  const isSourceLiteral = wildcardIndexes.length === 0 && source.at(-1) !== '>'
   const invalid = () =>
-    refusal('function argument is invalid or in the wrong format', destinationToken)
-  const read = {
+    createCallError('function argument is invalid or in the wrong format', destinationToken)
+  const reader = {
     text(i: number) {
       const text = args[i]
       if (text === undefined || text.includes(' ')) throw invalid()
@@ -193,17 +209,17 @@ function readArguments(args: string[], destinationToken: string, source: string[
       return value
     },
     tokenIndex(i: number) {
-      const number = read.number(i)
-      if (number > wildcards.length) {
-        throw refusal('wildcard index out of range', destinationToken, `: [${number}]`)
+      const number = reader.number(i)
+      if (number > wildcardIndexes.length) {
+        throw createCallError('wildcard index out of range', destinationToken, `: [${number}]`)
       }
       // The server takes the first token for a number below 1.
-      return wildcards[number - 1] ?? 0
+      return wildcardIndexes[number - 1] ?? 0
     },
     tokenIndexesFrom: (i: number) =>
-      isLiteral ? [] : args.slice(i).map((_, more) => read.tokenIndex(i + more)),
+      isSourceLiteral ? [] : args.slice(i).map((_, offset) => reader.tokenIndex(i + offset)),
   }
-  return read
+  return reader
 }
 
 /** The partition of a key: its 32-bit FNV-1a hash, modulo the number of partitions. */
