@@ -17,7 +17,7 @@ import {dirname, join, resolve} from 'node:path'
 import {decodeText} from '#core/base/decode-text.ts'
 import {CliError, ExitCode, UsageError} from '#core/base/errors.ts'
 import {quote} from '#core/base/text.ts'
-import {findNullDevice, isClosed, renameFile} from './platform.ts'
+import {findNullDevice, isBrokenPipe, renameFile} from './platform.ts'
 import {withDefaultSignals} from './signals.ts'
 import {writeToDescriptor, writeToOutput} from './write.ts'
 
@@ -52,7 +52,7 @@ export function readTextIfExists(path: string): string | undefined {
 /**
  * Replaces a file atomically, also if the machine crashes: readers see the old or the new content.
  * By default only the owner may read it (0600). A symbolic link is kept and its target replaced.
- * Pipes and devices are written to.
+ * A pipe or device cannot be replaced, so it gets a plain write.
  */
 export function replaceFile(path: string, text: string | Uint8Array, mode = 0o600): void {
   const pathOrFd = findPipeOrDevice(path)
@@ -87,17 +87,19 @@ export function writeToPipeOrDevice(pathOrFd: string | number, text: string | Ui
     else if (typeof pathOrFd === 'string') writeFileSync(pathOrFd, text)
     else withDefaultSignals(() => writeToDescriptor(pathOrFd, Buffer.from(text)))
   } catch (error) {
-    if (pathOrFd !== 1 || !isClosed(error)) throw error
+    if (pathOrFd !== 1 || !isBrokenPipe(error)) throw error
   }
 }
 
 /**
- * The path or descriptor to write to if a path is a pipe, a device or an open file of this process
- * (`-`, `/dev/stdout`, `>(…)` in a shell). Undefined for files that can be replaced.
+ * Finds out how to write to a path that cannot be replaced like a regular file.
+ *
+ * @returns a descriptor for an open file of this process (`-`, `/dev/stdout`, `>(…)` in a shell); a
+ *   path for anything else that is no regular file; undefined for a regular or missing file
  */
 export function findPipeOrDevice(path: string): string | number | undefined {
   const descriptor =
-    /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? STANDARD_OUTPUTS.get(path)
+    /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? DESCRIPTOR_BY_PATH.get(path)
   if (descriptor !== undefined) return Number(descriptor)
   return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
 }
@@ -108,7 +110,7 @@ export const isStdout = (path = '') => /^(-|\/dev\/stdout|\/(dev|proc\/self)\/fd
 /** The folder that a new file system has at its root. Usually only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
 
-const STANDARD_OUTPUTS = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
+const DESCRIPTOR_BY_PATH = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
 export function writePrivateFile(path: string, text: string | Uint8Array): void {
@@ -116,7 +118,7 @@ export function writePrivateFile(path: string, text: string | Uint8Array): void 
   replaceFile(path, text)
 }
 
-/** The target of a path, which may not exist yet. */
+/** Resolves symbolic links, also one whose target does not exist yet. */
 export function followLink(path: string): string {
   try {
     return realpathSync(path)
@@ -136,11 +138,8 @@ export type FileOptions = {
   absentCode?: number
 }
 
-// `readNamed…` is for a file that the user has named, and has errors for the user. `readWhole`
-// throws the errors of the system.
-
 /**
- * Reads a file named on the command line.
+ * Reads a file named on the command line. Unlike `readWhole`, it explains errors of the system.
  *
  * @throws CliError naming the file if it does not exist, cannot be read or is too large
  */
@@ -221,32 +220,32 @@ export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(pa
       closeSync(fd)
     }
   }
-  // A pipe or device can block for ever, and a signal must then end the process.
+  // A pipe or device can block for ever, and no signal handler could run meanwhile.
   return stats.isFile() ? read() : withDefaultSignals(read)
 }
 
 function readToEnd(fd: number, maxSize: number, name: string): Buffer {
   // The size is 0 for a pipe or device, and a file can grow meanwhile.
-  const {size} = fstatSync(fd)
+  const {size: knownSize} = fstatSync(fd)
   const chunks: Buffer[] = []
-  const sharedBuffer = Buffer.allocUnsafe(64 * 1024)
+  const reusedBuffer = Buffer.allocUnsafe(64 * 1024)
   for (let bytesRead = 0; ; ) {
-    if (Math.max(size, bytesRead) > maxSize) throw tooLarge(name, maxSize)
+    if (Math.max(knownSize, bytesRead) > maxSize) throw tooLarge(name, maxSize)
     // The bytes up to the known size get a buffer of their own, which is kept as it is.
-    const chunk = size > bytesRead ? Buffer.allocUnsafe(size - bytesRead) : sharedBuffer
-    const length = readSync(fd, chunk)
+    const buffer = knownSize > bytesRead ? Buffer.allocUnsafe(knownSize - bytesRead) : reusedBuffer
+    const length = readSync(fd, buffer)
     if (length === 0) return Buffer.concat(chunks, bytesRead)
-    // A pipe may return a few bytes at a time, so these are copied out of the shared buffer.
-    const part = chunk.subarray(0, length)
-    chunks.push(chunk === sharedBuffer ? Buffer.from(part) : part)
+    // A pipe may return a few bytes at a time, so these are copied out of the reused buffer.
+    const part = buffer.subarray(0, length)
+    chunks.push(buffer === reusedBuffer ? Buffer.from(part) : part)
     bytesRead += length
   }
 }
 
 /**
- * Returns a key under which to remember the content of what can be read only once: a pipe, a
- * device, or an open file of this process such as /dev/stdin, whose position macOS keeps. The key
- * of an open file changes when it is modified. Undefined for other files, and for folders.
+ * Pipes and devices can be read only once. So can an open file of this process such as /dev/stdin,
+ * because macOS keeps its position. For these, this returns a key under which to cache the content.
+ * The key of an open file changes when it is modified. Undefined for other files, and for folders.
  */
 export function identifyReadOnceFile(path: string): string | undefined {
   const stats = statSync(path)
@@ -261,7 +260,7 @@ export function tooLarge(name: string, maxSize: number): CliError {
 }
 
 /**
- * @param what cannot be written to stdout: `a folder`
+ * @param what names the output in the error: `a folder`
  * @throws UsageError for `-`, which is never the name of a file to write
  */
 export function refuseStdout(path: string, what: string): void {

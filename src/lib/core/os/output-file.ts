@@ -51,8 +51,8 @@ export type Draft = {
  */
 export function chooseDraft(target: string, mode: number): Draft {
   if (!statIfExists(target)) return {path: partialPath(target), mode}
-  const place = isWrittenInPlace(target) ? join(tmpdir(), basename(target)) : target
-  return {path: partialPath(place), mode: 0o600}
+  const neighbour = isWrittenInPlace(target) ? join(tmpdir(), basename(target)) : target
+  return {path: partialPath(neighbour), mode: 0o600}
 }
 
 /** Whether a file can be written, but its folder cannot. */
@@ -69,26 +69,27 @@ function isWritable(path: string): boolean {
 }
 
 /**
- * Replaces a file with its complete draft, by renaming the draft. The mode stays, and the owner and
- * group if this user may set them. The content is copied only where a rename cannot work, and into
- * an empty file, which the caller may hold open.
+ * Replaces a file with its complete draft, usually by renaming the draft. The file keeps its mode,
+ * and its owner and group if this user may set them. The content is copied instead in two cases:
+ * - A rename cannot work, because the folder is not writable or the file is a mount point.
+ * - The file is empty. The program that created it may hold it open, and would miss a rename.
  *
  * @throws CliError that names the file with the content if copying fails
  */
-export function replaceWithDraft(draft: string, target: string): void {
+export function replaceWithDraft(draftPath: string, target: string): void {
   const stats = statIfExists(target)
-  // `chooseDraft` uses another folder only if that of the target cannot be written.
-  if (dirname(draft) !== dirname(target)) {
-    moveByCopying(draft, target)
+  // `chooseDraft` uses another folder only if the folder of the target cannot be written.
+  if (dirname(draftPath) !== dirname(target)) {
+    moveByCopying(draftPath, target)
     return
   }
 
   // Copying would also change the other hard links of the file, which a rename leaves alone.
   const isEmptyWithOneName = stats?.size === 0 && stats.nlink === 1
-  if (isEmptyWithOneName && isWritable(target) && !isOwnOutput(stats)) {
+  if (isEmptyWithOneName && isWritable(target) && !isStdoutOrStderr(stats)) {
     try {
-      copyContent(draft, target)
-      rmSync(draft)
+      copyContent(draftPath, target)
+      rmSync(draftPath)
       return
     } catch {
       // The volume may have room for only one copy. Undo the copy, and rename the draft instead.
@@ -96,13 +97,13 @@ export function replaceWithDraft(draft: string, target: string): void {
     }
   }
 
-  if (stats) copyOwnerAndMode(stats, draft)
+  if (stats) copyOwnerAndMode(stats, draftPath)
   try {
-    renameFile(draft, target)
+    renameFile(draftPath, target)
   } catch (error) {
     const isMountPoint = (error as NodeJS.ErrnoException).code === 'EBUSY'
     if (!isMountPoint || !isWritable(target)) throw error
-    moveByCopying(draft, target)
+    moveByCopying(draftPath, target)
   }
 }
 
@@ -110,7 +111,7 @@ export function replaceWithDraft(draft: string, target: string): void {
  * Whether stdout or stderr is redirected to this file. They write at their own position, so status
  * lines would overwrite content that is copied into it (`--output /dev/stdout > FILE`).
  */
-const isOwnOutput = ({dev, ino}: Stats): boolean =>
+const isStdoutOrStderr = ({dev, ino}: Stats): boolean =>
   [1, 2].map((output) => fstatSync(output)).some((own) => own.dev === dev && own.ino === ino)
 
 function copyOwnerAndMode({uid, gid, mode}: Stats, path: string): void {
@@ -130,25 +131,25 @@ function ignoreErrors(act: () => void): void {
 }
 
 /** Copies the draft into the target, and removes the draft. If copying fails, the draft is kept. */
-function moveByCopying(draft: string, target: string): void {
+function moveByCopying(draftPath: string, target: string): void {
   try {
-    copyContent(draft, target)
+    copyContent(draftPath, target)
   } catch (cause) {
-    // Under the name of a draft, the next run would remove it.
-    const keptPath = join(dirname(draft), `nats-${crypto.randomUUID()}`)
-    ignoreErrors(() => renameFile(draft, keptPath))
+    // The draft gets another name, because `removeAbandoned` would delete it in the next run.
+    const keptPath = join(dirname(draftPath), `nats-${crypto.randomUUID()}`)
+    ignoreErrors(() => renameFile(draftPath, keptPath))
     const hint = statIfExists(keptPath) ? `the complete content is in ${keptPath}` : undefined
     throw new CliError(`cannot write ${target}: ${describeError(cause).message}`, {
       cause,
-      hint: hint,
+      hint,
     })
   }
-  rmSync(draft)
+  rmSync(draftPath)
 }
 
 /** `copyFileSync` would change the mode of the target, and remove it after a failure. */
-function copyContent(draft: string, target: string): void {
-  const from = openSync(draft, 'r')
+function copyContent(draftPath: string, target: string): void {
+  const from = openSync(draftPath, 'r')
   let to: number | undefined
   try {
     to = openSync(target, constants.O_WRONLY)
@@ -168,8 +169,8 @@ function copyContent(draft: string, target: string): void {
 }
 
 /**
- * Writes a report that has no secrets. A symbolic link is kept, and its target replaced. Pipes and
- * devices are written to.
+ * Writes a report that has no secrets. A symbolic link is kept, and its target replaced. A pipe or
+ * device gets a plain write.
  *
  * @param mode of a new file
  */

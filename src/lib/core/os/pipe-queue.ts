@@ -17,17 +17,18 @@ export class PipeQueue {
   /** The first write error. Later output is discarded. */
   error: Error | undefined
   /**
-   * Whether pieces end at a newline, so that a process that is killed leaves no half line in the
-   * pipe. That needs more writes, so it is turned off for binary data.
+   * Whether each write ends at a newline, so that a process that is killed leaves no half line in
+   * the pipe. That needs more writes, so `OutputStream` turns it off for binary data.
    */
   keepsLines: boolean
   private readonly writer: PipeWriter
-  /** The rest of the buffer that is being written. `waitingBuffers` follow it. */
-  private unwritten: Uint8Array = Buffer.alloc(0)
+  /** Output moves from `waitingBuffers` to `currentBuffer`, whose start is cut off once written. */
+  private currentBuffer: Uint8Array = Buffer.alloc(0)
   private waitingBuffers: Uint8Array[] = []
   /** Both count from the start of the queue, so their difference is the number of waiting bytes. */
   private addedBytes = 0
   private writtenBytes = 0
+  /** While this is true, the pipe is full, and no other write may begin. */
   private isWritingInBackground = false
   private isClosed = false
   /** The promises of `taken`, in order. Each resolves when `writtenBytes` reaches its position. */
@@ -37,7 +38,7 @@ export class PipeQueue {
 
   constructor(writer: PipeWriter) {
     this.writer = writer
-    // Only pipes on Linux are private, and ATOMIC_BYTES holds only for them.
+    // ATOMIC_BYTES holds only for pipes on Linux, and only these have a private descriptor.
     this.keepsLines = writer.isPrivate
   }
 
@@ -46,7 +47,7 @@ export class PipeQueue {
     if (this.isClosed || bytes.length === 0) return
     this.waitingBuffers.push(bytes)
     this.addedBytes += bytes.length
-    this.send()
+    this.writeWaiting()
   }
 
   get isEmpty(): boolean {
@@ -54,8 +55,8 @@ export class PipeQueue {
   }
 
   /**
-   * Resolves when a slow reader has caught up; undefined if there is no need to wait. The promise
-   * is created when this getter first finds too many waiting bytes, and covers all output so far.
+   * Undefined while few bytes wait. From MAX_WAITING_BYTES on, it is a promise that resolves when
+   * the pipe has taken all bytes that waited at that moment.
    */
   get busy(): Promise<void> | undefined {
     if (this.addedBytes - this.writtenBytes >= MAX_WAITING_BYTES) {
@@ -82,43 +83,43 @@ export class PipeQueue {
     this.waitingBuffers = []
   }
 
-  private send(): void {
+  private writeWaiting(): void {
     try {
       while (!this.isWritingInBackground && !this.isEmpty && !this.isClosed) {
-        const piece = this.nextPiece()
+        const piece = this.chooseNextWrite()
         const length = this.writer.writeNow(piece)
-        this.advance(length)
-        if (length < piece.length) this.sendLater(piece.subarray(length))
+        this.noteWritten(length)
+        if (length < piece.length) this.writeInBackground(piece.subarray(length))
       }
     } catch (error) {
       this.fail(error as Error)
     }
   }
 
-  private sendLater(piece: Uint8Array): void {
+  private writeInBackground(piece: Uint8Array): void {
     this.isWritingInBackground = true
     this.writer.writeLater(piece, (error) => {
       if (this.isClosed) return
       if (error) return this.fail(error)
       this.isWritingInBackground = false
-      this.advance(piece.length)
-      this.send()
+      this.noteWritten(piece.length)
+      this.writeWaiting()
     })
   }
 
-  private nextPiece(): Uint8Array {
-    if (this.unwritten.length === 0) {
+  private chooseNextWrite(): Uint8Array {
+    if (this.currentBuffer.length === 0) {
       // Joins the small buffers before the first large one. A large one goes alone, without a copy.
       const firstLarge = this.waitingBuffers.findIndex(({length}) => length >= SMALL_BYTES)
       const count = firstLarge < 0 ? this.waitingBuffers.length : Math.max(1, firstLarge)
       const buffers = this.waitingBuffers.splice(0, count)
-      this.unwritten = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
+      this.currentBuffer = buffers.length === 1 ? buffers[0]! : Buffer.concat(buffers)
     }
-    return this.keepsLines ? takeWholeLines(this.unwritten) : this.unwritten
+    return this.keepsLines ? takeWholeLines(this.currentBuffer) : this.currentBuffer
   }
 
-  private advance(length: number): void {
-    this.unwritten = this.unwritten.subarray(length)
+  private noteWritten(length: number): void {
+    this.currentBuffer = this.currentBuffer.subarray(length)
     this.writtenBytes += length
     while (this.waiters[0] && this.waiters[0].position <= this.writtenBytes) {
       this.waiters.shift()!.resolve()
@@ -132,7 +133,7 @@ export class PipeQueue {
   }
 }
 
-/** The first lines that a pipe takes whole or not at all, or else the first line. */
+/** Returns as many lines as fit into ATOMIC_BYTES, but at least the first one. */
 export function takeWholeLines(bytes: Uint8Array): Uint8Array {
   if (bytes.length <= ATOMIC_BYTES) return bytes
   const last = bytes.lastIndexOf(NEWLINE, ATOMIC_BYTES - 1)
@@ -172,7 +173,11 @@ export async function waitForReaders(): Promise<void> {
   for (const queue of queues.values()) await queue.taken()
 }
 
-/** Ends the queues of a command. Returns false if a reader has not got all of its output. */
+/**
+ * Ends the queues of a command, and discards the output that still waits in them.
+ *
+ * @returns whether the output is complete. A queue whose pipe is broken does not count against it.
+ */
 export function closeQueues(): boolean {
   const all = [...queues.values()]
   queues.clear()

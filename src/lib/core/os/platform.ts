@@ -1,12 +1,11 @@
+// This file has the differences between Linux, macOS and Windows. Other systems are treated like
+// Linux. Functions take the system as a parameter, so that each variant can be tested anywhere.
+// test/conventions/layers.test.ts checks that all other code uses this file, and
+// docs/contributing/development.md lists the differences.
+
 import {constants, openSync, readlinkSync, renameSync} from 'node:fs'
 import {isAbsolute, join} from 'node:path'
 import {CliError} from '#core/base/errors.ts'
-
-/**
- * Differences between Linux, macOS and Windows. test/conventions/layers.test.ts checks that all other code uses
- * this module. The system is a parameter, so that each variant can be tested anywhere; other
- * systems are treated like Linux. docs/contributing/development.md lists the differences.
- */
 
 type Environment = Record<string, string | undefined>
 
@@ -55,7 +54,7 @@ export const programFile = (name: string, platform = SYSTEM): string =>
   platform === 'win32' ? `${name}.exe` : name
 
 /** How long (ms) to retry while a reader, virus scanner or indexer blocks a file on Windows. */
-const HELD_MS = 1000
+const MAX_LOCKED_MS = 1000
 
 /**
  * Retries a file operation on Windows while another program has the file open, for up to a second.
@@ -67,8 +66,9 @@ export function retryWhileLocked<T>(act: () => T, platform = SYSTEM): T {
       return act()
     } catch (error) {
       const {code = ''} = error as NodeJS.ErrnoException
-      const isHeld = platform === 'win32' && ['EPERM', 'EACCES', 'EBUSY'].includes(code)
-      if (!isHeld || performance.now() - began > HELD_MS) throw error
+      const isLocked = platform === 'win32' && ['EPERM', 'EACCES', 'EBUSY'].includes(code)
+      if (!isLocked || performance.now() - began > MAX_LOCKED_MS) throw error
+      // This sleeps for 10 ms without returning to the event loop.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
     }
   }
@@ -79,7 +79,7 @@ export const renameFile = (from: string, to: string): void =>
   retryWhileLocked(() => renameSync(from, to))
 
 /** Device names are reserved with any extension: `aux.txt` too. */
-const DEVICE = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin\$|conout\$) *(\.|$)/i
+const WINDOWS_DEVICE_NAME = /^(con|prn|aux|nul|com[\d¹²³]|lpt[\d¹²³]|conin\$|conout\$) *(\.|$)/i
 
 /**
  * Why Windows does not allow a file name; undefined for valid names and on other systems. `a:b`
@@ -94,12 +94,12 @@ export function nameFault(name: string, platform = SYSTEM): string | undefined {
   if (/[. ]$/.test(name)) {
     return 'ends with a dot or a space, which Windows does not allow in file names'
   }
-  return DEVICE.test(name) ? 'is the name of a device on Windows' : undefined
+  return WINDOWS_DEVICE_NAME.test(name) ? 'is the name of a device on Windows' : undefined
 }
 
 /**
- * A key that is equal for names of the same file: macOS and Windows ignore case and the Unicode
- * form of accents.
+ * Returns a key that is equal for two names of the same file. macOS and Windows ignore case and the
+ * Unicode form of accents.
  */
 export const fileKey = (name: string, platform = SYSTEM): string =>
   platform === 'win32' || platform === 'darwin' ? name.normalize().toLowerCase() : name
@@ -138,7 +138,7 @@ export function shellCommand(
 export const archiver = (env: Environment = process.env, platform = SYSTEM): string =>
   platform === 'win32' ? `${env.SystemRoot ?? 'C:\\Windows'}\\System32\\tar.exe` : 'tar'
 
-/** Folders of Unix. On Windows they would be on the current drive, where any user can create them. */
+/** Returns the paths, or none on Windows, where any user could create them on the current drive. */
 export const unixPaths = (paths: string[], platform = SYSTEM): string[] =>
   platform === 'win32' ? [] : paths
 
@@ -181,8 +181,8 @@ export const escapes = (next: string, platform = SYSTEM): boolean =>
   platform !== 'win32' || next === '"' || next === "'"
 
 /**
- * Returns a test for the names that match `*` and `?`, which shells of Windows do not expand.
- * Undefined without them, and on other systems.
+ * Shells of Windows do not expand `*` and `?`, so this returns a pattern for the matching names.
+ * Undefined for a name without wildcards, and on other systems.
  */
 export function compileWildcards(name: string, platform = SYSTEM): RegExp | undefined {
   if (platform !== 'win32' || !/[*?]/.test(name)) return undefined
@@ -194,7 +194,7 @@ export function compileWildcards(name: string, platform = SYSTEM): RegExp | unde
 }
 
 /** Whether an error means that the reader of a pipe has exited. On Windows this is EOF. */
-export const isClosed = (error: unknown) =>
+export const isBrokenPipe = (error: unknown) =>
   ['EPIPE', 'EOF'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 /**
@@ -211,6 +211,7 @@ export function reopenPipe(fd: number): number | undefined {
   }
 }
 
+/** Caches the target of the link /etc/localtime; empty if there is none. */
 let zoneFile: string | undefined
 
 /** Whether local time is known to be UTC, as on most servers and in containers. */

@@ -1,9 +1,12 @@
-// What a signal does to a running command. It passes through up to three phases:
-// 1. Grace: if the command has read `Interruption.signal`, that is aborted, and the command has
-//    `grace` ms to finish by itself. Other commands skip this phase, and a second signal ends it.
+// This file decides what a signal such as SIGINT does to a command. There are up to three phases:
+// 1. Grace: if the command has read `Interruption.signal`, that AbortSignal is aborted, and the
+//    command has `grace` ms to finish by itself. Other commands skip this phase, and a second
+//    signal ends it.
 // 2. Forced: the promise of `listen` rejects. The command prints its error and closes connections.
 // 3. Expired: `expired` resolves, and the command ends, whatever it still waits for.
-// With --drain-timeout, SIGTERM first begins a longer phase, which this file calls draining.
+// With --drain-timeout, SIGTERM first begins draining: the command only finishes the work that it
+// has. The three phases follow when that time is up.
+
 import {setMaxListeners} from 'node:events'
 import {readFileSync} from 'node:fs'
 import {CliError} from '#core/base/errors.ts'
@@ -15,14 +18,11 @@ const GRACE_MS = 900
 /** The time (ms) after that for printing its error, and for closing its connections. */
 const CLOSE_MS = 50
 /**
- * `timeout` and service managers signal the process and its group. A second signal within this time
- * (ms) is ignored.
+ * A second signal within this time (ms) is ignored, because the program `timeout` and service
+ * managers signal both the process and its group.
  */
 const REPEATED_SIGNAL_MS = 100
-/**
- * SIGBREAK is Ctrl+Break on Windows, which sends SIGHUP when the window is closed and has no
- * SIGTERM.
- */
+/** Windows has no SIGTERM. It sends SIGBREAK for Ctrl+Break, and SIGHUP for a closed window. */
 const EXIT_CODES = {SIGINT: 130, SIGTERM: 143, SIGHUP: 129, SIGBREAK: 149} as const
 
 /** The signals that commands handle. */
@@ -35,7 +35,7 @@ export const toExitCode = (signal: NodeJS.Signals): number =>
 /** Whether the program was started with `nohup`. This must be read before SIGHUP has a listener. */
 export const IGNORES_HANGUP = readIgnoredHangup() ?? isChildOfNohup()
 
-/** Undefined without /proc, and in Node, which resets all ignored signals when it starts. */
+/** Only Bun with /proc can tell, because Node resets all ignored signals when it starts. */
 function readIgnoredHangup(): boolean | undefined {
   if (!process.versions.bun) return undefined
   try {
@@ -88,23 +88,27 @@ export class Interrupted extends CliError {
 
 /** Handles the signals for one command. */
 export class Interruption {
-  private readonly controller = new AbortController()
   private readonly listeners = SIGNALS.map(
     (signal) => [signal, () => this.receive(signal)] as const,
   )
-  private readonly drainController = new AbortController()
-  /** Whether the command has read `signal`, and so finishes by itself. */
-  private isSignalUsed = false
-  /** In milliseconds; undefined without --drain-timeout. */
+  /** Set by `passTo`. It then receives the signals, and they do not interrupt the command. */
+  private forwardSignal?: (signal: NodeJS.Signals) => void
+
+  /** Set by `allowDraining`, in milliseconds; undefined without --drain-timeout. */
   private drainTimeout: number | undefined
-  /** When SIGTERM began the time of --drain-timeout. */
+  /** The first SIGTERM sets the time and aborts the controller, if there is a `drainTimeout`. */
   private drainingSince: number | undefined
+  private readonly drainController = new AbortController()
+
   /** When the first signal interrupted the command. Draining does not count. */
   private interruptedAt?: number
-  /** If this is set, it receives the signals, and they do not interrupt the command. */
-  private handOver?: (signal: NodeJS.Signals) => void
+  /** Set when the command reads `signal`. Only then does it get the grace phase. */
+  private finishesByItself = false
+  /** These three begin the phases grace, forced and expired. */
+  private readonly graceController = new AbortController()
   private rejectForced?: (error: Error) => void
   private resolveExpired!: (exitCode: number) => void
+
   /**
    * Resolves with the exit code when the time after a signal is up. The command must then end,
    * whatever it still waits for.
@@ -112,7 +116,7 @@ export class Interruption {
   readonly expired = new Promise<number>((resolve) => {
     this.resolveExpired = resolve
   })
-  /** Whether SIGINT has arrived, also if it was handed over. */
+  /** Whether SIGINT has arrived, also if it was forwarded. */
   gotSigint = false
   /** How long (ms) the command may take to finish after a signal. A command can raise it. */
   grace = GRACE_MS
@@ -126,9 +130,10 @@ export class Interruption {
    *   did not finish in time or received a second signal, or `fail` was called
    */
   listen(): Promise<never> {
+    // Blocking writes must know about signals, and write.ts does not import this file.
     Object.assign(signalState, {interrupted: undefined, withDefaultSignals})
-    // Each concurrent transfer listens to it. Node warns about more than ten listeners.
-    setMaxListeners(0, this.controller.signal)
+    // Each concurrent transfer listens to `signal`, and Node warns about more than ten listeners.
+    setMaxListeners(0, this.graceController.signal)
     for (const [signal, listener] of this.listeners) process.on(signal, listener)
     const forced = new Promise<never>((_, reject) => {
       this.rejectForced = reject
@@ -146,8 +151,8 @@ export class Interruption {
     this.gotSigint ||= signal === 'SIGINT'
     if (signal === 'SIGHUP' && this.onHangup) {
       this.onHangup()
-    } else if (this.handOver) {
-      this.handOver(signal)
+    } else if (this.forwardSignal) {
+      this.forwardSignal(signal)
     } else if (signal === 'SIGTERM' && this.drainTimeout && !this.isInterrupted) {
       this.drainOrInterrupt()
     } else {
@@ -180,10 +185,10 @@ export class Interruption {
       setTimeout(this.resolveExpired, timeLeft, interrupted.exitCode).unref()
     }
 
-    if (!this.isSignalUsed) {
+    if (!this.finishesByItself) {
       forceEnd()
-    } else if (!this.controller.signal.aborted) {
-      this.controller.abort(interrupted)
+    } else if (!this.graceController.signal.aborted) {
+      this.graceController.abort(interrupted)
       setTimeout(forceEnd, this.grace).unref()
     } else if (performance.now() - firstSignalAt >= REPEATED_SIGNAL_MS) {
       forceEnd()
@@ -195,8 +200,8 @@ export class Interruption {
    * must finish by itself, which counts as success. To report incomplete work, throw `reason`.
    */
   get signal(): AbortSignal {
-    this.isSignalUsed = true
-    return this.controller.signal
+    this.finishesByItself = true
+    return this.graceController.signal
   }
 
   /**
@@ -209,18 +214,18 @@ export class Interruption {
   }
 
   /**
-   * Call this when the work is done, and only output may be left. After a signal, a stalled reader
-   * of that output gets only GRACE_MS, even if a timer with more grace is already running.
+   * Takes back the extra time that a command has set in `grace`, also if a signal has already
+   * arrived. Call this when only output is left, so that a stalled reader gets only GRACE_MS.
    */
   limitGrace(): void {
     this.grace = GRACE_MS
-    const {aborted, reason} = this.controller.signal
+    const {aborted, reason} = this.graceController.signal
     if (aborted) setTimeout(this.resolveExpired, GRACE_MS, reason.exitCode).unref()
   }
 
   /** The error for work that a signal has left incomplete, also with --drain-timeout. */
   get reason(): Interrupted | undefined {
-    return this.controller.signal.reason ?? this.drainController.signal.reason
+    return this.graceController.signal.reason ?? this.drainController.signal.reason
   }
 
   /** The exit code for the signal that has made the command finish or drain, if there was one. */
@@ -236,7 +241,7 @@ export class Interruption {
   readonly fail = (error: Error): void => this.rejectForced?.(error)
 
   /** Passes all signals to a program that the command runs. */
-  passTo(handOver: (signal: NodeJS.Signals) => void): void {
-    this.handOver = handOver
+  passTo(forwardSignal: (signal: NodeJS.Signals) => void): void {
+    this.forwardSignal = forwardSignal
   }
 }

@@ -1,8 +1,10 @@
-// Writes the text of a command. Stdout is collected in batches. Stderr is written at once, after
-// the pending batch, so that the two keep their order. `OutputStream` and prompts bypass the batch.
+// This file writes the text of a command. Stdout is collected in batches. Stderr is written at
+// once, after the pending batch, so that the two keep their order. `OutputStream` and prompts
+// bypass the batch.
+
 import {deferredRejection, type ErrorDescription} from '#core/base/errors.ts'
 import {closeQueues, findQueue, waitForReaders} from '#core/os/pipe-queue.ts'
-import {isClosed, isWindows} from '#core/os/platform.ts'
+import {isBrokenPipe, isWindows} from '#core/os/platform.ts'
 import {writeToOutput} from '#core/os/write.ts'
 import {clearLine, renderBytes, styled, styles, type Text} from './sanitize.ts'
 import {isErrorTerminal, isTerminal, screen} from './terminal.ts'
@@ -14,14 +16,10 @@ export class OutputClosed extends Error {}
 let failCommand: (error: unknown) => void = () => {}
 
 /** Set by `continueWithoutOutput`. From then on, write errors do not end the command. */
-let discarding:
-  | {
-      /** The first write error. */
-      error?: unknown
-      /** Called at that error. */
-      closed?: () => void
-    }
-  | undefined
+let errorTolerance: {firstError?: unknown; onFirstError?: () => void} | undefined
+
+/** The functions that `beforeEnd` has registered. */
+let lastLinePrinters: (() => void)[] = []
 
 /**
  * Call this when a command starts. It forgets what an earlier command has left, and returns a
@@ -29,24 +27,22 @@ let discarding:
  */
 export function watchOutput(): Promise<never> {
   const watched = deferredRejection()
-  discarding = undefined
-  lastLines = []
+  errorTolerance = undefined
+  lastLinePrinters = []
   // Discards the texts.
   takeUnseen()
   failCommand = watched.fail
   return watched.failed
 }
 
-let lastLines: (() => void)[] = []
-
 /** Registers output that follows everything else that the command prints. */
 export function beforeEnd(print: () => void): void {
-  lastLines.push(print)
+  lastLinePrinters.push(print)
 }
 
 /** Prints what `beforeEnd` has registered. */
 export function printLastLines(): void {
-  for (const print of lastLines.splice(0)) print()
+  for (const print of lastLinePrinters.splice(0)) print()
 }
 
 /**
@@ -58,7 +54,7 @@ export async function waitForAllOutput(): Promise<void> {
   flush()
   await waitForReaders()
   const error = findQueue(1)?.error
-  if (error && !isClosed(error)) throw error
+  if (error && !isBrokenPipe(error)) throw error
 }
 
 /**
@@ -77,16 +73,16 @@ export async function endOutput(): Promise<void> {
 /**
  * From now on, output that cannot be written is discarded, and the running command continues.
  *
- * @param closed called when output is discarded for the first time
+ * @param onFirstError called when output is discarded for the first time
  */
-export function continueWithoutOutput(closed?: () => void): void {
-  discarding ??= {}
-  discarding.closed ??= closed
+export function continueWithoutOutput(onFirstError?: () => void): void {
+  errorTolerance ??= {}
+  errorTolerance.onFirstError ??= onFirstError
 }
 
 /** @throws the write error that `continueWithoutOutput` has put off, unless the reader exited */
 export function throwIfOutputFailed(): void {
-  const error = discarding?.error
+  const error = errorTolerance?.firstError
   if (error && !(error instanceof OutputClosed)) throw error
 }
 
@@ -114,7 +110,7 @@ function addToBatch(bytes: Uint8Array): void {
     flush()
   } else if (!isFlushScheduled) {
     isFlushScheduled = true
-    setImmediate(flushOrFail)
+    setImmediate(flushOrFailCommand)
   }
 }
 
@@ -135,14 +131,14 @@ export function flush(): void {
   try {
     writeUnbuffered(1, bytes)
   } catch (error) {
-    if (!discarding) throw error
-    if (discarding.error) return
-    discarding.error = error
-    discarding.closed?.()
+    if (!errorTolerance) throw error
+    if (errorTolerance.firstError) return
+    errorTolerance.firstError = error
+    errorTolerance.onFirstError?.()
   }
 }
 
-function flushOrFail(): void {
+function flushOrFailCommand(): void {
   try {
     flush()
   } catch (error) {
@@ -160,7 +156,7 @@ let isProgressShown = false
 
 /** Replaces the line of progress on stderr. Other text on stderr clears it first. */
 export function showProgress(line: Text): void {
-  // The text clears the old line itself, which saves a separate write by `clearProgress`.
+  // With this false, `writeStderr` does not clear the old line in a write of its own.
   isProgressShown = false
   writeStderr(styled`${clearLine}${line}`)
   isProgressShown = true
@@ -173,29 +169,34 @@ export function clearProgress(): void {
 }
 
 /** Limits the memory of commands that run for long and never ask. */
-const MAX_UNSEEN_LENGTH = 256 * 1024
-const unseen: Text[] = []
-let unseenLength = 0
+const MAX_LENGTH_FOR_PROMPT = 256 * 1024
+const textsForPrompt: Text[] = []
+let textsForPromptLength = 0
 
-/** If stderr is redirected, the next prompt shows this text on the terminal. */
+/**
+ * If stderr is redirected, the user does not see its warnings before answering a prompt. So this
+ * keeps a text, and the next prompt shows it on the terminal.
+ */
 export function keepForPrompt(text: Text): void {
   if (isErrorTerminal() || !isTerminal(0)) return
-  while (unseenLength > MAX_UNSEEN_LENGTH) unseenLength -= String(unseen.shift()).length
-  unseen.push(text)
-  unseenLength += String(text).length
+  while (textsForPromptLength > MAX_LENGTH_FOR_PROMPT) {
+    textsForPromptLength -= String(textsForPrompt.shift()).length
+  }
+  textsForPrompt.push(text)
+  textsForPromptLength += String(text).length
 }
 
 /** Returns the texts of `keepForPrompt`, and forgets them. */
 export function takeUnseen(): Text[] {
-  unseenLength = 0
-  return unseen.splice(0)
+  textsForPromptLength = 0
+  return textsForPrompt.splice(0)
 }
 
 /** Writes any text to stderr at once, after the batch for stdout. Write errors are ignored. */
 export function writeStderr(text: Text): void {
   clearProgress()
   beforeStderrHook()
-  flushOrFail()
+  flushOrFailCommand()
   keepForPrompt(text)
   try {
     writeUnbuffered(2, Buffer.concat([...renderBytes(text, screen(2))]))
@@ -218,7 +219,7 @@ export function writeUnbuffered(fd: 1 | 2, bytes: Uint8Array): void {
   try {
     writeToOutput(fd, bytes)
   } catch (error) {
-    throw isClosed(error) ? new OutputClosed() : error
+    throw isBrokenPipe(error) ? new OutputClosed() : error
   }
 }
 

@@ -1,7 +1,10 @@
-// Prints the results of `server doctor`, `lint` and `auth check`. A check finds a `Problem` of an
-// object. With the names of the check and the object, it is a `Finding`; without a severity, a
-// `Note`. Findings are first formatted as plain lines, in which `→ ` begins a piece of advice, and
-// ` # ` a remark on a command. `renderLine` then lays out each line for the screen.
+// This file prints the results of `server doctor`, `lint` and `auth check`. A check finds a
+// `Problem` of an object. With the names of the check and the object, that is a `Finding`. A `Note`
+// is a finding without a severity.
+//
+// The findings of one check and severity form a block. Its lines are first plain strings, in which
+// `→ ` begins advice, and ` # ` a remark on a command. `renderLine` lays them out for the screen.
+
 import {counted, formatNumber} from '../human.ts'
 import {paragraph} from '../paragraph.ts'
 import {join, styled, styles, type Text} from '../sanitize.ts'
@@ -31,16 +34,16 @@ export type Finding = {
 /** Begins the evidence of a note about something that could not be judged. */
 export const NOT_CHECKED = 'not checked'
 
-/** Advice that is no problem. */
+/** Advice about something that is not wrong. Functions that ignore the severity also take this. */
 export type Note = Omit<Finding, 'severity'>
 
 /**
- * What is wrong with one object. `evidence` continues its name: `has no leader: …`. A command adds
- * the check and the object to make it a finding.
+ * What is wrong with one object. `evidence` is written to follow the name of the object: `has no
+ * leader: …`. A command adds the check and the object to make it a finding.
  */
 export type Problem = Pick<Finding, 'severity' | 'evidence'>
 
-/** A problem with the name of its object. It has a severity if that differs from the check's. */
+/** A problem that names its object. Without a severity, it gets that of its check. */
 export type ObjectProblem = Pick<Finding, 'object' | 'evidence' | 'command'> & Partial<Problem>
 
 /** The problem that a check looks for, and its effect. */
@@ -51,17 +54,16 @@ export type CheckText = {
   generalAdvice?: {text: string}
 }
 
-/** A problem with the findings that follow from it, which are shown below it. */
+/** One problem that explains several `findings`. Its block shows `lines` in their place. */
 export type Cause = {title: string; advice: string; findings: Finding[]; lines: string[]}
 
 export const worstFirst = <F extends {severity: Severity}>(findings: F[]): F[] =>
   SEVERITIES.flatMap((wanted) => findings.filter(({severity}) => severity === wanted))
 
-/** Findings to show for each check and severity. */
-const MAX_SHOWN = 5
+const MAX_FINDINGS_PER_BLOCK = 5
 const MAX_UNCHECKED_SHOWN = 20
 
-/** A longer block scrolls out of a screen of 24 lines, with the summary and the next prompt. */
+/** With the summary and the next prompt, a longer block does not fit a screen of 24 lines. */
 const MAX_BLOCK_LINES = 20
 
 type Extras = {
@@ -102,27 +104,27 @@ export async function renderFindings(
     ...toBlocks('WARNING', warnings, checks),
     ...toBlocks('NOTE', notes, checks),
   ]
-  const parts: Text[] = blocks.map(({label, title, lines}) =>
+  const sections: Text[] = blocks.map(({label, title, lines}) =>
     join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n'),
   )
-  if (unchecked.length > 0) parts.push(renderUnchecked(unchecked))
+  if (unchecked.length > 0) sections.push(renderUnchecked(unchecked))
 
   const firstToFix = cause
     ? `${cause.title}: ${cause.advice}`
-    : describeFirst(critical.length > 0 ? critical : warnings, checks)
-  const isLong = parts.length > 1 || String(parts[0]).split('\n').length > MAX_BLOCK_LINES
-  if (firstToFix && isLong) parts.push(paragraph(styled`${bold('Fix first:')} `, firstToFix))
+    : describeFirstFinding(critical.length > 0 ? critical : warnings, checks)
+  const isLong = sections.length > 1 || String(sections[0]).split('\n').length > MAX_BLOCK_LINES
+  if (firstToFix && isLong) sections.push(paragraph(styled`${bold('Fix first:')} `, firstToFix))
 
   const isWell =
     findings.length === 0 &&
     isComplete &&
     !notes.some(({evidence}) => evidence.startsWith(NOT_CHECKED))
-  if (isWell) return join([...parts, styled`${green('All is well')}: ${scope}`], '\n')
+  if (isWell) return join([...sections, styled`${green('All is well')}: ${scope}`], '\n')
 
   // A cause counts once, with all that follows from it.
   const criticalCount = formatNumber(critical.length + (cause ? 1 : 0))
-  const sum = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
-  return join([...parts, isComplete ? sum : `${sum}; the rest was not checked`], '\n')
+  const summary = `${criticalCount} critical, ${counted(warnings.length, 'warning')} in ${scope}`
+  return join([...sections, isComplete ? summary : `${summary}; the rest was not checked`], '\n')
 }
 
 const toCauseBlock = (label: Text, {title, lines, advice}: Cause): Block => ({
@@ -144,8 +146,8 @@ const toBlocks = (label: Text, items: Note[], checks: {[name: string]: CheckText
     ]
   })
 
-/** The finding at the top of the first block. Checks for causes come before those for effects. */
-function describeFirst(findings: Finding[], checks: {[name: string]: CheckText}) {
+/** The top finding of the first block, which is to be fixed first: `checks` has causes first. */
+function describeFirstFinding(findings: Finding[], checks: {[name: string]: CheckText}) {
   for (const check of Object.keys(checks)) {
     const first = findings.find((finding) => finding.check === check)
     if (first) return `${first.object}: ${first.evidence}`
@@ -181,10 +183,10 @@ const toKeyOfWays = ({ways = []}: Note) => ways.map(({text}) => text).join()
  * with the same command share one line for it. Of those with the same ways, only the first shows
  * them.
  *
- * @param advice the general advice of the check, which replaces all commands and ways
+ * @param generalAdvice the general advice of the check, which replaces all commands and ways
  */
-function formatFindingLines(findings: Note[], advice?: string): string[] {
-  const items = findings.slice(0, MAX_SHOWN).map((finding, i) => {
+function formatFindingLines(findings: Note[], generalAdvice?: string): string[] {
+  const items = findings.slice(0, MAX_FINDINGS_PER_BLOCK).map((finding, i) => {
     const isFirstWithTheseWays =
       findings.findIndex((one) => toKeyOfWays(one) === toKeyOfWays(finding)) === i
     const {object, evidence, command} = finding
@@ -194,22 +196,22 @@ function formatFindingLines(findings: Note[], advice?: string): string[] {
       ways: isFirstWithTheseWays ? formatWays(finding) : [],
     }
   })
-  const [firstOmitted] = findings.slice(MAX_SHOWN)
+  const [firstOmitted] = findings.slice(MAX_FINDINGS_PER_BLOCK)
 
   // The omitted findings get one item. If the first of them has the same command as the last one
   // shown, that command is printed after this item.
   if (firstOmitted) {
     const lastCommand = items.at(-1)?.command
     items.push({
-      text: `and ${formatNumber(findings.length - MAX_SHOWN)} more`,
+      text: `and ${formatNumber(findings.length - MAX_FINDINGS_PER_BLOCK)} more`,
       command: firstOmitted.command === lastCommand ? lastCommand : undefined,
       ways: [],
     })
   }
 
-  if (advice) return [...items.map(({text}) => text), `→ ${advice}`]
+  if (generalAdvice) return [...items.map(({text}) => text), `→ ${generalAdvice}`]
   return items.flatMap(({text, command, ways}, i) => {
-    const isSharedWithNext = ways.length === 0 && command === items[i + 1]?.command
-    return command && !isSharedWithNext ? [text, `→ ${command}`, ...ways] : [text, ...ways]
+    const sharesCommandWithNext = ways.length === 0 && command === items[i + 1]?.command
+    return command && !sharesCommandWithNext ? [text, `→ ${command}`, ...ways] : [text, ...ways]
   })
 }

@@ -7,7 +7,7 @@ import {wrap} from './wrap.ts'
 
 export type Cell = string | number
 
-/** Columns are given by their titles. Titles that the table lacks are ignored. */
+/** These options name columns by their text in the head. Names that it lacks are ignored. */
 export type TableOptions = {
   totals?: Cell[]
   /** Columns to right-align, in addition to those that contain only amounts. */
@@ -28,7 +28,7 @@ export type TableOptions = {
 
 /** Longer tables have no frame. */
 const MAX_FRAMED_ROWS = 1000
-/** Rows without a frame that are rendered together. */
+/** A table without a frame is yielded in pieces of this many rows. */
 const ROWS_PER_PIECE = 250
 /** Cells are not shortened below this width. */
 const MIN_CELL_WIDTH = 8
@@ -85,8 +85,13 @@ export function renderTable(
 
 type Texts = {head: string[]; rows: string[][]; totals?: string[] | undefined}
 
-/** Columns of a table, and the texts in them. */
+/** `right` is true for a right-aligned column. */
+type Column = {width: number; right: boolean}
+
+/** The columns that fit, and their texts, which are cut to the widths. */
 export type Fitted = Texts & {columns: Column[]}
+
+type TableParts = Fitted & {title: string}
 
 /**
  * Shortens cells and omits columns until the table fits; undefined if it cannot.
@@ -104,21 +109,21 @@ export function fitColumns(
   const widths = fitWidths(fullWidths, head, options, available, extraPerColumn)
   if (!widths) return undefined
 
-  const key = head.indexOf(options.key ?? '')
-  if (options.key && widths[key]! < fullWidths[key]!) {
-    const shortened = new Set(rows.map((row) => cut(row[key]!, widths[key]!)))
-    if (shortened.size < rows.length) return undefined
+  const keyColumn = head.indexOf(options.key ?? '')
+  if (options.key && widths[keyColumn]! < fullWidths[keyColumn]!) {
+    const distinctKeys = new Set(rows.map((row) => cut(row[keyColumn]!, widths[keyColumn]!)))
+    if (distinctKeys.size < rows.length) return undefined
   }
 
-  const kept = head.flatMap((_, i) => {
+  const shownColumns = head.flatMap((_, i) => {
     const width = widths[i]
     return width === undefined ? [] : [{i, width}]
   })
-  const right = findColumns(head, options.right)
-  const columns = kept.map(
-    ({i, width}): Column => ({width, right: right.includes(i) || hasAmounts(rows, i)}),
+  const rightColumns = findColumns(head, options.right)
+  const columns = shownColumns.map(
+    ({i, width}): Column => ({width, right: rightColumns.includes(i) || hasOnlyAmounts(rows, i)}),
   )
-  const cutCells = (row: string[]) => kept.map(({i, width}) => cut(row[i] ?? '', width))
+  const cutCells = (row: string[]) => shownColumns.map(({i, width}) => cut(row[i] ?? '', width))
   return {
     columns,
     head: cutCells(head),
@@ -127,7 +132,7 @@ export function fitColumns(
   }
 }
 
-/** The positions of the columns with these titles. */
+/** The positions of the columns with these texts in the head. */
 export const findColumns = (head: string[], titles: string[] = []): number[] =>
   titles.map((title) => head.indexOf(title)).filter((position) => position >= 0)
 
@@ -139,7 +144,8 @@ function measureColumns(rows: string[][]): number[] {
   return widths
 }
 
-function hasAmounts(rows: string[][], column: number): boolean {
+/** Whether a column has at least one amount, and besides amounts only placeholders. */
+function hasOnlyAmounts(rows: string[][], column: number): boolean {
   let found = false
   for (const row of rows) {
     const cell = row[column] ?? ''
@@ -151,8 +157,10 @@ function hasAmounts(rows: string[][], column: number): boolean {
 }
 
 /**
- * The width of each column, undefined for omitted ones; undefined if the table cannot fit. Each try
- * omits one more column, and shortens the others as far as necessary.
+ * Tries to fit all columns, and then omits one more in each try. A try shortens columns as far as
+ * necessary.
+ *
+ * @returns the width of each column, with undefined for an omitted one; undefined if no try fits
  */
 function fitWidths(
   fullWidths: number[],
@@ -161,13 +169,13 @@ function fitWidths(
   available: number,
   extraPerColumn: number,
 ): (number | undefined)[] | undefined {
-  const shorten = findColumns(head, options.shorten)
-  const drop = findColumns(head, options.drop)
-  const key = findColumns(head, options.key ? [options.key] : [])
+  const shortenable = findColumns(head, options.shorten)
+  const omittable = findColumns(head, options.drop)
+  const keyColumns = findColumns(head, options.key ? [options.key] : [])
 
-  for (let dropped = 0; dropped <= drop.length; dropped++) {
+  for (let omittedCount = 0; omittedCount <= omittable.length; omittedCount++) {
     const widths = fullWidths.map((width, i) =>
-      drop.slice(0, dropped).includes(i) ? undefined : width,
+      omittable.slice(0, omittedCount).includes(i) ? undefined : width,
     )
     const needed = widths.reduce<number>(
       (sum, width) => sum + (width === undefined ? 0 : width + extraPerColumn),
@@ -175,9 +183,9 @@ function fitWidths(
     )
     let excess = needed - available
 
-    const isLastTry = dropped === drop.length
+    const isLastTry = omittedCount === omittable.length
     const minWidth = isLastTry ? MIN_CELL_WIDTH : options.preferredWidth || MIN_CELL_WIDTH
-    for (const column of isLastTry ? [...shorten, ...key] : shorten) {
+    for (const column of isLastTry ? [...shortenable, ...keyColumns] : shortenable) {
       const width = widths[column]
       if (width === undefined) continue
       const shortest = Math.max(minWidth, textWidth(head[column]!))
@@ -240,24 +248,19 @@ function* renderAsRecords(
   }
 }
 
-type Column = {width: number; right: boolean}
-
-/** The visible part of a table. */
-type TableParts = Fitted & {title: string}
-
-/** Color schemes for the lines of tables. Others are `double` and `rounded`, the default. */
+/** The color schemes that colour the frame. The others are `double` and `rounded`, the default. */
 const COLORS = ['red', 'green', 'yellow', 'blue', 'magenta', 'cyan'] as const
 
-type Frame = Partial<Record<CliTable.CharName, string>>
+type FrameChars = Partial<Record<CliTable.CharName, string>>
 
-/** The characters that differ from those of cli-table3, except bars. */
-const ROUNDED: Frame = {
+/** The characters that replace the defaults of cli-table3. `chooseFrameStyle` adds the bars. */
+const ROUNDED: FrameChars = {
   'top-left': '╭',
   'top-right': '╮',
   'bottom-left': '╰',
   'bottom-right': '╯',
 }
-const DOUBLE: Frame = {
+const DOUBLE: FrameChars = {
   top: '═',
   'top-left': '╔',
   'top-mid': '╦',
@@ -272,7 +275,7 @@ const DOUBLE: Frame = {
   'bottom-right': '╝',
 }
 /** For rows without a line above them. */
-const NO_LINE: Frame = {
+const NO_LINE: FrameChars = {
   mid: '',
   'left-mid': '',
   'mid-mid': '',
@@ -283,23 +286,23 @@ const NO_LINE: Frame = {
  * The lines of the title, and the widths of the columns with their padding. A cell has a space on
  * each side, and so has the title.
  */
-function measureFrame({title, columns}: TableParts, {columns: available}: Screen) {
+function measureFrame({title, columns}: TableParts, {columns: screenWidth}: Screen) {
   const widths = columns.map(({width}) => width + 2)
   // Between the outer bars: the columns, and a bar between each two.
   const innerWidth = widths.reduce((sum, width) => sum + width + 1, -1)
   // The title can be wider than the columns, up to the screen without the outer bars.
-  const titles = title ? wrap(title, Math.max(innerWidth, available - 2) - 2, textWidth) : []
+  const titleLines = title ? wrap(title, Math.max(innerWidth, screenWidth - 2) - 2, textWidth) : []
 
   // A title that is wider than the columns widens the last one.
-  const missing = Math.max(0, textWidth(titles.join('\n')) + 2 - innerWidth)
-  widths.push(widths.pop()! + missing)
-  return {widths, titles: titles.map((line) => center(line, innerWidth + missing - 2))}
+  const titleExcess = Math.max(0, textWidth(titleLines.join('\n')) + 2 - innerWidth)
+  widths.push(widths.pop()! + titleExcess)
+  return {widths, titles: titleLines.map((line) => center(line, innerWidth + titleExcess - 2))}
 }
 
 function renderFrame(parts: TableParts, screen: Screen): string {
   const {title, columns, head, rows, totals} = parts
   const {widths, titles} = measureFrame(parts, screen)
-  const {chars, paint} = createFrame(colorScheme(), screen.colors)
+  const {chars, paint} = chooseFrameStyle(colorScheme(), screen.colors)
   const table = new CliTable({
     chars,
     colWidths: widths,
@@ -329,7 +332,7 @@ function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
   const top = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
   const bottom = top.splice(totals ? -3 : -1)
   const {widths} = measureFrame(parts, screen)
-  const bar = createFrame(colorScheme(), screen.colors).chars.middle
+  const bar = chooseFrameStyle(colorScheme(), screen.colors).chars.middle
 
   yield top.join('\n')
   for (const row of rows.slice(1)) {
@@ -340,10 +343,10 @@ function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
 }
 
 /**
- * The characters of a color scheme, and a function that colours lines between rows. Bars are
- * coloured already.
+ * Returns the characters of a color scheme, and `paint`, which colours a horizontal line. The
+ * vertical bars in `chars` are coloured already.
  */
-function createFrame(scheme: string, hasColors: boolean) {
+function chooseFrameStyle(scheme: string, hasColors: boolean) {
   const color = hasColors && COLORS.find((known) => known === scheme)
   // chalk would have to be loaded, and a table is rendered synchronously.
   const paint = (line: string) => {

@@ -1,3 +1,7 @@
+// Commands such as `top` redraw the whole terminal. `LiveScreen` enters and leaves the alternate
+// screen, and draws one picture over the last. `LiveView` adds the loop of rounds, each of which
+// reads the data once and shows it. It also handles keys, and restores the terminal after a signal.
+
 import {once} from 'node:events'
 import {emitKeypressEvents, type Interface, type Key} from 'node:readline'
 import {toJson} from '#core/base/json.ts'
@@ -32,16 +36,16 @@ const LEAVE_SCREEN = new Span(() => ['\u001b[?7h\u001b[?25h\u001b[?1049l'])
  * Draws a text over the previous one line by line, to avoid flicker. It is cut to the height of the
  * screen, which has the footer in its last line.
  */
-const picture = (text: Text, footer: string): Span =>
+const renderPicture = (text: Text, footer: string): Span =>
   new Span(function* (screen) {
     const lines = [...renderText(text, screen)].join('').trimEnd().split('\n')
     const height = footer ? rows() - 1 : rows()
     const shown = lines.length > height ? [...lines.slice(0, height - 1), '…'] : lines
 
-    // Clear each line before writing it: afterwards, this would remove the last character of a full
-    // line.
-    const below = shown.length < height ? '\n\u001b[J' : ''
-    yield `\u001b[H${shown.map((line) => `\u001b[K${line}`).join('\n')}${below}`
+    // The code H moves the cursor, K clears the rest of a line, and J the rest of the screen.
+    // K comes before the text of a line, because after a full line it would clear the last column.
+    const clearBelow = shown.length < height ? '\n\u001b[J' : ''
+    yield `\u001b[H${shown.map((line) => `\u001b[K${line}`).join('\n')}${clearBelow}`
     if (footer) yield `\u001b[${rows()};1H\u001b[K${footer}`
   })
 
@@ -60,7 +64,7 @@ export class LiveScreen {
   draw(text: Text, footer = ''): void {
     if (!this.isShown) write(ENTER_SCREEN)
     this.isShown = true
-    write(picture(text, footer))
+    write(renderPicture(text, footer))
   }
 
   close(): void {
@@ -85,8 +89,8 @@ type LiveOptions<T> = {
   json?: boolean | undefined
   /**
    * Handles a character that was typed, or another key by its name in node:readline: `up`,
-   * `return`, `ctrl+u`. It is also called with `resize` when the window has a new size. If it
-   * returns true for `q` or `ctrl+c`, these do not end the view. Other results are ignored.
+   * `return`, `ctrl+u`. It is also called with `resize` when the window has a new size. `q` and
+   * `ctrl+c` end the view, unless this returns true to say that it has handled them.
    */
   press?: (key: string) => unknown
   /** Descriptions of keys for the last line: `s: subscriptions`. */
@@ -104,14 +108,16 @@ type LiveOptions<T> = {
 const ESCAPE_MS = 50
 
 /**
- * Shows changing data until it is interrupted or `q` is pressed. A round reads the data once and
- * draws it. Without a terminal, each round is appended as text.
+ * Shows changing data until it is interrupted or `q` is pressed. Without a terminal, each round is
+ * appended as text.
  */
 export class LiveView<T extends object> {
   private readonly readRound: () => Promise<T>
-  private readonly draw: (round: T) => Text
+  private readonly formatRound: (round: T) => Text
   private readonly options: LiveOptions<T>
+  /** Undefined with `json`, and if stdout is no terminal. */
   private readonly screen: LiveScreen | undefined
+  /** Undefined without `screen`, and if stdin is no terminal. */
   private readonly input: TerminalInput | undefined
   private latestRound: T | undefined
   private isOver = false
@@ -119,19 +125,23 @@ export class LiveView<T extends object> {
   isLent = false
   /** The program that started this one, such as a shell. */
   private readonly parentPid = process.ppid
-  /** Ends what the loop of `run` is waiting for: the data of a round, or the pause after it. */
-  private wake = () => {}
+  /** Ends the current round of `run`, whether that waits for its data or in the pause after it. */
+  private endRound = () => {}
 
-  constructor(readRound: () => Promise<T>, draw: (round: T) => Text, options: LiveOptions<T>) {
+  constructor(
+    readRound: () => Promise<T>,
+    formatRound: (round: T) => Text,
+    options: LiveOptions<T>,
+  ) {
     this.readRound = readRound
-    this.draw = draw
+    this.formatRound = formatRound
     this.options = options
     this.latestRound = options.initial
     this.screen = !options.json && isOutputTerminal() ? new LiveScreen() : undefined
     this.input = this.screen && isInputTerminal() ? new TerminalInput() : undefined
   }
 
-  /** @throws any error of `readRound` and `draw`, after restoring the screen */
+  /** @throws any error of `readRound` and `formatRound`, after restoring the screen */
   async run(): Promise<void> {
     const {interrupt, interval, count = Infinity} = this.options
     this.isOver = interrupt.aborted
@@ -142,27 +152,27 @@ export class LiveView<T extends object> {
     this.redraw()
 
     try {
-      for (let shown = 0; !this.isOver; ) {
-        const woken = new Promise<void>((resolve) => {
-          this.wake = resolve
+      for (let shownRounds = 0; !this.isOver; ) {
+        const roundEnded = new Promise<void>((resolve) => {
+          this.endRound = resolve
         })
         const reading = this.readRound()
         // An abandoned read can still fail.
         reading.catch(() => {})
 
-        const round = await Promise.race([reading, woken])
+        // This is undefined if `end` or `refresh` ends the round before its data has arrived.
+        const round = await Promise.race([reading, roundEnded])
         // If the program that started this one was killed, another program uses the terminal now.
         if (this.screen && process.ppid !== this.parentPid) break
-        // `end` or `refresh` has woken the loop before the data arrived.
         if (!round) continue
 
         this.latestRound = round
         this.show(round)
-        shown++
-        if (shown >= count) break
+        shownRounds++
+        if (shownRounds >= count) break
 
-        const cancel = after(interval, this.wake)
-        await woken
+        const cancel = after(interval, this.endRound)
+        await roundEnded
         cancel()
         await outputBusy()
       }
@@ -177,17 +187,17 @@ export class LiveView<T extends object> {
 
   private addSignalHandlers(): void {
     if (!this.screen || isWindows) return
-    for (const signal of FATAL_SIGNALS) process.on(signal, this.die)
+    for (const signal of FATAL_SIGNALS) process.on(signal, this.dieFromSignal)
     process.on('SIGTSTP', this.suspend).on('SIGCONT', this.resume)
   }
 
   private removeSignalHandlers(): void {
-    for (const signal of FATAL_SIGNALS) process.off(signal, this.die)
+    for (const signal of FATAL_SIGNALS) process.off(signal, this.dieFromSignal)
     process.off('SIGTSTP', this.suspend).off('SIGCONT', this.resume)
   }
 
   /** Ends the program by a signal, after restoring the terminal. */
-  private readonly die = (signal: NodeJS.Signals): void => {
+  private readonly dieFromSignal = (signal: NodeJS.Signals): void => {
     this.removeSignalHandlers()
     this.stopReadingKeys()
     this.screen?.leave()
@@ -218,18 +228,18 @@ export class LiveView<T extends object> {
   /** Makes `run` return. */
   readonly end = (): void => {
     this.isOver = true
-    this.wake()
+    this.endRound()
   }
 
   /** Begins the next round now. */
   refresh(): void {
-    this.wake()
+    this.endRound()
   }
 
   redraw(): void {
     if (!this.latestRound || !this.screen || this.isLent) return
     const {keys = () => ['q: quit']} = this.options
-    this.screen.draw(this.draw(this.latestRound), this.input ? keys().join('  ') : '')
+    this.screen.draw(this.formatRound(this.latestRound), this.input ? keys().join('  ') : '')
   }
 
   /** Releases the terminal, with its previous content, while `use` runs. */
@@ -250,7 +260,7 @@ export class LiveView<T extends object> {
   private show(round: T): void {
     if (this.options.json) write(`${toJson(round)}\n`)
     else if (this.screen) this.redraw()
-    else write(styled`${this.draw(round)}\n\n`)
+    else write(styled`${this.formatRound(round)}\n\n`)
   }
 
   private startReadingKeys(): void {
@@ -272,7 +282,7 @@ export class LiveView<T extends object> {
   private readonly handleKey = (text: string | undefined, pressed: Key) => {
     const key = keyName(text, pressed)
 
-    // Without raw mode, the terminal itself would send this signal to the whole process group.
+    // Without raw mode, the terminal itself would send this signal to the process group (pid 0).
     if (key === 'ctrl+z' && !isWindows) return process.kill(0, 'SIGTSTP')
     const isHandled = this.options.press?.(key) === true
     if (!isHandled && (key === 'q' || key === 'ctrl+c')) this.end()
@@ -297,9 +307,9 @@ export async function waitForKey(text: string): Promise<void> {
 /** @throws as LiveView.run */
 export const showLive = <T extends object>(
   readRound: () => Promise<T>,
-  draw: (round: T) => Text,
+  formatRound: (round: T) => Text,
   options: LiveOptions<T>,
-): Promise<void> => new LiveView(readRound, draw, options).run()
+): Promise<void> => new LiveView(readRound, formatRound, options).run()
 
 function keyName(text: string | undefined, {name = '', ctrl}: Key): string {
   if (ctrl) return `ctrl+${name}`

@@ -1,3 +1,6 @@
+// This file has two progress lines for stderr. `Progress` shows how much of a transfer is done,
+// with its average rate. `RateBar` is for benchmarks, and shows the current rate and a plot of it.
+
 import {maxOfList} from '#core/base/integers.ts'
 import {counted, duration, formatNumber, goDuration, bytes as humanBytes} from '../human.ts'
 import {type Styles, styled, styles} from '../sanitize.ts'
@@ -46,44 +49,43 @@ export class Progress {
   summary(): string {
     const elapsed = performance.now() - this.started
     const rate = this.done / (elapsed / 1000)
-    return `${this.amount(this.done)} in ${duration(elapsed)}; ${this.amount(Math.round(rate))}/s`
+    return `${this.formatAmount(this.done)} in ${duration(elapsed)}; ${this.formatAmount(Math.round(rate))}/s`
   }
 
-  /** ` of 50 MiB, 4s left` */
-  private outlook(): string {
+  /** Such as ` of 50 MiB, 4s left`. Empty at the start and at the end. */
+  private formatRemainder(): string {
     const {done, total} = this
     if (done === 0 || done >= total) return ''
     const elapsed = performance.now() - this.started
     const seconds = Math.ceil(((total - done) / done) * (elapsed / 1000))
-    return ` of ${this.amount(total)}, ${goDuration(seconds * 1000)} left`
+    return ` of ${this.formatAmount(total)}, ${goDuration(seconds * 1000)} left`
   }
 
-  private amount(value: number): string {
+  private formatAmount(value: number): string {
     return this.unit === 'bytes' ? humanBytes(value) : formatNumber(value)
   }
 
   bar(): string {
     if (this.total === Infinity) return `[${this.summary()}]`.slice(0, screen(2).columns - 1)
 
-    const share = this.total > 0 ? Math.min(1, this.done / this.total) : 1
-    const percent = `${(share * 100).toFixed(0).padStart(3)}%`
-    const text = ` [${this.summary()}]${this.outlook()}`
+    const fractionDone = this.total > 0 ? Math.min(1, this.done / this.total) : 1
+    const percent = `${(fractionDone * 100).toFixed(0).padStart(3)}%`
+    const text = ` [${this.summary()}]${this.formatRemainder()}`
     const room = screen(2).columns - 1 - percent.length - text.length - BAR_FRAME_WIDTH
     const width = Math.min(MAX_PROGRESS_WIDTH, room)
 
     // A line wider than the terminal could not be overwritten.
     if (width < MIN_PROGRESS_WIDTH) return `${percent}${text}`.slice(0, screen(2).columns - 1)
-    const filled = Math.round(width * share)
+    const filled = Math.round(width * fractionDone)
     return `${percent} ║${'█'.repeat(filled)}${'░'.repeat(width - filled)}║${text}`
   }
 }
 
 /** The current rate covers this many updates: one second. */
 const CURRENT_RATE_UPDATES = 4
-/** Values in the plot. */
-const MAX_VALUES = 24
-const MAX_BAR_WIDTH = 40
-const MIN_BAR_WIDTH = 8
+const MAX_PLOT_VALUES = 24
+const MAX_RATE_BAR_WIDTH = 40
+const MIN_RATE_BAR_WIDTH = 8
 /** The rate is padded to this width, so that the plot does not move. */
 const RATE_WIDTH = 16
 const LEVELS = '▁▂▃▄▅▆▇█'
@@ -101,20 +103,20 @@ type RateBarOptions = {
   total?: number
   /** In milliseconds. */
   duration?: number
-  /** Shown until something is done. */
+  /** Text that replaces the figures while `done` is 0. */
   waiting?: string
 }
 
 /** The amount that was done after `elapsed` milliseconds. */
-type Mark = {done: number; elapsed: number}
+type Sample = {done: number; elapsed: number}
 
 /** A line on stderr with the progress, the current rate and a plot of earlier rates. */
 export class RateBar {
   private readonly options: RateBarOptions
   private readonly paint: Styles
   /** The `elapsed` of the last drawing. */
-  private drawnAt = -Infinity
-  private marks: Mark[] = []
+  private elapsedAtLastDraw = -Infinity
+  private samples: Sample[] = []
 
   private constructor(options: RateBarOptions, paint: Styles) {
     this.options = options
@@ -133,11 +135,11 @@ export class RateBar {
 
   /** @param done total so far, after `elapsed` milliseconds */
   update(done: number, elapsed: number): void {
-    if (elapsed - this.drawnAt < REDRAW_MS) return
-    this.drawnAt = elapsed
-    this.marks = [...this.marks, {done, elapsed}].slice(-MAX_VALUES - 1)
+    if (elapsed - this.elapsedAtLastDraw < REDRAW_MS) return
+    this.elapsedAtLastDraw = elapsed
+    this.samples = [...this.samples, {done, elapsed}].slice(-MAX_PLOT_VALUES - 1)
     const {columns} = screen(2)
-    const {before, plot, after} = rateLine(this.options, this.marks, columns - 1)
+    const {before, plot, after} = rateLine(this.options, this.samples, columns - 1)
     showProgress(styled`${before}${this.paint.cyan(plot)}${after}`)
   }
 
@@ -147,42 +149,43 @@ export class RateBar {
 }
 
 /**
- * The parts of the line, at most `width` columns together; the caller colours the plot. If
- * necessary, the bar is omitted first, then the plot.
+ * Formats the line of a `RateBar` in at most `width` columns. If necessary, the bar is omitted
+ * first, then the plot. The plot is returned apart from the text `before` and `after` it, so that
+ * the caller can colour it.
  */
-export function rateLine(options: RateBarOptions, marks: Mark[], width: number) {
+export function rateLine(options: RateBarOptions, samples: Sample[], width: number) {
   const {label, total, duration: maxMs, waiting} = options
-  const latest = marks.at(-1)!
+  const latest = samples.at(-1)!
   const {done, elapsed} = latest
   const prefix = label ? `${label}  ` : ''
   const elapsedText = duration(Math.floor(elapsed / 1000) * 1000)
   if (done === 0 && waiting) return cutWithoutPlot(width, `${prefix}${waiting}, ${elapsedText}`, '')
 
-  const rates = marks.slice(1).map((mark, i) => rateBetween(marks[i]!, mark))
-  const currentRate = rateBetween(marks.at(-1 - CURRENT_RATE_UPDATES) ?? marks[0]!, latest)
+  const rates = samples.slice(1).map((sample, i) => rateBetween(samples[i]!, sample))
+  const currentRate = rateBetween(samples.at(-1 - CURRENT_RATE_UPDATES) ?? samples[0]!, latest)
   // With both a total and a duration, the run ends at whichever comes first.
-  const share = Math.min(1, Math.max(total ? done / total : 0, maxMs ? elapsed / maxMs : 0))
+  const fractionDone = Math.min(1, Math.max(total ? done / total : 0, maxMs ? elapsed / maxMs : 0))
   const msLeft = Math.min(
     total && currentRate > 0 ? (1000 * (total - done)) / currentRate : Infinity,
     maxMs ? maxMs - elapsed : Infinity,
   )
   const isBounded = total !== undefined || maxMs !== undefined
 
-  const percent = `${Math.floor(100 * share)}%`.padStart('100%'.length)
+  const percent = `${Math.floor(100 * fractionDone)}%`.padStart('100%'.length)
   const amountText = isBounded ? percent : counted(done, 'message')
   const rateText = `${formatNumber(Math.round(currentRate))} msgs/s`.padStart(RATE_WIDTH)
   const timeText = isBounded ? formatTimeLeft(msLeft) : `  ${elapsedText}`
 
-  const plot = sparkline(rates.slice(-MAX_VALUES))
+  const plot = sparkline(rates.slice(-MAX_PLOT_VALUES))
   const text = `${prefix}${amountText}${rateText} `
   const room = width - text.length - timeText.length
   // The plot needs a column for each value.
-  if (room < MAX_VALUES) return cutWithoutPlot(width, text.trimEnd(), timeText)
+  if (room < MAX_PLOT_VALUES) return cutWithoutPlot(width, text.trimEnd(), timeText)
 
-  const barWidth = Math.min(MAX_BAR_WIDTH, room - MAX_VALUES - BAR_FRAME_WIDTH)
-  if (!isBounded || barWidth < MIN_BAR_WIDTH) return {before: text, plot, after: timeText}
+  const barWidth = Math.min(MAX_RATE_BAR_WIDTH, room - MAX_PLOT_VALUES - BAR_FRAME_WIDTH)
+  if (!isBounded || barWidth < MIN_RATE_BAR_WIDTH) return {before: text, plot, after: timeText}
 
-  const filled = Math.round(barWidth * share)
+  const filled = Math.round(barWidth * fractionDone)
   return {
     before: `${prefix}${amountText} ║${'█'.repeat(filled)}${'░'.repeat(barWidth - filled)}║${rateText} `,
     plot,
@@ -199,7 +202,7 @@ function cutWithoutPlot(width: number, before: string, after: string) {
 }
 
 /** In messages per second. */
-function rateBetween(from: Mark, to: Mark): number {
+function rateBetween(from: Sample, to: Sample): number {
   return to.elapsed > from.elapsed
     ? (1000 * Math.max(0, to.done - from.done)) / (to.elapsed - from.elapsed)
     : 0

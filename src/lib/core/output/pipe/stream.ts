@@ -1,8 +1,9 @@
-// The fast way to print many messages, without the allocations of `write` in stdout.ts. Bytes are
-// copied into a block (`append…`). A flush passes the block to `send`, which writes it to a file or
-// terminal, or gives it to the queue of a pipe.
+// `OutputStream` prints many messages without the allocations of `write` in stdout.ts. It copies
+// their bytes into one buffer, the block. A flush passes the content of the block to `send`, which
+// writes it to a file or terminal at once, or adds it to the queue of a pipe.
+
 import {ATOMIC_BYTES, findQueue, outputBusy, type PipeQueue} from '#core/os/pipe-queue.ts'
-import {isClosed} from '#core/os/platform.ts'
+import {isBrokenPipe} from '#core/os/platform.ts'
 import {writeToDescriptor} from '#core/os/write.ts'
 import {sanitize} from '../sanitize.ts'
 import {OutputClosed, writeUnbuffered} from '../stdout.ts'
@@ -27,14 +28,15 @@ export class OutputStream {
    */
   readonly failed: Promise<never>
   /** Undefined for files and terminals. */
-  private readonly pipe: PipeQueue | undefined
-  /** If this is set, all bytes pass through it on their way to `pipe`. */
+  private readonly queue: PipeQueue | undefined
+  /** Set by `probeReader`. All bytes then pass through it on their way to `queue`. */
   private probe: ReaderProbe | undefined
   private readonly fd: number
   private readonly isTerminal: boolean
+  /** Rejects `failed`, and sets `hasFailed`. */
   private fail!: (error: Error) => void
-  private isBroken = false
-  /** Number of bytes that were passed to the operating system, or wait for it. */
+  private hasFailed = false
+  /** Number of bytes that have left through `send`. Those in the block do not count yet. */
   position = 0
   private block = Buffer.allocUnsafe(BLOCK_BYTES)
   private usedBytes = 0
@@ -46,14 +48,14 @@ export class OutputStream {
     this.isTerminal = fd === 1 && isOutputTerminal()
     this.failed = new Promise((_, reject) => {
       this.fail = (error) => {
-        this.isBroken = true
-        reject(isClosed(error) ? new OutputClosed() : error)
+        this.hasFailed = true
+        reject(isBrokenPipe(error) ? new OutputClosed() : error)
       }
     })
     this.failed.catch(() => {})
 
-    this.pipe = this.isTerminal ? undefined : findQueue(fd)
-    if (this.pipe && isBinary) this.pipe.keepsLines = false
+    this.queue = this.isTerminal ? undefined : findQueue(fd)
+    if (this.queue && isBinary) this.queue.keepsLines = false
   }
 
   /**
@@ -75,9 +77,10 @@ export class OutputStream {
 
   private appendBytes(bytes: Uint8Array, start: number, end: number, endsLine: boolean): void {
     const length = end - start
-    // The 1 is room for a newline. Bytes that do not fit even after a flush bypass the block.
+    // The 1 is room for a newline.
     if (this.usedBytes + length + 1 > BLOCK_BYTES) this.flushWholeLines()
     if (this.usedBytes + length + 1 > BLOCK_BYTES) {
+      // The bytes do not fit even after that flush, so they bypass the block.
       this.flush()
       this.send(Buffer.from(bytes.subarray(start, end)))
     } else if (length < SHORT_BYTES) {
@@ -108,18 +111,18 @@ export class OutputStream {
   }
 
   /**
-   * For systems that report the exit of a pipe's reader only to a write: from now on, `taken` also
-   * waits until the reader has had time to exit, and fails if it has.
+   * Some systems report that the reader of a pipe has exited only when it is written to. After this
+   * call, `taken` also waits until the reader has had time to exit, and fails if it has.
    */
   probeReader(): void {
-    const {pipe} = this
-    if (pipe) this.probe ??= new ReaderProbe((bytes) => this.enqueue(pipe, bytes))
+    const {queue} = this
+    if (queue) this.probe ??= new ReaderProbe((bytes) => this.enqueue(queue, bytes))
   }
 
   /** Waits for `work`, but rejects like `failed`, also if the reader exits between writes. */
   untilReaderExits<T>(work: Promise<T>): Promise<T> {
-    const reader = new PipeReaderWatcher()
-    return Promise.race([work, this.failed, reader.gone]).finally(() => reader.close())
+    const watcher = new PipeReaderWatcher()
+    return Promise.race([work, this.failed, watcher.gone]).finally(() => watcher.close())
   }
 
   /** Writes the pending output at the end of the current turn of the event loop. */
@@ -140,16 +143,16 @@ export class OutputStream {
    */
   taken(): Promise<void> | undefined {
     this.flush()
-    const {pipe, probe} = this
-    if (this.isBroken) return this.failed
+    const {queue, probe} = this
+    if (this.hasFailed) return this.failed
 
-    const written = probe ? probe.probed().then(() => pipe?.taken()) : pipe?.taken()
-    return written?.then(() => (this.isBroken ? this.failed : undefined))
+    const written = probe ? probe.probed().then(() => queue?.taken()) : queue?.taken()
+    return written?.then(() => (this.hasFailed ? this.failed : undefined))
   }
 
   /** Waits for all output. Nothing is closed, because other processes may share the socket. */
   async end(): Promise<void> {
-    if (!this.isBroken) await this.taken()
+    if (!this.hasFailed) await this.taken()
   }
 
   /** Empties the block, except for an incomplete last line that is shorter than ATOMIC_BYTES. */
@@ -157,8 +160,8 @@ export class OutputStream {
     const bytes = this.block.subarray(0, this.usedBytes)
     const lastLine = bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1)
     const kept = lastLine.length < ATOMIC_BYTES ? lastLine : Buffer.alloc(0)
-    // The kept line is not flushed. It stays readable even if `flush` replaces the block, and is
-    // then copied to the start.
+    // `kept` is left out of the flush, and then moves to the start of the block. It is a view of
+    // the old block, so it stays valid if `flush` allocates a new one.
     this.usedBytes -= kept.length
     this.flush()
     this.usedBytes = kept.copy(this.block)
@@ -174,16 +177,16 @@ export class OutputStream {
     // A pipe keeps a buffer until it is written, so the block cannot be reused: a small part is
     // copied, a large one replaced.
     const isSmall = bytes.length < BLOCK_BYTES / 4
-    if (this.pipe && !isSmall) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
-    this.send(this.pipe && isSmall ? Buffer.from(bytes) : bytes)
+    if (this.queue && !isSmall) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
+    this.send(this.queue && isSmall ? Buffer.from(bytes) : bytes)
   }
 
   private send(bytes: Buffer): void {
-    if (this.isBroken) return
+    if (this.hasFailed) return
 
     this.position += bytes.length
     if (this.probe) this.probe.write(bytes)
-    else if (this.pipe) this.enqueue(this.pipe, bytes)
+    else if (this.queue) this.enqueue(this.queue, bytes)
     else this.writeDirectly(bytes)
   }
 
@@ -191,11 +194,11 @@ export class OutputStream {
    * Stderr may share the queue, and its failures must not end this stream. So the error of the
    * queue is checked only until these bytes are written.
    */
-  private enqueue(pipe: PipeQueue, bytes: Buffer): void {
-    const failIfBroken = () => pipe.error && this.fail(pipe.error)
-    pipe.write(bytes)
-    failIfBroken()
-    void pipe.taken()?.then(failIfBroken)
+  private enqueue(queue: PipeQueue, bytes: Buffer): void {
+    const failOnQueueError = () => queue.error && this.fail(queue.error)
+    queue.write(bytes)
+    failOnQueueError()
+    void queue.taken()?.then(failOnQueueError)
   }
 
   /** A terminal needs `writeUnbuffered`, which also handles the console of Windows. */

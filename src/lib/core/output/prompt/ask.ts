@@ -1,3 +1,7 @@
+// This file has the prompts, which inquirer shows. inquirer writes to the terminal itself, so texts
+// from outside the program must be sanitized first. Each `ask…` function takes the flag that
+// answers its question, and names that flag in an error if there is no terminal.
+
 import {UsageError} from '#core/base/errors.ts'
 import {formatNumber} from '../human.ts'
 import {sanitize} from '../sanitize.ts'
@@ -5,15 +9,13 @@ import {writeStderr} from '../stdout.ts'
 import type {PromptOutput} from './prompt-output.ts'
 import {describeSkipping, shouldAsk} from './questions.ts'
 
-/**
- * Runs a prompt of inquirer. inquirer writes to the terminal itself, so all texts must be
- * sanitized. After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
- */
+/** Runs a prompt of inquirer: `ask` must pass on the context that it gets. */
 export async function prompt<T>(
   ask: (context: {input: NodeJS.ReadableStream; output: PromptOutput}) => Promise<T>,
   input: NodeJS.ReadableStream = process.stdin,
 ): Promise<T> {
   const {openPromptOutput} = await import('./prompt-output.ts')
+  // After Ctrl+Z and `fg`, Node leaves the input paused, which would end the program.
   const resume = () => setImmediate(() => input.resume())
   process.on('SIGCONT', resume)
   try {
@@ -23,7 +25,7 @@ export async function prompt<T>(
   }
 }
 
-/** The first line of a wizard. */
+/** Printed before a series of prompts. */
 export const KEYS_NOTICE = 'Press ENTER for the default, ? for help\n'
 
 /** Returns the error for an invalid answer, and undefined for a valid one. */
@@ -41,7 +43,8 @@ function refuseWithoutTerminal(question: string, flag: string): void {
 /**
  * Call this before several prompts, to report all missing settings at once if there is no terminal.
  *
- * @param ErrorClass MissingArgument adds the usage line to the error
+ * @param missing the flags or arguments that were not given
+ * @param ErrorClass pass `MissingArgument` to add the usage line to the error
  */
 export function refuseMissingWithoutTerminal(missing: string[], ErrorClass = UsageError): void {
   if (missing.length === 0 || shouldAsk('required')) return
@@ -60,21 +63,21 @@ export const describeDefaults = (consequence: string): string =>
   consequence && `${describeSkipping()}, so missing settings get their defaults. ${consequence}`
 
 /**
- * A consequence for `describeDefaults`: the settings that cannot be changed later. Empty if none.
+ * Lists the defaults that cannot be changed later, for `describeDefaults`. Empty if there are none.
  *
- * @param assumed for each such setting, its description if it got the default, or else false
+ * @param defaulted for each such setting, its description if it got the default, or else false
  */
-export function describeFixed(assumed: (string | false)[], separator = ', '): string {
-  const list = assumed.filter(Boolean).join(separator)
+export function describeFixed(defaulted: (string | false)[], separator = ', '): string {
+  const list = defaulted.filter(Boolean).join(separator)
   return list && `These cannot be changed later: ${list}`
 }
 
 /** Turns a parser into a check, whose result is the message of the UsageError that it throws. */
 export const checkWith =
-  (read: (answer: string) => unknown): AnswerCheck =>
+  (parse: (answer: string) => unknown): AnswerCheck =>
   (answer) => {
     try {
-      read(answer)
+      parse(answer)
       return undefined
     } catch (error) {
       return (error as UsageError).detail
@@ -84,7 +87,7 @@ export const checkWith =
 /**
  * Prompts for a text until `check` accepts it.
  *
- * @param flag the flag to name if there is no terminal: `--subjects`
+ * @param initial the answer for Enter
  * @param help shown for the answer `?`
  */
 export async function askText(
@@ -121,8 +124,10 @@ export async function askSecret(
   const {password} = await import('@inquirer/prompts')
   const validate = (answer: string) => check(answer) ?? true
   const secret = await prompt((context) => password({message: question, validate}, context))
-  const same = (answer: string) => answer === secret || 'the two entries differ'
-  return prompt((context) => password({message: `${question} again`, validate: same}, context))
+  const validateRepetition = (answer: string) => answer === secret || 'the two entries differ'
+  return prompt((context) =>
+    password({message: `${question} again`, validate: validateRepetition}, context),
+  )
 }
 
 export async function askChoice<T extends string>(
@@ -138,7 +143,7 @@ export async function askChoice<T extends string>(
   return prompt((context) => select<T>(settings, context))
 }
 
-/** The question, the line about the keys, and some space. */
+/** The rows for the question, for the line about the keys, and for some space. */
 const ROWS_BESIDE_LIST = 4
 
 /** The names that contain the typed text. An exact match comes first, for Enter to select. */
@@ -160,6 +165,7 @@ export async function pickName(
   input?: NodeJS.ReadableStream,
 ): Promise<string> {
   const {search} = await import('@inquirer/prompts')
+  // inquirer calls `source` when the typed text changes. `keysHelpTip` counts its last result.
   let matches = names
   const source = (typed = '') => {
     matches = listMatches(names, typed.trim())
@@ -185,7 +191,6 @@ export async function pickName(
 /**
  * Asks a question with the answers yes and no.
  *
- * @param flag the flag to name if there is no terminal
  * @param initial the answer for Enter
  * @param help shown for the answer `?`. inquirer's `confirm` cannot do that, so this asks for text.
  */
