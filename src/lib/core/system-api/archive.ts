@@ -1,6 +1,7 @@
 // An archive is a ZIP file with the responses that `audit gather` has collected, one in each file.
-// The path of a file shows its server, its kind, and the account if the request named one. Opening
-// an archive indexes these paths and reads the metadata. A question reads the files of its kind.
+// The path of a file shows its server, its kind (such as VARZ), and the account if the request
+// named one. `open` indexes these paths and reads the metadata. `ask` reads the files of one kind.
+// It returns a fault for each server whose response is an error, or is missing from the archive.
 
 import {promisify} from 'node:util'
 import yauzl, {type Entry, type ZipFile} from 'yauzl'
@@ -41,13 +42,16 @@ type Found = {
   /** Stored responses that are errors, or cannot be read. */
   faults: AnswerFault[]
   /** Names of the servers with a usable response, selected or not. */
-  withResponse: Set<string>
-  /** Names of the servers whose responses were passed on. */
-  delivered: Set<string>
+  usableNames: Set<string>
+  /** Those of `usableNames` whose responses were passed to `read`. */
+  deliveredNames: Set<string>
 }
 
-/** A server in an archive. Without a response of the server, only its name is known. */
-type Member = {name: string; cluster?: string; response?: Entry}
+/**
+ * `responseFile` is any one response of the server, which also has its id, host and tags. A server
+ * that only the metadata mentions has nothing but a name.
+ */
+type ArchivedServer = {name: string; cluster?: string; responseFile?: Entry}
 
 /** Answers requests from a file of `audit gather`. */
 export class Archive implements Servers {
@@ -55,12 +59,15 @@ export class Archive implements Servers {
   private readonly path: string
   private readonly zip: ZipFile
   private readonly entries: Entry[] = []
-  /** The files with responses, by their path without the server: `capture/clusters/variables`. */
+  /**
+   * The files with responses, by their location. That is their folder without the cluster and the
+   * server: `capture/clusters/variables`, or `capture/accounts/APP/servers/account_info`.
+   */
   private readonly entriesByLocation = new Map<string, Entry[]>()
   /** The cache of `withAccountId`: the ids of accounts, by name. */
   private readonly accountIds = new Map<string, string>()
   /** All servers that the archive should have responses of, by name. */
-  private readonly members = new Map<string, Member>()
+  private readonly servers = new Map<string, ArchivedServer>()
 
   private constructor(path: string, zip: ZipFile) {
     this.path = path
@@ -85,7 +92,7 @@ export class Archive implements Servers {
     const {zip} = this
     await new Promise<void>((resolve, reject) => {
       zip.on('entry', (entry: Entry) => {
-        this.add(entry)
+        this.indexEntry(entry)
         zip.readEntry()
       })
       zip.on('end', resolve).on('error', reject)
@@ -93,13 +100,13 @@ export class Archive implements Servers {
     })
 
     const metadata = this.entries.find(({fileName}) => fileName === `capture/misc/${METADATA_FILE}`)
-    this.metadata = parseMetadata(metadata && (await this.textOf(metadata)))
+    this.metadata = parseMetadata(metadata && (await this.readText(metadata)))
     for (const {server: name} of this.metadata.problems) {
-      if (name && !this.members.has(name)) this.members.set(name, {name})
+      if (name && !this.servers.has(name)) this.servers.set(name, {name})
     }
   }
 
-  private add(entry: Entry): void {
+  private indexEntry(entry: Entry): void {
     this.entries.push(entry)
     const accountFile = ACCOUNT_FILE.exec(entry.fileName)
     if (accountFile) {
@@ -114,8 +121,8 @@ export class Archive implements Servers {
     this.addAtLocation(`capture/clusters/${kind}`, entry)
 
     const name = fromFolder(server)
-    const response = this.members.get(name)?.response ?? entry
-    this.members.set(name, {name, cluster: toClusterName(cluster), response})
+    const responseFile = this.servers.get(name)?.responseFile ?? entry
+    this.servers.set(name, {name, cluster: toClusterName(cluster), responseFile})
   }
 
   private addAtLocation(location: string, entry: Entry): void {
@@ -136,8 +143,9 @@ export class Archive implements Servers {
     const {kind, options = {}, select = {}, expect = Infinity} = question
     if (kind === 'STATSZ') return askStatistics(this, question, read)
 
-    const found: Found = {faults: [], withResponse: new Set(), delivered: new Set()}
-    const texts = kind === 'PROFILEZ' ? this.profiles(options) : this.textsOf(kind, options)
+    const found: Found = {faults: [], usableNames: new Set(), deliveredNames: new Set()}
+    const texts =
+      kind === 'PROFILEZ' ? this.readProfiles(options) : this.readResponses(kind, options)
     for await (const text of texts) {
       const answer = readAnswer(text)
       if (isFault(answer)) {
@@ -146,56 +154,56 @@ export class Archive implements Servers {
       }
 
       const {name} = answer.server
-      found.withResponse.add(name)
+      found.usableNames.add(name)
       // Later pages of a server are still wanted when the expected number is reached.
-      const isSurplus = found.delivered.size >= expect && !found.delivered.has(name)
+      const isSurplus = found.deliveredNames.size >= expect && !found.deliveredNames.has(name)
       if (!isSelected(answer.server, select) || isSurplus) continue
 
-      found.delivered.add(name)
+      found.deliveredNames.add(name)
       read(answer)
     }
 
-    if (found.delivered.size === 0) throw await this.createNothingFoundError(question, found)
-    const absences = await this.listAbsences(question, found)
+    if (found.deliveredNames.size === 0) throw await this.createNothingFoundError(question, found)
+    const missingFaults = await this.listMissingFaults(question, found)
     return {
-      faults: [...found.faults, ...absences],
-      active: found.withResponse.size + absences.length,
+      faults: [...found.faults, ...missingFaults],
+      active: found.usableNames.size + missingFaults.length,
     }
   }
 
   /** A fault for each server that should have a response in the archive, but has none. */
-  private async listAbsences(
+  private async listMissingFaults(
     {kind, options = {}, select = {}, expect = Infinity}: ServerQuestion,
-    {faults, withResponse, delivered}: Found,
+    {faults, usableNames, deliveredNames}: Found,
   ): Promise<AnswerFault[]> {
-    const accountedFor = new Set([...withResponse, ...faults.map(({server = ''}) => server)])
+    const accountedFor = new Set([...usableNames, ...faults.map(({server = ''}) => server)])
     // Not every server knows every account.
     const isAboutAccount = findAccount(options) !== undefined
     const names = isAboutAccount ? [] : await this.listSelectedExcept(accountedFor, select)
-    if (expect === Infinity) return names.map((name) => this.explainAbsence(kind, name))
+    if (expect === Infinity) return names.map((name) => this.createMissingFault(kind, name))
 
     // Only a number of servers is expected, not certain ones, so these faults name no server.
-    const length = Math.max(0, expect - delivered.size)
-    return Array.from({length}, () => this.explainAbsence(kind, undefined))
+    const length = Math.max(0, expect - deliveredNames.size)
+    return Array.from({length}, () => this.createMissingFault(kind, undefined))
   }
 
   /** The error when no selected server has a response. */
   private async createNothingFoundError(
     {kind, options = {}, select = {}}: ServerQuestion,
-    {faults, withResponse}: Found,
+    {faults, usableNames}: Found,
   ): Promise<CliError> {
-    let problems: AnswerFault[] = []
-    if (withResponse.size > 0) {
+    let selectedFaults: AnswerFault[] = []
+    if (usableNames.size > 0) {
       // Other servers have responses, so the selected ones either lack theirs or do not exist.
-      const names = await this.listSelectedExcept(withResponse, select)
-      if (names.length === 0) return noSuchServer(select, [...this.members.keys()])
-      problems = names.map(
-        (name) => faults.find(({server}) => server === name) ?? this.explainAbsence(kind, name),
+      const names = await this.listSelectedExcept(usableNames, select)
+      if (names.length === 0) return noSuchServer(select, [...this.servers.keys()])
+      selectedFaults = names.map(
+        (name) => faults.find(({server}) => server === name) ?? this.createMissingFault(kind, name),
       )
     }
 
     const account = findAccount(options)
-    const whose = describeFaults(problems) || (account ? `account ${account}` : 'any server')
+    const whose = describeFaults(selectedFaults) || (account ? `account ${account}` : 'any server')
     return new NotFoundError(
       `the archive ${quote(this.path)} does not contain ${REQUEST_KINDS[kind].file} for ${whose}`,
     )
@@ -207,9 +215,9 @@ export class Archive implements Servers {
     select: ServerSelection,
   ): Promise<string[]> {
     const names: string[] = []
-    for (const member of this.members.values()) {
-      if (!excluded.has(member.name) && (await this.maySelect(member, select))) {
-        names.push(member.name)
+    for (const server of this.servers.values()) {
+      if (!excluded.has(server.name) && (await this.maySelect(server, select))) {
+        names.push(server.name)
       }
     }
     return names
@@ -217,52 +225,60 @@ export class Archive implements Servers {
 
   /** Whether a server matches, as far as the archive shows. */
   private async maySelect(
-    {name, cluster, response}: Member,
+    {name, cluster, responseFile}: ArchivedServer,
     select: ServerSelection,
   ): Promise<boolean> {
     if (select.name && select.name !== name) return false
     if (select.cluster && cluster !== undefined && select.cluster !== cluster) return false
     if (!select.id && !select.host && !select.tags?.length) return true
-    // Another response of the server has its id, host and tags.
-    const answer = response && readAnswer(await this.textOf(response))
+    const answer = responseFile && readAnswer(await this.readText(responseFile))
     return answer !== undefined && !isFault(answer) && isSelected(answer.server, select)
   }
 
   /** The fault for a missing response, with the reason from the metadata if that has one. */
-  private explainAbsence(kind: EndpointKind, server: string | undefined): AnswerFault {
+  private createMissingFault(kind: EndpointKind, server: string | undefined): AnswerFault {
     const {file} = REQUEST_KINDS[kind]
-    const own = this.metadata.problems.filter((problem) => server && problem.server === server)
-    const {problem} = own.find(({artifact}) => !artifact || artifact === file) ?? {
+    const serverProblems = this.metadata.problems.filter(
+      (problem) => server && problem.server === server,
+    )
+    const {problem} = serverProblems.find(({artifact}) => !artifact || artifact === file) ?? {
       problem: 'it is not in the archive',
     }
     return {server, problem}
   }
 
-  private textsOf(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
-    const answers = this.answersTo(kind, options)
+  /** The stored responses. CONNZ for all accounts is completed from the files of each account. */
+  private readResponses(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
+    const answers = this.readStoredResponses(kind, options)
     return kind === 'CONNZ' && findAccount(options) === undefined
-      ? mergeArchivedConnections(answers, () => this.accountConnections())
+      ? mergeArchivedConnections(answers, () => this.readAccountConnections())
       : answers
   }
 
-  private async *accountConnections(): AsyncIterable<{account: string; text: string}> {
-    for (const [place, entries] of this.entriesByLocation) {
+  private async *readAccountConnections(): AsyncIterable<{account: string; text: string}> {
+    for (const [location, entries] of this.entriesByLocation) {
       const [, folder] =
-        /^capture\/accounts\/([^/]+)\/servers\/account_connections$/.exec(place) ?? []
+        /^capture\/accounts\/([^/]+)\/servers\/account_connections$/.exec(location) ?? []
       if (folder === undefined) continue
       for (const entry of entries) {
-        yield {account: fromFolder(folder), text: await this.textOf(entry)}
+        yield {account: fromFolder(folder), text: await this.readText(entry)}
       }
     }
   }
 
-  private async *answersTo(kind: EndpointKind, options: AccountOptions): AsyncIterable<string> {
+  private async *readStoredResponses(
+    kind: EndpointKind,
+    options: AccountOptions,
+  ): AsyncIterable<string> {
     const account = findAccount(options)
-    const place = account === undefined ? undefined : locateAccountAnswers(kind, account)
-    const {folder, file} = place ?? {folder: 'capture/clusters/', file: REQUEST_KINDS[kind].file}
+    const ofAccount = account === undefined ? undefined : locateAccountAnswers(kind, account)
+    const {folder, file} = ofAccount ?? {
+      folder: 'capture/clusters/',
+      file: REQUEST_KINDS[kind].file,
+    }
     for (const entry of this.entriesByLocation.get(`${folder}${file}`) ?? []) {
-      const text = await this.textOf(entry)
-      const answer = place?.toResponse ? place.toResponse(text) : text
+      const text = await this.readText(entry)
+      const answer = ofAccount?.toResponse ? ofAccount.toResponse(text) : text
       if (answer !== undefined) yield answer
     }
   }
@@ -271,7 +287,7 @@ export class Archive implements Servers {
    * A profile is stored as a plain file. This builds a response around it, with the name and the
    * cluster of the server from the path.
    */
-  private async *profiles({
+  private async *readProfiles({
     name: wanted,
     debug = 0,
   }: {
@@ -282,15 +298,15 @@ export class Archive implements Servers {
       const [, folder = '', name = '', profile, level = 0] = PROFILE.exec(entry.fileName) ?? []
       if (profile === undefined || profile !== wanted || Number(level) !== debug) continue
       const server = {name: fromFolder(name), cluster: toClusterName(folder)}
-      yield toJson({server, data: {profile: (await this.bytes(entry)).toString('base64')}})
+      yield toJson({server, data: {profile: (await this.readBytes(entry)).toString('base64')}})
     }
   }
 
-  private async textOf(entry: Entry): Promise<string> {
-    return (await this.bytes(entry)).toString()
+  private async readText(entry: Entry): Promise<string> {
+    return (await this.readBytes(entry)).toString()
   }
 
-  private async bytes(entry: Entry): Promise<Buffer> {
+  private async readBytes(entry: Entry): Promise<Buffer> {
     const stream = await promisify<Entry, NodeJS.ReadableStream>(this.zip.openReadStream).call(
       this.zip,
       entry,

@@ -1,3 +1,8 @@
+// A page of a response has a limited number of entries: accounts for JSZ, or connections for CONNZ.
+// But their details, which are consumers or subscriptions, have no limit, and a response above
+// `max_payload` closes a leaf node connection on its way. So we first ask for an outline: the same
+// page, in which the details are only counted. Then we fetch the entries in parts that fit.
+
 import type {NatsConnection} from '@nats-io/nats-core'
 import {type Json, parseJson, toJson} from '#core/base/json.ts'
 import {getServerInfo} from '#core/connection/settings/servers.ts'
@@ -12,18 +17,13 @@ import {fitToModel} from './conform.ts'
 import type {PageOptions} from './paging.ts'
 import {type EndpointKind, REQUEST_KINDS, type ServerQuestion} from './servers.ts'
 
-/*
- * A page of accounts or connections has no limit on their consumers or subscriptions. So we first
- * ask for an outline, which only counts these details, and then for parts that fit `max_payload`.
- * A larger response would close a leaf node connection on its way.
- */
-
+/** How to request the entries of one kind of response, with and without their details. */
 type DetailedList = {
   /** The field of the response that has the list. */
   listField: string
   /** The options of a request that ask for details. */
   detailOptions: string[]
-  /** The options that those imply, and that the outline must therefore set itself. */
+  /** The server turns these on with `detailOptions`. The outline must ask for them itself. */
   impliedOptions?: object
   /** The field that identifies an entry, and the option that selects one by it. */
   idField: string
@@ -57,7 +57,7 @@ const LISTS: {[kind in EndpointKind]?: DetailedList} = {
   },
 }
 
-/** Entries that follow each other, with the index of the first and their estimated bytes. */
+/** Consecutive entries. `start` is the index of the first in its page, and `size` is in bytes. */
 type Part = {start: number; entries: [Json, ...Json[]]; size: number}
 
 /** Sends one request with these options to the server of the outline. */
@@ -70,10 +70,10 @@ export class DetailReader {
   private readonly question: ServerQuestion
   private readonly detailedList: DetailedList
   private readonly maxPayload: number
-  private readonly lostEntries: Set<string>
+  private readonly tooLargeEntries: Set<string>
 
   /**
-   * @param lostEntries the entries whose details were too large to arrive, as `SERVER KIND ID`.
+   * @param tooLargeEntries the entries whose details were too large to arrive, as `SERVER KIND ID`.
    *   Such entries are added to the set, and are not requested again, because each attempt can
    *   disconnect a leaf node. A command that asks repeatedly passes the same set each time.
    * @returns undefined if the question has no details, or is about one entry
@@ -81,20 +81,20 @@ export class DetailReader {
   static createIfNeeded(
     nc: NatsConnection,
     question: ServerQuestion,
-    lostEntries: Set<string>,
+    tooLargeEntries: Set<string>,
   ): DetailReader | undefined {
     const detailedList = LISTS[question.kind]
     const options: Json = {...question.options}
     if (!detailedList?.detailOptions.some((name) => options[name])) return undefined
     if (options[detailedList.idOption]) return undefined
-    return new DetailReader(question, detailedList, getServerInfo(nc).max_payload, lostEntries)
+    return new DetailReader(question, detailedList, getServerInfo(nc).max_payload, tooLargeEntries)
   }
 
   private constructor(
     question: ServerQuestion,
     detailedList: DetailedList,
     maxPayload: number,
-    lostEntries: Set<string>,
+    tooLargeEntries: Set<string>,
   ) {
     const options: Json = {...question.options, ...detailedList.impliedOptions}
     for (const name of detailedList.detailOptions) delete options[name]
@@ -102,7 +102,7 @@ export class DetailReader {
     this.question = question
     this.detailedList = detailedList
     this.maxPayload = maxPayload
-    this.lostEntries = lostEntries
+    this.tooLargeEntries = tooLargeEntries
   }
 
   /** Turns a page of the outline into the response that the server would have sent at once. */
@@ -113,14 +113,14 @@ export class DetailReader {
   ): Promise<ServerResponse | AnswerFault> {
     const {server, data} = outline
     const {idField, listField} = this.detailedList
-    const parts = this.split(this.listEntries(outline))
+    const parts = this.splitIntoParts(this.listEntries(outline))
     if (parts.every(({size}) => size === 0)) return outline
 
     // A part above the limit has only one entry. It is still tried, as its size is an estimate.
-    const oversized = parts
+    const oversizedEntries = parts
       .filter(({size}) => size > this.maxPayload)
       .map(({entries}) => `${server.id} ${this.question.kind} ${entries[0][idField]}`)
-    if (oversized.some((entry) => this.lostEntries.has(entry))) {
+    if (oversizedEntries.some((entry) => this.tooLargeEntries.has(entry))) {
       return {server: server.name, problem: MAY_BE_TOO_LARGE}
     }
 
@@ -136,7 +136,7 @@ export class DetailReader {
     }
 
     if (isFault(result) && mayBeTooLarge(result)) {
-      for (const entry of oversized) this.lostEntries.add(entry)
+      for (const entry of oversizedEntries) this.tooLargeEntries.add(entry)
     }
     return result
   }
@@ -145,7 +145,7 @@ export class DetailReader {
     return fitToModel(data[this.detailedList.listField], [{}])
   }
 
-  private split(entries: Json[]): Part[] {
+  private splitIntoParts(entries: Json[]): Part[] {
     // Older servers sort accounts only if there is an offset.
     const byId = (a: Json, b: Json) => (String(a.id) < String(b.id) ? -1 : 1)
     const sorted = this.question.kind === 'JSZ' ? entries.toSorted(byId) : entries

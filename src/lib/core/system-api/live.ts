@@ -1,9 +1,11 @@
-// NATS does not tell how many responses a request will get. So a `Broadcast` begins with a PING,
-// which every server answers with its statistics. That shows which servers to wait for. Then:
+// This file sends a question to running servers. NATS does not tell how many responses a request
+// will get. So a `Broadcast` begins with a PING, which every server answers with its statistics.
+// A server is "known" once it has answered the PING, and the statistics tell how many there are.
 // - With few servers, one request goes to all of them.
 // - With more than `CONCURRENCY.servers`, each gets a separate request, that many at a time.
-// - Outside the system account, nobody answers the PING. One request goes to all servers, and only
-//   a silence shows that the responses are complete.
+// - Outside the system account, nobody answers the PING. One request goes to all servers, and it
+//   ends when no response has arrived for some time.
+// A server sends a long list in pages, and each further page needs another request.
 
 import {createInbox, type Msg, type NatsConnection} from '@nats-io/nats-core'
 import {createLimiter} from '#core/base/concurrent.ts'
@@ -59,7 +61,7 @@ export class LiveServers implements Servers {
   /** The cache of `withAccountId`: the ids of accounts, by name. */
   private readonly accountIds = new Map<string, string>()
   /** Accounts and connections whose details were too large to arrive, and are not asked again. */
-  private readonly lostEntries = new Set<string>()
+  private readonly tooLargeEntries = new Set<string>()
 
   /**
    * @param timeout for the first response, in milliseconds
@@ -80,12 +82,12 @@ export class LiveServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const withId = await withAccountId(this, question, this.accountIds)
-    const translated = {...withId, minWait: this.minWait}
-    if (question.server) return this.askOne(question.server, translated, read)
+    const prepared = {...withId, minWait: this.minWait}
+    if (question.server) return this.askOne(question.server, prepared, read)
 
-    const details = DetailReader.createIfNeeded(this.nc, translated, this.lostEntries)
+    const details = DetailReader.createIfNeeded(this.nc, prepared, this.tooLargeEntries)
     if (details) return this.askWithDetails(details, read)
-    return new Broadcast(this.nc, this.timeout, translated, (answer) => read(answer)).run()
+    return new Broadcast(this.nc, this.timeout, prepared, (answer) => read(answer)).run()
   }
 
   /**
@@ -133,7 +135,7 @@ export class LiveServers implements Servers {
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
     const faults: AnswerFault[] = []
-    const answers = requestPagesById(this.nc, server, question, this.timeout, this.lostEntries)
+    const answers = requestPagesById(this.nc, server, question, this.timeout, this.tooLargeEntries)
     for await (const answer of answers) {
       if (isFault(answer)) faults.push(answer)
       else read(answer)
@@ -151,7 +153,7 @@ class Broadcast {
   private readonly inbox: string
   private readonly started = performance.now()
   /** Servers that answered the PING, selected or not, by id. Empty outside the system account. */
-  private readonly pingedServers = new Map<string, ServerInfo>()
+  private readonly knownServers = new Map<string, ServerInfo>()
   private readonly census = new Census()
   /** Ids of the servers whose last page has arrived. */
   private readonly completeIds = new Set<string>()
@@ -161,9 +163,9 @@ class Broadcast {
   private readonly nextPages = new Map<string, PageOptions>()
   /** Page and start time of each request except the PING, by its token. */
   private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
-  /** The servers that get a separate request. The first `separateSent` of them have been asked. */
-  private readonly separateQueue: ServerInfo[] = []
-  private separateSent = 0
+  /** The servers that get a separate request. The first `askedSeparatelyCount` were asked. */
+  private readonly serversToAskSeparately: ServerInfo[] = []
+  private askedSeparatelyCount = 0
   private readonly faults: AnswerFault[] = []
   /** Time of the last response, in milliseconds since the start; 0 before the first. */
   private lastResponseMs = 0
@@ -202,7 +204,7 @@ class Broadcast {
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
     const cancelPingWait = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
-      if (this.pingedServers.size === 0 && !this.requests.has(ALL_TOKEN)) this.askAll()
+      if (this.knownServers.size === 0 && !this.requests.has(ALL_TOKEN)) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
       callback: (error, message) => {
@@ -269,14 +271,14 @@ class Broadcast {
   }
 
   /** Sends separate requests, as long as few enough of them are unanswered. */
-  private askQueuedServers(): void {
+  private sendSeparateRequests(): void {
     const {options = {}, kind} = this.question
     const finished = this.completeIds.size + this.faults.length
-    while (this.separateSent - finished < CONCURRENCY.servers) {
-      const next = this.separateQueue[this.separateSent]
+    while (this.askedSeparatelyCount - finished < CONCURRENCY.servers) {
+      const next = this.serversToAskSeparately[this.askedSeparatelyCount]
       if (!next) return
 
-      this.separateSent++
+      this.askedSeparatelyCount++
       const {id} = next
       this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, {}, id)
     }
@@ -286,7 +288,7 @@ class Broadcast {
     const {kind, options = {}} = this.question
     this.nextPages.set(id, page)
     // Only the system account, in which servers answer the PING, has a subject for each server.
-    if (this.pingedServers.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
+    if (this.knownServers.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
     else this.request(getRequestSubject(kind), withSelection(options, {name}), page)
   }
 
@@ -306,14 +308,14 @@ class Broadcast {
       else this.takeAnswer(answer, page)
     }
 
-    this.askQueuedServers()
+    this.sendSeparateRequests()
     if (this.isComplete()) this.end()
     else this.restartSilenceTimer()
   }
 
   private takePing(answer: ServerResponse | AnswerFault): void {
     if (isFault(answer)) return
-    this.pingedServers.set(answer.server.id, answer.server)
+    this.knownServers.set(answer.server.id, answer.server)
     this.census.add(answer)
     if (this.requests.has(ALL_TOKEN)) return
     // The count can fall after separate requests were sent, when a restarted server answers. Some
@@ -321,13 +323,13 @@ class Broadcast {
     if (this.serverCount <= CONCURRENCY.servers) {
       this.askAll()
     } else if (isSelected(answer.server, this.question.select ?? {})) {
-      this.separateQueue.push(answer.server)
+      this.serversToAskSeparately.push(answer.server)
     }
   }
 
   private takeNoResponders(token: string): void {
     // The token of a separate request is the id of a server, which has answered the PING.
-    const {name} = this.pingedServers.get(token) ?? {}
+    const {name} = this.knownServers.get(token) ?? {}
     if (name) this.faults.push({server: name, problem: `it is too old for ${this.question.kind}`})
     else this.tokensWithoutResponders.add(token)
     if (token === PING_TOKEN) this.askAll()
@@ -363,19 +365,19 @@ class Broadcast {
     if (this.completeIds.size >= expect) return true
     if (this.tokensWithoutResponders.has(ALL_TOKEN)) {
       // No server has this endpoint. Wait only for the result of the PING, which decides the error.
-      return this.tokensWithoutResponders.has(PING_TOKEN) || this.pingedServers.size > 0
+      return this.tokensWithoutResponders.has(PING_TOKEN) || this.knownServers.size > 0
     }
     return (
       this.serverCount > 0 &&
-      this.pingedServers.size >= this.serverCount &&
-      this.listAwaited(select).length === 0
+      this.knownServers.size >= this.serverCount &&
+      this.listUnfinished(select).length === 0
     )
   }
 
-  /** The selected servers that answered the PING, and have neither completed nor failed. */
-  private listAwaited(select: ServerSelection): ServerInfo[] {
+  /** The known servers that are selected, and have neither sent their last page nor failed. */
+  private listUnfinished(select: ServerSelection): ServerInfo[] {
     const hasFailed = (name: string) => this.faults.some(({server}) => server === name)
-    return [...this.pingedServers.values()].filter(
+    return [...this.knownServers.values()].filter(
       (server) =>
         isSelected(server, select) && !this.completeIds.has(server.id) && !hasFailed(server.name),
     )
@@ -400,22 +402,24 @@ class Broadcast {
   private outcome(): RequestOutcome {
     const {expect = Infinity, select = {}} = this.question
     const {serverCount: active, faults} = this
-    if (this.begunIds.size === 0) throw this.failure(select)
+    if (this.begunIds.size === 0) throw this.createNoResponseError(select)
     if (this.completeIds.size >= expect) return {faults, active}
 
-    const silent = this.listSilent(select)
+    const unfinished = this.listUnfinishedFaults(select)
     const selectsAll = !Object.values(select).some(Boolean)
-    const absent = selectsAll ? this.listAbsent() : this.listShortOfExpected(silent.length)
-    return {faults: [...faults, ...silent, ...absent], active}
+    const unknown = selectsAll
+      ? this.listUnknownFaults()
+      : this.listFaultsUpToExpected(unfinished.length)
+    return {faults: [...faults, ...unfinished, ...unknown], active}
   }
 
-  /** A fault for each server that is counted, but has sent nothing at all. */
-  private listAbsent(): AnswerFault[] {
-    const {faults, pingedServers} = this
-    const pingedNames = [...pingedServers.values()].map(({name}) => name)
+  /** A fault for each server that the others count, but that has sent nothing at all. */
+  private listUnknownFaults(): AnswerFault[] {
+    const {faults, knownServers} = this
+    const knownNames = [...knownServers.values()].map(({name}) => name)
     // A server can send an error without answering the PING. It then has a fault already.
-    const otherFaults = faults.filter(({server}) => !pingedNames.some((name) => name === server))
-    const length = Math.max(0, this.serverCount - pingedServers.size - otherFaults.length)
+    const faultsOfUnknown = faults.filter(({server}) => !knownNames.some((name) => name === server))
+    const length = Math.max(0, this.serverCount - knownServers.size - faultsOfUnknown.length)
 
     // Other servers may know the names of some.
     const names = this.census
@@ -428,18 +432,17 @@ class Broadcast {
 
   /**
    * Nobody knows whether a server that has sent nothing matches a selection. So with a selection,
-   * only `expect` can show that more servers are missing than the silent and failed ones.
+   * only `expect` can show that more servers are missing than the unfinished and failed ones.
    */
-  private listShortOfExpected(silentCount: number): AnswerFault[] {
+  private listFaultsUpToExpected(unfinishedCount: number): AnswerFault[] {
     const {expect = Infinity} = this.question
     if (!Number.isFinite(expect)) return []
-    const accountedFor = this.completeIds.size + silentCount + this.faults.length
+    const accountedFor = this.completeIds.size + unfinishedCount + this.faults.length
     return Array.from({length: Math.max(0, expect - accountedFor)}, () => ({problem: NO_ANSWER}))
   }
 
-  /** A fault for each selected server that answered the PING, but not the whole question. */
-  private listSilent(select: ServerSelection): AnswerFault[] {
-    return this.listAwaited(select).map((server) => {
+  private listUnfinishedFaults(select: ServerSelection): AnswerFault[] {
+    return this.listUnfinished(select).map((server) => {
       const problem = explainSilence(this.nc, server, this.question)
       const isIncomplete = problem === NO_ANSWER && this.begunIds.has(server.id)
       return {server: server.name, problem: isIncomplete ? 'its answer is incomplete' : problem}
@@ -447,8 +450,8 @@ class Broadcast {
   }
 
   /** The error when no server responded. */
-  private failure(select: ServerSelection): CliError {
-    const known = [...this.pingedServers.values()]
+  private createNoResponseError(select: ServerSelection): CliError {
+    const known = [...this.knownServers.values()]
     if (this.faults.length > 0) return noUsableAnswer(this.faults)
     if (this.tokensWithoutResponders.has(ALL_TOKEN) && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
@@ -463,8 +466,8 @@ class Broadcast {
     }
 
     checkLiveness(this.nc)
-    const silent = this.listSilent(select)
-    if (silent.some(mayBeTooLarge)) return noUsableAnswer(silent)
+    const unfinished = this.listUnfinishedFaults(select)
+    if (unfinished.some(mayBeTooLarge)) return noUsableAnswer(unfinished)
     return new CliError(
       `no server answered on ${getRequestSubject(this.question.kind)} within ${formatWaitedTime(this.timeout, this.started)}`,
       {

@@ -1,6 +1,7 @@
-// Requests to a single server. The system account has a subject for each server, with its id. Other
-// users have only the subject of all servers, and select one by its name in the body. A fault is
-// the problem of one server, which is returned instead of thrown, so that a command can go on.
+// This file sends requests to a single server. The system account has a subject for each server,
+// with its id. Other users have only the subject of all servers, and select one by its name in the
+// body. The problem of one server is usually returned as an `AnswerFault` instead of being thrown,
+// so that a command can go on with the other servers.
 
 import type {NatsConnection} from '@nats-io/nats-core'
 import {
@@ -29,11 +30,11 @@ import {getRequestSubject, type ServerQuestion, withSelection} from './servers.t
 
 /**
  * Requests monitoring data from one server, page by page to limit memory. If the details of a page
- * could be too large, it asks for an outline first, and then fetches the details in parts. A server
- * that is too old for the request yields nothing.
+ * could be too large, it first asks for the page without them, and then fetches them in parts. A
+ * server that is too old for the request yields nothing.
  *
  * @param timeout for each response, in milliseconds
- * @param lostEntries the details that were too large in earlier calls, and are not asked again
+ * @param tooLargeEntries the details that were too large in earlier calls, and are not asked again
  * @returns the responses; no more follow after a fault
  */
 export async function* requestPagesById(
@@ -41,10 +42,10 @@ export async function* requestPagesById(
   server: ServerInfo,
   question: ServerQuestion,
   timeout: number,
-  lostEntries = new Set<string>(),
+  tooLargeEntries = new Set<string>(),
 ) {
   const ask = (options: object) => requestById(nc, server, {...question, options}, timeout)
-  const details = DetailReader.createIfNeeded(nc, question, lostEntries)
+  const details = DetailReader.createIfNeeded(nc, question, tooLargeEntries)
   const {options} = details?.outlineQuestion ?? question
 
   for (let page: PageOptions | undefined = {}; page; ) {
@@ -60,9 +61,9 @@ export async function* requestPagesById(
 
     const {isUsed, next, problem} = planNextPage(question, answer.data, page)
     if (isUsed) {
-      const whole = details ? await details.fetchDetails(answer, page, ask) : answer
-      yield whole
-      if (isFault(whole)) return
+      const withDetails = details ? await details.fetchDetails(answer, page, ask) : answer
+      yield withDetails
+      if (isFault(withDetails)) return
     }
     if (problem) yield {server: server.name, problem}
     page = next
@@ -89,7 +90,7 @@ export async function requestByIdOrThrow(
       await nc.request(subject, toJson(question.options ?? {}), {timeout, headers}),
     )
   } catch (error) {
-    // Size can be the cause only for a long list from a server outside our own cluster.
+    // `explainSilence` blames the size only for a long list from a server outside our cluster.
     const fault = {server: server.name, problem: explainSilence(nc, server, question)}
     if ((error as Error).name === 'TimeoutError' && mayBeTooLarge(fault)) return fault
     throw error
@@ -111,7 +112,8 @@ export async function requestById(
 
 /**
  * As `requestById`, on the subject of all servers, which is the only one that some users have.
- * Names need not be unique, and older servers also match a part of theirs.
+ * Several servers can respond, because names need not be unique, and older servers also match a
+ * part of their name. The first response that can be from the right server is the result.
  */
 export async function requestByName(
   nc: NatsConnection,
@@ -127,14 +129,14 @@ export async function requestByName(
       getRequestSubject(question.kind),
       body,
       options,
-      (message, choose) => {
+      (message, finishWith) => {
         const answer = readResponse(message)
         if (isFault(answer)) {
           // A fault has no id, and may have no name either.
           const mayBeFromServer = (answer.server ?? name) === name
-          if (mayBeFromServer) choose({...answer, server: name})
+          if (mayBeFromServer) finishWith({...answer, server: name})
         } else if (answer.server.id === id) {
-          choose(answer)
+          finishWith(answer)
         }
       },
     )

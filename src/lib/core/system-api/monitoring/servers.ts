@@ -67,7 +67,7 @@ export class MonitoredServers implements Servers {
   }
 }
 
-type Failure = AnswerFault & {exitCode: number}
+type FaultWithExitCode = AnswerFault & {exitCode: number}
 
 /**
  * One question to all addresses. Each is first asked for /varz, which identifies its server. If
@@ -80,21 +80,22 @@ class Round {
   private readonly read: (answer: ServerResponse) => void
   private readonly http: HttpOptions
   /**
-   * Aborts the open requests once enough servers have answered. They then count as failures, which
-   * `outcome` ignores in that case.
+   * Aborts the open requests once `wantedCount` is reached. The faults that this causes do no harm,
+   * because `outcome` then returns none.
    */
   private readonly stopRequests = new AbortController()
   /** The round ends when this many servers have answered completely. Infinity waits for all. */
   private readonly wantedCount: number
-  /** Ids of servers with a first page. */
+  /** Ids of the servers whose first page was passed to `read`. */
   private readonly begunIds = new Set<string>()
+  /** Number of the servers for which `askServer` has finished without an error. */
   private completeCount = 0
   /** The routes and gateways of the servers, which reveal other servers without an address. */
   private readonly topologies: Topology[] = []
-  /** Addresses that did not answer /varz, so that their server is unknown. */
-  private readonly unreachable: Failure[] = []
-  /** Selected servers that failed after /varz. */
-  private readonly failed: Failure[] = []
+  /** One for each address that failed at /varz, so that its server is unknown. */
+  private readonly addressFaults: FaultWithExitCode[] = []
+  /** One for each selected server that failed after /varz. */
+  private readonly serverFaults: FaultWithExitCode[] = []
 
   constructor(
     question: ServerQuestion,
@@ -119,7 +120,8 @@ class Round {
   }
 
   private async askAddress(address: URL): Promise<void> {
-    const shown = showAddress(address)
+    const addressText = showAddress(address)
+    // This stays undefined if the request for /varz fails.
     let port: MonitoringPort | undefined
     try {
       port = await MonitoringPort.open(address, this.http)
@@ -133,9 +135,13 @@ class Round {
       if (!(error instanceof AddressError)) throw error
       const {message, exitCode} = error
       if (port) {
-        this.failed.push({server: port.server.name, problem: `${message} (${shown})`, exitCode})
+        this.serverFaults.push({
+          server: port.server.name,
+          problem: `${message} (${addressText})`,
+          exitCode,
+        })
       } else {
-        this.unreachable.push({server: shown, problem: message, exitCode})
+        this.addressFaults.push({server: addressText, problem: message, exitCode})
       }
     }
   }
@@ -148,7 +154,7 @@ class Round {
       this.read(answer)
     }
 
-    // Servers without an address matter only if the question is for all servers that match.
+    // Servers that --monitor omits matter only if the question is for all servers that match.
     if (this.wantedCount === Infinity && !this.selectsByNameOrId) {
       this.topologies.push(await port.readTopology())
     }
@@ -163,35 +169,38 @@ class Round {
 
   outcome(): RequestOutcome {
     const {identified, wantedCount, completeCount} = this
-    if (this.begunIds.size === 0) throw this.failure()
+    if (this.begunIds.size === 0) throw this.createNoResponseError()
     if (completeCount >= wantedCount) return {faults: [], active: identified.size, unchecked: []}
 
-    // An unknown server may match any selection, except for the name of one that has answered.
-    const faults = toFaults([...this.failed, ...(this.selectsByNameOrId ? [] : this.unreachable)])
+    // The server behind a failed address may be selected, unless the one named server has answered.
+    const faults = toSortedFaults([
+      ...this.serverFaults,
+      ...(this.selectsByNameOrId ? [] : this.addressFaults),
+    ])
     // If more servers are expected than have answered or failed, each of the others gets a fault.
-    const withoutAddress = Number.isFinite(wantedCount)
+    const missingCount = Number.isFinite(wantedCount)
       ? wantedCount - completeCount - faults.length
       : 0
-    for (let i = 0; i < withoutAddress; i++) {
+    for (let i = 0; i < missingCount; i++) {
       faults.push({problem: '--monitor has no address for it'})
     }
 
     const servers = [...identified.values()].map(({server}) => server)
     return {
       faults,
-      active: identified.size + this.unreachable.length,
+      active: identified.size + this.addressFaults.length,
       unchecked: findUnchecked(this.topologies, servers, this.question.select?.cluster),
     }
   }
 
   /** The error when no selected server has answered. */
-  private failure(): CliError {
-    const failures = [...this.failed, ...this.unreachable]
-    const [first] = failures
+  private createNoResponseError(): CliError {
+    const faults = [...this.serverFaults, ...this.addressFaults]
+    const [first] = faults
     if (first) {
-      const isSame = failures.every(({exitCode}) => exitCode === first.exitCode)
+      const isSame = faults.every(({exitCode}) => exitCode === first.exitCode)
       const exitCode = isSame ? first.exitCode : ExitCode.Failed
-      return new CliError(`no server could answer: ${describeFaults(toFaults(failures))}`, {
+      return new CliError(`no server could answer: ${describeFaults(toSortedFaults(faults))}`, {
         exitCode,
         hint: exitCode === ExitCode.Timeout ? 'raise --timeout to wait longer' : undefined,
       })
@@ -206,7 +215,7 @@ class Round {
 }
 
 /** Sorted, so that messages do not depend on which address fails first. */
-const toFaults = (failures: Failure[]): AnswerFault[] =>
-  failures
+const toSortedFaults = (faults: FaultWithExitCode[]): AnswerFault[] =>
+  faults
     .map(({server = '', problem}) => ({server, problem}))
     .toSorted((a, b) => (a.server < b.server ? -1 : 1))
