@@ -53,6 +53,9 @@ const PING_TOKEN = 'ping'
 /** The request to all servers. */
 const ALL_TOKEN = '0'
 
+/** Receives a response, with the options that have selected its page. */
+type PageReader = (answer: ServerResponse, page: PageOptions) => void
+
 /** Sends requests to running servers. */
 export class LiveServers implements Servers {
   private readonly nc: NatsConnection
@@ -87,45 +90,39 @@ export class LiveServers implements Servers {
 
     const details = DetailReader.createIfNeeded(this.nc, prepared, this.tooLargeEntries)
     if (details) return this.askWithDetails(details, read)
-    return new Broadcast(this.nc, this.timeout, prepared, (answer) => read(answer)).run()
+    return new Broadcast(this.nc, this.timeout, prepared).run((answer) => read(answer))
   }
 
   /**
-   * For a question whose responses could be too large: broadcasts it without the details, and then
-   * fetches those for each page. Servers are read concurrently, and the pages of each in order.
+   * For a question whose responses could be too large. The broadcast asks only for an outline of
+   * each page, which lacks the details. These are then fetched from the server of the page.
    */
   private async askWithDetails(details: DetailReader, read: (answer: ServerResponse) => void) {
-    const limit = createLimiter(CONCURRENCY.servers)
-    /** By server id: the work on its latest page, which results in its first fault, if any. */
-    const workByServer = new Map<string, Promise<AnswerFault | undefined>>()
-    let isAnswered = false
-
-    // `broadcast` and `readPage` call each other, but only once the broadcast runs.
-    const readPage = async (outline: ServerResponse, page: PageOptions) => {
-      const answer = await details.fetchDetails(outline, page, (options) =>
-        broadcast.askAgain(outline.server, options),
-      )
+    const broadcast = new Broadcast(this.nc, this.timeout, details.outlineQuestion)
+    let hasReadPage = false
+    const readWithDetails = async (outline: ServerResponse, page: PageOptions) => {
+      const ask = (options: object) => broadcast.askAgain(outline.server, options)
+      const answer = await details.fetchDetails(outline, page, ask)
       if (isFault(answer)) return answer
-      isAnswered = true
+      hasReadPage = true
       read(answer)
       return undefined
     }
-    const broadcast: Broadcast = new Broadcast(
-      this.nc,
-      this.timeout,
-      details.outlineQuestion,
-      (outline, page) => {
-        const earlier = Promise.resolve(workByServer.get(outline.server.id))
-        const work = earlier.then((fault) => fault ?? limit(() => readPage(outline, page)))
-        work.catch((error) => broadcast.end(error))
-        workByServer.set(outline.server.id, work)
-      },
-    )
 
-    const outcome = await broadcast.run()
-    const failed = (await Promise.all(workByServer.values())).flatMap((fault) => fault ?? [])
-    const faults = [...outcome.faults, ...failed]
-    if (!isAnswered && failed.length > 0) throw noUsableAnswer(faults)
+    // Servers are read concurrently. But a page waits for the previous one of its server, and is
+    // skipped after a fault. So the promise of a server's last page has its first fault, if any.
+    const limit = createLimiter(CONCURRENCY.servers)
+    const lastPageById = new Map<string, Promise<AnswerFault | undefined>>()
+    const outcome = await broadcast.run((outline, page) => {
+      const previous = Promise.resolve(lastPageById.get(outline.server.id))
+      const current = previous.then((fault) => fault ?? limit(() => readWithDetails(outline, page)))
+      current.catch((error) => broadcast.end(error))
+      lastPageById.set(outline.server.id, current)
+    })
+
+    const detailFaults = (await Promise.all(lastPageById.values())).flatMap((fault) => fault ?? [])
+    const faults = [...outcome.faults, ...detailFaults]
+    if (!hasReadPage && detailFaults.length > 0) throw noUsableAnswer(faults)
     return {...outcome, faults}
   }
 
@@ -144,48 +141,86 @@ export class LiveServers implements Servers {
   }
 }
 
+/** Which pages of their responses the servers have sent. Servers are given by their ids. */
+class PageProgress {
+  /** For each server with more than one page: the page that it was last asked for. */
+  private readonly requestedPages = new Map<string, PageOptions>()
+  private readonly completeIds = new Set<string>()
+
+  /** Number of servers whose last page has arrived. */
+  get completeCount(): number {
+    return this.completeIds.size
+  }
+
+  get hasAnyPage(): boolean {
+    return this.requestedPages.size > 0 || this.completeIds.size > 0
+  }
+
+  isComplete(id: string): boolean {
+    return this.completeIds.has(id)
+  }
+
+  hasFirstPage(id: string): boolean {
+    return this.requestedPages.has(id) || this.completeIds.has(id)
+  }
+
+  /** False for a duplicate, and for the response to a request that was for another server. */
+  isExpected(id: string, page: PageOptions): boolean {
+    if (isFirstPage(page)) return !this.hasFirstPage(id)
+    // A request by name can also reach a server with a similar name. Each request has its own page
+    // object, so the identity shows whether it was meant for this server.
+    return !this.isComplete(id) && this.requestedPages.get(id) === page
+  }
+
+  /** @param next the page that the server is asked for now; undefined after its last one */
+  notePage(id: string, next: PageOptions | undefined): void {
+    if (next) this.requestedPages.set(id, next)
+    else this.completeIds.add(id)
+  }
+}
+
 /** One question to all servers, with its PING and the requests for further pages. */
 class Broadcast {
   private readonly nc: NatsConnection
   private readonly timeout: number
   private readonly question: ServerQuestion
-  private readonly read: (answer: ServerResponse, page: PageOptions) => void
   private readonly inbox: string
   private readonly started = performance.now()
-  /** Servers that answered the PING, selected or not, by id. Empty outside the system account. */
-  private readonly knownServers = new Map<string, ServerInfo>()
-  private readonly census = new Census()
-  /** Ids of the servers whose last page has arrived. */
-  private readonly completeIds = new Set<string>()
-  /** Ids of the servers whose first page has arrived, including the complete ones. */
-  private readonly begunIds = new Set<string>()
-  /** The page that each server was last asked for, by its id. */
-  private readonly nextPages = new Map<string, PageOptions>()
-  /** Page and start time of each request except the PING, by its token. */
+
+  /** Page and start time of each request that was sent, by its token. The PING is not in here. */
   private readonly requests = new Map<string, {page: PageOptions; sent: number}>()
-  /** The servers that get a separate request. The first `askedSeparatelyCount` were asked. */
+  /** With many servers, `takePing` adds each selected one. They are asked in this order. */
   private readonly serversToAskSeparately: ServerInfo[] = []
   private askedSeparatelyCount = 0
+
+  /** Servers that answered the PING, selected or not, by id. Empty outside the system account. */
+  private readonly knownServers = new Map<string, ServerInfo>()
+  /** Counts all servers, from the statistics of the known ones. */
+  private readonly census = new Census()
+  /** False if the PING had no responders, or was not sent. */
+  private mayPingBeAnswered = true
+
+  private readonly pages = new PageProgress()
   private readonly faults: AnswerFault[] = []
+  /** Whether the request to all servers had no responders. */
+  private isEndpointMissing = false
   /** Time of the last response, in milliseconds since the start; 0 before the first. */
   private lastResponseMs = 0
-  private readonly tokensWithoutResponders = new Set<string>()
+
   private isOver = false
-  /** Makes `run` return, or throw `error`. */
+  /** Sets `isOver`, and makes `run` return, or throw `error`. */
   end: (error?: unknown) => void = () => {}
   private cancelSilenceTimer = () => {}
 
-  constructor(
-    nc: NatsConnection,
-    timeout: number,
-    question: ServerQuestion,
-    read: (answer: ServerResponse, page: PageOptions) => void,
-  ) {
+  constructor(nc: NatsConnection, timeout: number, question: ServerQuestion) {
     this.nc = nc
     this.timeout = timeout
     this.question = question
-    this.read = read
     this.inbox = createInbox(inboxPrefix(nc))
+  }
+
+  private get hasAskedAll(): boolean {
+    return this.requests.has(ALL_TOKEN)
   }
 
   /** Number of servers, as they report it or as expected; 0 if it is unknown. */
@@ -193,7 +228,7 @@ class Broadcast {
     return Math.max(this.question.expect ?? 0, this.census.count())
   }
 
-  async run(): Promise<RequestOutcome> {
+  async run(read: PageReader): Promise<RequestOutcome> {
     const ended = new Promise<void>((resolve, reject) => {
       this.end = (error) => {
         this.isOver = true
@@ -204,13 +239,13 @@ class Broadcast {
 
     // Outside the system account a subscriber to `>` may receive the PING without answering.
     const cancelPingWait = new ResponseWait(this.nc).after(MIN_SILENCE_MS, () => {
-      if (this.knownServers.size === 0 && !this.requests.has(ALL_TOKEN)) this.askAll()
+      if (this.knownServers.size === 0 && !this.hasAskedAll) this.askAll()
     })
     const subscription = this.nc.subscribe(`${this.inbox}.*`, {
       callback: (error, message) => {
         if (error) return this.end(error)
         try {
-          this.take(message)
+          this.take(message, read)
         } catch (thrown) {
           this.end(thrown)
         }
@@ -218,10 +253,10 @@ class Broadcast {
     })
 
     try {
-      if ('subject' in REQUEST_KINDS[this.question.kind]) {
-        // This kind is about an account, and servers without data of the account do not respond.
-        // A PING cannot show whom to wait for, so go on as if nobody had answered one.
-        this.tokensWithoutResponders.add(PING_TOKEN)
+      const isAboutAccount = 'subject' in REQUEST_KINDS[this.question.kind]
+      if (isAboutAccount) {
+        // Servers without data of the account do not respond, so a PING cannot show whom to await.
+        this.mayPingBeAnswered = false
         this.askAll()
       } else {
         this.nc.publish(PING, '', {reply: `${this.inbox}.${PING_TOKEN}`})
@@ -242,7 +277,8 @@ class Broadcast {
   /** Asks a server that has answered for other options, on a subject known to be permitted. */
   askAgain(server: ServerInfo, options: object): Promise<ServerResponse | AnswerFault> {
     const question = {kind: this.question.kind, options}
-    const ask = this.requests.has(server.id) ? requestById : requestByName
+    const wasAskedSeparately = this.requests.has(server.id)
+    const ask = wasAskedSeparately ? requestById : requestByName
     return ask(this.nc, server, question, this.timeout)
   }
 
@@ -250,13 +286,7 @@ class Broadcast {
   private readonly checkPermission = () =>
     void this.nc.flush().catch((error) => isDenied(error) && this.end(error))
 
-  /** Sends a request. By default it gets the next number as its token. */
-  private request(
-    subject: string,
-    options: object,
-    page: PageOptions,
-    token = String(this.requests.size),
-  ): void {
+  private request(subject: string, options: object, page: PageOptions, token: string): void {
     this.requests.set(token, {page, sent: performance.now()})
     this.nc.publish(subject, toJson({...options, ...page}), {
       reply: `${this.inbox}.${token}`,
@@ -273,7 +303,7 @@ class Broadcast {
   /** Sends separate requests, as long as few enough of them are unanswered. */
   private sendSeparateRequests(): void {
     const {options = {}, kind} = this.question
-    const finished = this.completeIds.size + this.faults.length
+    const finished = this.pages.completeCount + this.faults.length
     while (this.askedSeparatelyCount - finished < CONCURRENCY.servers) {
       const next = this.serversToAskSeparately[this.askedSeparatelyCount]
       if (!next) return
@@ -286,13 +316,15 @@ class Broadcast {
 
   private askForPage({id, name}: ServerInfo, page: PageOptions): void {
     const {kind, options = {}} = this.question
-    this.nextPages.set(id, page)
+    // This number is new, and is not ALL_TOKEN, because an earlier request got the first page.
+    const token = String(this.requests.size)
     // Only the system account, in which servers answer the PING, has a subject for each server.
-    if (this.knownServers.size > 0) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page)
-    else this.request(getRequestSubject(kind), withSelection(options, {name}), page)
+    const isSystemAccount = this.knownServers.size > 0
+    if (isSystemAccount) this.request(`$SYS.REQ.SERVER.${id}.${kind}`, options, page, token)
+    else this.request(getRequestSubject(kind), withSelection(options, {name}), page, token)
   }
 
-  private take(message: Msg): void {
+  private take(message: Msg, read: PageReader): void {
     if (this.isOver) return
 
     const token = message.subject.slice(this.inbox.length + 1)
@@ -305,7 +337,7 @@ class Broadcast {
       this.lastResponseMs = now - this.started
       const answer = readResponse(message, now - sent)
       if (token === PING_TOKEN) this.takePing(answer)
-      else this.takeAnswer(answer, page)
+      else this.takeAnswer(answer, page, read)
     }
 
     this.sendSeparateRequests()
@@ -317,7 +349,7 @@ class Broadcast {
     if (isFault(answer)) return
     this.knownServers.set(answer.server.id, answer.server)
     this.census.add(answer)
-    if (this.requests.has(ALL_TOKEN)) return
+    if (this.hasAskedAll) return
     // The count can fall after separate requests were sent, when a restarted server answers. Some
     // servers are then asked twice, and `takeAnswer` drops their second response.
     if (this.serverCount <= CONCURRENCY.servers) {
@@ -328,14 +360,19 @@ class Broadcast {
   }
 
   private takeNoResponders(token: string): void {
-    // The token of a separate request is the id of a server, which has answered the PING.
-    const {name} = this.knownServers.get(token) ?? {}
-    if (name) this.faults.push({server: name, problem: `it is too old for ${this.question.kind}`})
-    else this.tokensWithoutResponders.add(token)
-    if (token === PING_TOKEN) this.askAll()
+    if (token === PING_TOKEN) {
+      this.mayPingBeAnswered = false
+      this.askAll()
+    } else if (token === ALL_TOKEN) {
+      this.isEndpointMissing = true
+    } else {
+      // The token of a separate request is the id of a known server. That of a later page is not.
+      const {name} = this.knownServers.get(token) ?? {}
+      if (name) this.faults.push({server: name, problem: `it is too old for ${this.question.kind}`})
+    }
   }
 
-  private takeAnswer(answer: ServerResponse | AnswerFault, page: PageOptions): void {
+  private takeAnswer(answer: ServerResponse | AnswerFault, page: PageOptions, read: PageReader) {
     if (isFault(answer)) {
       this.faults.push(answer)
       return
@@ -343,35 +380,25 @@ class Broadcast {
 
     const {server, data} = answer
     const {select = {}} = this.question
-    if (!isSelected(server, select)) return
-    const isDuplicate =
-      this.completeIds.has(server.id) || (isFirstPage(page) && this.begunIds.has(server.id))
-    if (isDuplicate) return
-    // A request by name can also reach a server with a similar name. Each request has its own page
-    // object, so the identity shows whether it was meant for this server.
-    if (!isFirstPage(page) && this.nextPages.get(server.id) !== page) return
+    if (!isSelected(server, select) || !this.pages.isExpected(server.id, page)) return
 
-    this.begunIds.add(server.id)
     const {isUsed, next, problem} = planNextPage(this.question, data, page)
+    this.pages.notePage(server.id, next)
     if (next) this.askForPage(server, next)
-    else this.completeIds.add(server.id)
 
     if (problem) this.faults.push({server: server.name, problem})
-    if (isUsed) this.read(answer, page)
+    if (isUsed) read(answer, page)
   }
 
+  /** Whether there is nothing left to wait for. Otherwise the silence timer ends `run`. */
   private isComplete(): boolean {
     const {expect = Infinity, select = {}} = this.question
-    if (this.completeIds.size >= expect) return true
-    if (this.tokensWithoutResponders.has(ALL_TOKEN)) {
-      // No server has this endpoint. Wait only for the result of the PING, which decides the error.
-      return this.tokensWithoutResponders.has(PING_TOKEN) || this.knownServers.size > 0
-    }
-    return (
-      this.serverCount > 0 &&
-      this.knownServers.size >= this.serverCount &&
-      this.listUnfinished(select).length === 0
-    )
+    if (this.pages.completeCount >= expect) return true
+    // Without the endpoint, only the result of the PING is needed, because it decides the error.
+    if (this.isEndpointMissing) return !this.mayPingBeAnswered || this.knownServers.size > 0
+
+    const areAllKnown = this.serverCount > 0 && this.knownServers.size >= this.serverCount
+    return areAllKnown && this.listUnfinished(select).length === 0
   }
 
   /** The known servers that are selected, and have neither sent their last page nor failed. */
@@ -379,7 +406,7 @@ class Broadcast {
     const hasFailed = (name: string) => this.faults.some(({server}) => server === name)
     return [...this.knownServers.values()].filter(
       (server) =>
-        isSelected(server, select) && !this.completeIds.has(server.id) && !hasFailed(server.name),
+        isSelected(server, select) && !this.pages.isComplete(server.id) && !hasFailed(server.name),
     )
   }
 
@@ -395,22 +422,23 @@ class Broadcast {
     // If the number of servers is known, a response is certain to be missing, so wait longer.
     const silence =
       question.maxSilence ?? (this.serverCount > 0 ? timeout / 2 : silenceWithoutCount)
-    const limit = lastResponseMs === 0 ? timeout : Math.min(timeout, silence)
+    const hasResponse = lastResponseMs !== 0
+    const limit = hasResponse ? Math.min(timeout, silence) : timeout
     this.cancelSilenceTimer = new ResponseWait(this.nc).after(limit, () => this.end())
   }
 
   private outcome(): RequestOutcome {
     const {expect = Infinity, select = {}} = this.question
-    const {serverCount: active, faults} = this
-    if (this.begunIds.size === 0) throw this.createNoResponseError(select)
-    if (this.completeIds.size >= expect) return {faults, active}
+    const {serverCount, faults} = this
+    if (!this.pages.hasAnyPage) throw this.createNoResponseError(select)
+    if (this.pages.completeCount >= expect) return {faults, active: serverCount}
 
     const unfinished = this.listUnfinishedFaults(select)
     const selectsAll = !Object.values(select).some(Boolean)
     const unknown = selectsAll
       ? this.listUnknownFaults()
       : this.listFaultsUpToExpected(unfinished.length)
-    return {faults: [...faults, ...unfinished, ...unknown], active}
+    return {faults: [...faults, ...unfinished, ...unknown], active: serverCount}
   }
 
   /** A fault for each server that the others count, but that has sent nothing at all. */
@@ -437,14 +465,14 @@ class Broadcast {
   private listFaultsUpToExpected(unfinishedCount: number): AnswerFault[] {
     const {expect = Infinity} = this.question
     if (!Number.isFinite(expect)) return []
-    const accountedFor = this.completeIds.size + unfinishedCount + this.faults.length
+    const accountedFor = this.pages.completeCount + unfinishedCount + this.faults.length
     return Array.from({length: Math.max(0, expect - accountedFor)}, () => ({problem: NO_ANSWER}))
   }
 
   private listUnfinishedFaults(select: ServerSelection): AnswerFault[] {
     return this.listUnfinished(select).map((server) => {
       const problem = explainSilence(this.nc, server, this.question)
-      const isIncomplete = problem === NO_ANSWER && this.begunIds.has(server.id)
+      const isIncomplete = problem === NO_ANSWER && this.pages.hasFirstPage(server.id)
       return {server: server.name, problem: isIncomplete ? 'its answer is incomplete' : problem}
     })
   }
@@ -453,10 +481,10 @@ class Broadcast {
   private createNoResponseError(select: ServerSelection): CliError {
     const known = [...this.knownServers.values()]
     if (this.faults.length > 0) return noUsableAnswer(this.faults)
-    if (this.tokensWithoutResponders.has(ALL_TOKEN) && known.length > 0) {
+    if (this.isEndpointMissing && known.length > 0) {
       return new CliError(`the servers are too old for ${this.question.kind}`)
     }
-    if (this.tokensWithoutResponders.has(ALL_TOKEN)) return noSystemAccount()
+    if (this.isEndpointMissing) return noSystemAccount()
     if (known.length > 0 && !known.some((server) => isSelected(server, select))) {
       return noSuchServer(
         select,
