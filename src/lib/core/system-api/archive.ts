@@ -238,13 +238,10 @@ export class Archive implements Servers {
   /** The fault for a missing response, with the reason from the metadata if that has one. */
   private createMissingFault(kind: EndpointKind, server: string | undefined): AnswerFault {
     const {file} = REQUEST_KINDS[kind]
-    const serverProblems = this.metadata.problems.filter(
-      (problem) => server && problem.server === server,
+    const recorded = this.metadata.problems.find(
+      ({server: name, artifact}) => server && name === server && (!artifact || artifact === file),
     )
-    const {problem} = serverProblems.find(({artifact}) => !artifact || artifact === file) ?? {
-      problem: 'it is not in the archive',
-    }
-    return {server, problem}
+    return {server, problem: recorded ? recorded.problem : 'it is not in the archive'}
   }
 
   /** The stored responses. CONNZ for all accounts is completed from the files of each account. */

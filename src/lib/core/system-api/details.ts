@@ -125,11 +125,12 @@ export class DetailReader {
     }
 
     const pageRequest = {...this.question.options, ...page}
-    // A single part is the whole page, and gives a response. Several parts give a list of entries.
-    const result = await (parts.length === 1
+    const fitsOneResponse = parts.length === 1
+    const result = await (fitsOneResponse
       ? ask(pageRequest)
       : this.readParts(parts, pageRequest, ask))
     if (Array.isArray(result)) {
+      // `readParts` has returned the entries with their details, to replace those of the outline.
       const whole = {...data, [listField]: result}
       const text = toJson({...(parseJson(outline.text) as Json), data: whole})
       return {...outline, data: whole, text}
@@ -173,27 +174,28 @@ export class DetailReader {
     const {idField, idOption} = this.detailedList
     const found = new Map<unknown, Json>()
     const wanted = parts.flatMap(({entries}) => entries)
-
-    // This generator is lazy: its second loop sees what the earlier requests have added to `found`.
-    function* listRequests() {
-      for (const {start, entries} of parts) {
-        // With the offset 0, older servers would return any accounts. So the first entry is left to
-        // the second loop, like every part with only one entry.
-        const first = Math.max(1, start)
-        const limit = start + entries.length - first
-        if (entries.length > 1) yield {offset: (options.offset ?? 0) + first, limit}
-      }
-      // This also finds the entries that have moved in the list since the outline.
-      for (const entry of wanted) {
-        if (!found.has(entry[idField])) yield {offset: 0, limit: 1, [idOption]: entry[idField]}
-      }
-    }
-
-    for (const request of listRequests()) {
-      const answer = await ask({...options, ...request})
-      if (isFault(answer)) return answer
+    const addToFound = (answer: ServerResponse) => {
       for (const entry of this.listEntries(answer)) found.set(entry[idField], entry)
     }
+
+    // Parts with several entries are requested by their position in the list.
+    for (const {start, entries} of parts.filter(({entries}) => entries.length > 1)) {
+      // With the offset 0, older servers would return any accounts. So the first entry is left out.
+      const first = Math.max(1, start)
+      const limit = start + entries.length - first
+      const answer = await ask({...options, offset: (options.offset ?? 0) + first, limit})
+      if (isFault(answer)) return answer
+      addToFound(answer)
+    }
+
+    // All other entries are requested by their id, also those that have moved since the outline.
+    for (const {[idField]: id} of wanted) {
+      if (found.has(id)) continue
+      const answer = await ask({...options, offset: 0, limit: 1, [idOption]: id})
+      if (isFault(answer)) return answer
+      addToFound(answer)
+    }
+
     // An entry that is gone has no details any more.
     return wanted.map((entry) => found.get(entry[idField]) ?? entry)
   }

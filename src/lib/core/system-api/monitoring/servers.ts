@@ -51,10 +51,7 @@ export class MonitoredServers implements Servers {
     given: ServerQuestion,
     read: (answer: ServerResponse) => void,
   ): Promise<RequestOutcome> {
-    // `toPath` throws if monitoring ports have no such page, so no port is contacted in vain.
-    // STATSZ has no page either, but is built from others.
-    if (given.kind !== 'STATSZ') toPath(given.kind, given.options)
-
+    checkHasPage(given)
     const question = await withAccountId(this, given, this.accountIds)
     const knownAddress = question.server && this.addressById.get(question.server.id)
     const round = new Round(question, read, this.http)
@@ -65,6 +62,12 @@ export class MonitoredServers implements Servers {
     }
     return round.outcome()
   }
+}
+
+/** Throws before any port is contacted if monitoring ports cannot answer a question. */
+function checkHasPage({kind, options}: ServerQuestion): void {
+  // STATSZ has no page of its own, but is built from others.
+  if (kind !== 'STATSZ') toPath(kind, options)
 }
 
 type FaultWithExitCode = AnswerFault & {exitCode: number}
@@ -149,7 +152,8 @@ class Round {
   private async askServer(port: MonitoringPort): Promise<void> {
     const {id} = port.server
     for await (const answer of port.ask(this.question)) {
-      if (!this.begunIds.has(id) && this.begunIds.size >= this.wantedCount) return
+      const isSurplus = !this.begunIds.has(id) && this.begunIds.size >= this.wantedCount
+      if (isSurplus) return
       this.begunIds.add(id)
       this.read(answer)
     }
