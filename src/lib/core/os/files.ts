@@ -23,6 +23,13 @@ import {writeToDescriptor, writeToOutput} from './write.ts'
 
 export {decodeText}
 
+const STDIN = 0
+const STDOUT = 1
+const STDERR = 2
+const DESCRIPTOR_BY_PATH = new Map(
+  Object.entries({'-': STDOUT, '/dev/stdout': STDOUT, '/dev/stderr': STDERR}),
+)
+
 /** Whether an error means that the file does not exist. */
 export function isMissing(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '')
@@ -83,11 +90,11 @@ export function writeToPipeOrDevice(pathOrFd: string | number, text: string | Ui
   try {
     // Stdout and stderr keep their order with other output. Any other descriptor can block for
     // ever, so a signal must be able to end the process.
-    if (pathOrFd === 1 || pathOrFd === 2) writeToOutput(pathOrFd, Buffer.from(text))
+    if (pathOrFd === STDOUT || pathOrFd === STDERR) writeToOutput(pathOrFd, Buffer.from(text))
     else if (typeof pathOrFd === 'string') writeFileSync(pathOrFd, text)
     else withDefaultSignals(() => writeToDescriptor(pathOrFd, Buffer.from(text)))
   } catch (error) {
-    if (pathOrFd !== 1 || !isBrokenPipe(error)) throw error
+    if (pathOrFd !== STDOUT || !isBrokenPipe(error)) throw error
   }
 }
 
@@ -101,7 +108,12 @@ export function findPipeOrDevice(path: string): string | number | undefined {
   const descriptor =
     /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(path)?.[1] ?? DESCRIPTOR_BY_PATH.get(path)
   if (descriptor !== undefined) return Number(descriptor)
-  return findNullDevice(path) ?? (statIfExists(path)?.isFile() === false ? path : undefined)
+
+  const nullDevice = findNullDevice(path)
+  if (nullDevice !== undefined) return nullDevice
+
+  const stats = statIfExists(path)
+  return stats && !stats.isFile() ? path : undefined
 }
 
 /** Whether a file is `-`, or another name of stdout. */
@@ -109,8 +121,6 @@ export const isStdout = (path = '') => /^(-|\/dev\/stdout|\/(dev|proc\/self)\/fd
 
 /** The folder that a new file system has at its root. Usually only root may read it. */
 export const LOST_AND_FOUND = 'lost+found'
-
-const DESCRIPTOR_BY_PATH = new Map(Object.entries({'-': 1, '/dev/stdout': 1, '/dev/stderr': 2}))
 
 /** Writes a file that only the owner may read (0600), and creates missing folders (0700). */
 export function writePrivateFile(path: string, text: string | Uint8Array): void {
@@ -211,7 +221,7 @@ export function readWhole(path: string, maxSize = MAX_FILE_SIZE, name = quote(pa
   const stats = statSync(path)
   const read = () => {
     // Linux cannot open a socket by its path, and some programs pass stdin as a socket.
-    if (path === '/dev/stdin' && stats.isSocket()) return readToEnd(0, maxSize, name)
+    if (path === '/dev/stdin' && stats.isSocket()) return readToEnd(STDIN, maxSize, name)
 
     const fd = openSync(path, 'r')
     try {

@@ -36,6 +36,8 @@ import {renameFile} from './platform.ts'
 import {writeToDescriptor} from './write.ts'
 
 const COPY_BYTES = 1024 * 1024
+/** In place of an owner or group, this tells `chown` to keep it. */
+const UNCHANGED = -1
 
 /** A file for new content, until that is complete. */
 export type Draft = {
@@ -78,8 +80,9 @@ function isWritable(path: string): boolean {
  */
 export function replaceWithDraft(draftPath: string, target: string): void {
   const stats = statIfExists(target)
-  // `chooseDraft` uses another folder only if the folder of the target cannot be written.
-  if (dirname(draftPath) !== dirname(target)) {
+  // `chooseDraft` uses another folder only in this case.
+  const isFolderReadOnly = dirname(draftPath) !== dirname(target)
+  if (isFolderReadOnly) {
     moveByCopying(draftPath, target)
     return
   }
@@ -117,9 +120,9 @@ const isStdoutOrStderr = ({dev, ino}: Stats): boolean =>
 function copyOwnerAndMode({uid, gid, mode}: Stats, path: string): void {
   // Only root may give a file away, and some file systems have neither owners nor modes. The group
   // and mode are set first, while the file still belongs to this user.
-  ignoreErrors(() => chownSync(path, -1, gid))
+  ignoreErrors(() => chownSync(path, UNCHANGED, gid))
   ignoreErrors(() => chmodSync(path, mode & 0o7777))
-  ignoreErrors(() => chownSync(path, uid, -1))
+  ignoreErrors(() => chownSync(path, uid, UNCHANGED))
   // A new owner clears the bits setuid and setgid.
   ignoreErrors(() => chmodSync(path, mode & 0o7777))
 }

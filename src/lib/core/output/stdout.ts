@@ -29,7 +29,7 @@ export function watchOutput(): Promise<never> {
   const watched = deferredRejection()
   errorTolerance = undefined
   lastLinePrinters = []
-  // Discards the texts.
+  // This only empties `textsForPrompt`.
   takeUnseen()
   failCommand = watched.fail
   return watched.failed

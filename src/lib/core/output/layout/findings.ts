@@ -66,6 +66,9 @@ const MAX_UNCHECKED_SHOWN = 20
 /** With the summary and the next prompt, a longer block does not fit a screen of 24 lines. */
 const MAX_BLOCK_LINES = 20
 
+/** The spaces before the further lines of a wrapped text. */
+const WRAP_INDENT = 4
+
 type Extras = {
   /** Advice, which the summary does not count. */
   notes?: Note[]
@@ -105,7 +108,10 @@ export async function renderFindings(
     ...toBlocks('NOTE', notes, checks),
   ]
   const sections: Text[] = blocks.map(({label, title, lines}) =>
-    join([paragraph(styled`${label} `, title, 4, bold), ...lines.map(renderLine), ''], '\n'),
+    join(
+      [paragraph(styled`${label} `, title, WRAP_INDENT, bold), ...lines.map(renderLine), ''],
+      '\n',
+    ),
   )
   if (unchecked.length > 0) sections.push(renderUnchecked(unchecked))
 
@@ -165,11 +171,14 @@ function renderUnchecked(unchecked: string[]): Text {
 /** A remark gets its own line, because zsh takes a pasted comment for arguments. */
 function renderLine(line: string): Text {
   const isCommand = line.startsWith('→ nats ')
-  if (!isCommand) return paragraph('  ', line, 4)
+  if (!isCommand) return paragraph('  ', line, WRAP_INDENT)
   const [command, ...remarks] = line.split(' # ')
   // A check can end its command with `# as a user of account X`. As a line, that needs a verb.
   const sentences = remarks.map((remark) => remark.replace(/^as a user .*/, 'Run this $&.'))
-  return join([`  ${command}`, ...sentences.map((text) => paragraph('    ', text, 4))], '\n')
+  return join(
+    [`  ${command}`, ...sentences.map((text) => paragraph('    ', text, WRAP_INDENT))],
+    '\n',
+  )
 }
 
 const formatWays = ({ways = []}: Note): string[] =>

@@ -32,6 +32,12 @@ const MAX_FRAMED_ROWS = 1000
 const ROWS_PER_PIECE = 250
 /** Cells are not shortened below this width. */
 const MIN_CELL_WIDTH = 8
+/** In a frame, a cell or title has a space on each side. */
+const PADDING = 2
+/** The width of a vertical line of the frame. */
+const BAR = 1
+/** The space between two columns without a frame. */
+const GAP = 2
 
 /**
  * A number, size, duration, rate or percentage from human.ts: `1,234`, `-5%`, `1.5 MiB`, `5m8s`.
@@ -65,10 +71,9 @@ export function renderTable(
     const title = clean(name)
     const rows = cells.map((row) => row.map(clean))
     const totals = options.totals?.map(clean)
-    // In a frame, each column has a bar and two spaces, and a last bar ends the line. Without one,
-    // each column has a gap of two spaces, which the last one does not need.
-    const extraPerColumn = framed ? 3 : 2
-    const available = framed ? screen.columns - 1 : screen.columns + 2
+    const extraPerColumn = framed ? BAR + PADDING : GAP
+    // A frame needs one more bar to end the line. Without a frame, the last column needs no gap.
+    const available = framed ? screen.columns - BAR : screen.columns + GAP
     const fitted = fitColumns({head, rows, totals}, options, available, extraPerColumn)
     if (!fitted && options.narrower) return options.narrower().renderPieces(screen)
     if (!fitted) {
@@ -110,7 +115,8 @@ export function fitColumns(
   if (!widths) return undefined
 
   const keyColumn = head.indexOf(options.key ?? '')
-  if (options.key && widths[keyColumn]! < fullWidths[keyColumn]!) {
+  const isKeyShortened = options.key && widths[keyColumn]! < fullWidths[keyColumn]!
+  if (isKeyShortened) {
     const distinctKeys = new Set(rows.map((row) => cut(row[keyColumn]!, widths[keyColumn]!)))
     if (distinctKeys.size < rows.length) return undefined
   }
@@ -282,21 +288,19 @@ const NO_LINE: FrameChars = {
   'right-mid': '',
 }
 
-/**
- * The lines of the title, and the widths of the columns with their padding. A cell has a space on
- * each side, and so has the title.
- */
+/** The widths of the columns with their padding, and the centred lines of the title. */
 function measureFrame({title, columns}: TableParts, {columns: screenWidth}: Screen) {
-  const widths = columns.map(({width}) => width + 2)
-  // Between the outer bars: the columns, and a bar between each two.
-  const innerWidth = widths.reduce((sum, width) => sum + width + 1, -1)
-  // The title can be wider than the columns, up to the screen without the outer bars.
-  const titleLines = title ? wrap(title, Math.max(innerWidth, screenWidth - 2) - 2, textWidth) : []
+  const widths = columns.map(({width}) => width + PADDING)
+  // Between the outer bars are the columns, and a bar between each two.
+  const innerWidth = widths.reduce((sum, width) => sum + width + BAR, -BAR)
+  const maxTitleWidth = Math.max(innerWidth, screenWidth - 2 * BAR) - PADDING
+  const titleLines = title ? wrap(title, maxTitleWidth, textWidth) : []
 
   // A title that is wider than the columns widens the last one.
-  const titleExcess = Math.max(0, textWidth(titleLines.join('\n')) + 2 - innerWidth)
+  const titleExcess = Math.max(0, textWidth(titleLines.join('\n')) + PADDING - innerWidth)
   widths.push(widths.pop()! + titleExcess)
-  return {widths, titles: titleLines.map((line) => center(line, innerWidth + titleExcess - 2))}
+  const titleWidth = innerWidth + titleExcess - PADDING
+  return {widths, titles: titleLines.map((line) => center(line, titleWidth))}
 }
 
 function renderFrame(parts: TableParts, screen: Screen): string {
@@ -327,16 +331,18 @@ function renderFrame(parts: TableParts, screen: Screen): string {
 /** cli-table3 is too slow for many rows, so it draws only the lines around them. */
 function* renderLongFrame(parts: TableParts, screen: Screen): Iterable<string> {
   const {columns, rows, totals} = parts
-  // A table with only the first row is cut in two. Its end is the bottom line, and with totals also
-  // their row and the line above it.
-  const top = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
-  const bottom = top.splice(totals ? -3 : -1)
+  // The other rows are inserted into a table that has only the first row.
+  const lines = renderFrame({...parts, rows: rows.slice(0, 1)}, screen).split('\n')
+  // Totals add their row, and the line above it, to the bottom line.
+  const bottomHeight = totals ? 3 : 1
+  const top = lines.slice(0, -bottomHeight)
+  const bottom = lines.slice(-bottomHeight)
   const {widths} = measureFrame(parts, screen)
   const bar = chooseFrameStyle(colorScheme(), screen.colors).chars.middle
 
   yield top.join('\n')
   for (const row of rows.slice(1)) {
-    const cells = columns.map(({right}, i) => pad(row[i]!, widths[i]! - 2, right))
+    const cells = columns.map(({right}, i) => pad(row[i]!, widths[i]! - PADDING, right))
     yield `\n${bar} ${cells.join(` ${bar} `)} ${bar}`
   }
   yield `\n${bottom.join('\n')}`

@@ -123,7 +123,6 @@ export class LiveView<T extends object> {
   private isOver = false
   /** Whether `lend` has given the terminal to other code, so that nothing may be drawn. */
   isLent = false
-  /** The program that started this one, such as a shell. */
   private readonly parentPid = process.ppid
   /** Ends the current round of `run`, whether that waits for its data or in the pause after it. */
   private endRound = () => {}
@@ -162,8 +161,7 @@ export class LiveView<T extends object> {
 
         // This is undefined if `end` or `refresh` ends the round before its data has arrived.
         const round = await Promise.race([reading, roundEnded])
-        // If the program that started this one was killed, another program uses the terminal now.
-        if (this.screen && process.ppid !== this.parentPid) break
+        if (this.screen && this.hasParentExited) break
         if (!round) continue
 
         this.latestRound = round
@@ -183,6 +181,11 @@ export class LiveView<T extends object> {
       this.stopReadingKeys()
       this.screen?.close()
     }
+  }
+
+  /** After the program that started this one has exited, another program uses the terminal. */
+  private get hasParentExited(): boolean {
+    return process.ppid !== this.parentPid
   }
 
   private addSignalHandlers(): void {

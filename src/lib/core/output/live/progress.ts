@@ -15,6 +15,9 @@ const MIN_PROGRESS_WIDTH = 10
 /** A bar has an edge on each side, and a space before it. */
 const BAR_FRAME_WIDTH = 3
 
+/** A line must not fill the last column of stderr, or it could wrap and not be overwritten. */
+const getMaxLineWidth = () => screen(2).columns - 1
+
 /** A progress bar on stderr, if that is a terminal. */
 export class Progress {
   private readonly started = performance.now()
@@ -66,16 +69,15 @@ export class Progress {
   }
 
   bar(): string {
-    if (this.total === Infinity) return `[${this.summary()}]`.slice(0, screen(2).columns - 1)
+    if (this.total === Infinity) return `[${this.summary()}]`.slice(0, getMaxLineWidth())
 
     const fractionDone = this.total > 0 ? Math.min(1, this.done / this.total) : 1
     const percent = `${(fractionDone * 100).toFixed(0).padStart(3)}%`
     const text = ` [${this.summary()}]${this.formatRemainder()}`
-    const room = screen(2).columns - 1 - percent.length - text.length - BAR_FRAME_WIDTH
+    const room = getMaxLineWidth() - percent.length - text.length - BAR_FRAME_WIDTH
     const width = Math.min(MAX_PROGRESS_WIDTH, room)
 
-    // A line wider than the terminal could not be overwritten.
-    if (width < MIN_PROGRESS_WIDTH) return `${percent}${text}`.slice(0, screen(2).columns - 1)
+    if (width < MIN_PROGRESS_WIDTH) return `${percent}${text}`.slice(0, getMaxLineWidth())
     const filled = Math.round(width * fractionDone)
     return `${percent} ║${'█'.repeat(filled)}${'░'.repeat(width - filled)}║${text}`
   }
@@ -138,8 +140,7 @@ export class RateBar {
     if (elapsed - this.elapsedAtLastDraw < REDRAW_MS) return
     this.elapsedAtLastDraw = elapsed
     this.samples = [...this.samples, {done, elapsed}].slice(-MAX_PLOT_VALUES - 1)
-    const {columns} = screen(2)
-    const {before, plot, after} = rateLine(this.options, this.samples, columns - 1)
+    const {before, plot, after} = rateLine(this.options, this.samples, getMaxLineWidth())
     showProgress(styled`${before}${this.paint.cyan(plot)}${after}`)
   }
 

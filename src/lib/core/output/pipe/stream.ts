@@ -174,11 +174,16 @@ export class OutputStream {
     const bytes = this.block.subarray(0, this.usedBytes)
     this.usedBytes = 0
 
-    // A pipe keeps a buffer until it is written, so the block cannot be reused: a small part is
-    // copied, a large one replaced.
-    const isSmall = bytes.length < BLOCK_BYTES / 4
-    if (this.queue && !isSmall) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
-    this.send(this.queue && isSmall ? Buffer.from(bytes) : bytes)
+    // A queue keeps its bytes until they are written. So it gets a copy of a small part, or else
+    // the block itself, which is then replaced.
+    if (!this.queue) {
+      this.send(bytes)
+    } else if (bytes.length < BLOCK_BYTES / 4) {
+      this.send(Buffer.from(bytes))
+    } else {
+      this.block = Buffer.allocUnsafe(BLOCK_BYTES)
+      this.send(bytes)
+    }
   }
 
   private send(bytes: Buffer): void {

@@ -145,6 +145,7 @@ export async function askChoice<T extends string>(
 
 /** The rows for the question, for the line about the keys, and for some space. */
 const ROWS_BESIDE_LIST = 4
+const DEFAULT_TERMINAL_ROWS = 24
 
 /** The names that contain the typed text. An exact match comes first, for Enter to select. */
 function listMatches(names: string[], typed: string): string[] {
@@ -177,7 +178,7 @@ export async function pickName(
   }
 
   return prompt((context) => {
-    const pageSize = Math.max(1, (context.output.rows || 24) - ROWS_BESIDE_LIST)
+    const pageSize = Math.max(1, (context.output.rows || DEFAULT_TERMINAL_ROWS) - ROWS_BESIDE_LIST)
     const keysHelpTip = () => {
       const hidden = matches.length - pageSize
       const more = hidden > 0 ? `${formatNumber(hidden)} more • ` : ''
