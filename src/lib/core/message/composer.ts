@@ -227,7 +227,8 @@ export class Composer {
 
   /** @param copy the number of the copy, from 1, which is the value of {{Count}} */
   createMessage(body: BodySource, copy: number): Outgoing {
-    if (typeof body === 'string') return this.fromRecord(body, copy)
+    const isRecord = typeof body === 'string'
+    if (isRecord) return this.fromRecord(body, copy)
 
     const values = {count: copy}
     // Only records can do without a subject on the command line.
@@ -259,11 +260,9 @@ export class Composer {
    */
   private fromRecord(json: string, copy: number): Outgoing & {time?: number} {
     const {encoder, timed} = this.options
-    const record = this.decodeRecord!(
-      json,
-      this.subject?.render({count: copy}),
-      encoder !== undefined,
-    )
+    const defaultSubject = this.subject?.render({count: copy})
+    const encodesDecoded = encoder !== undefined
+    const record = this.decodeRecord!(json, defaultSubject, encodesDecoded)
     const subject = checkSubject(this.subject?.render({count: copy}) ?? record.subject, 'subject')
     const flagHeaders = this.headers.render({count: copy})
     const recordHeaders = encoder ? withoutBodyHeaders(record.headers) : record.headers
@@ -304,12 +303,13 @@ const readDecoded = (json: string): unknown => (parseJson(json) as {decoded?: un
 /** Encodes `decoded` if a record has it, and otherwise its body. */
 function encodeRecordBody(
   encoder: BodyEncoder,
-  {subject, headers, data, hasDecoded}: RecordedMessage,
+  {subject, headers, data: originalBody, hasDecoded}: RecordedMessage,
   json: string,
 ) {
-  if (!hasDecoded) return encoder.encode(data, subject, headers)
+  if (!hasDecoded) return encoder.encode(originalBody, subject, headers)
   if (!encoder.hasFormat) {
     throw new CliError('"decoded" needs a format in --encode', {hint: 'for example json,gzip'})
   }
-  return encoder.encode(Buffer.from(toJson(readDecoded(json))), subject, headers, data)
+  const editedBody = Buffer.from(toJson(readDecoded(json)))
+  return encoder.encode(editedBody, subject, headers, originalBody)
 }

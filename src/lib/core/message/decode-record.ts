@@ -62,11 +62,11 @@ function readRecord(record: Fields, defaultSubject?: string): RecordedMessage {
   }
 
   const list = readHeaders(headers, hdrs)
+  const isFromStream = sequence !== undefined
   return {
     subject: requireSubject(subject),
     reply: reply || undefined,
-    // Only the record of a message from a stream has `sequence`.
-    headers: sequence === undefined ? list : withoutFirstWriteHeaders(list),
+    headers: isFromStream ? withoutFirstWriteHeaders(list) : list,
     data: decodeRecordBody('data', data, encoding),
     time,
   }
@@ -165,13 +165,12 @@ function requireSubject(subject: unknown): string {
 /**
  * Reads a body, which is text or base64.
  *
- * @param field the field of the record that has the body, for errors
- *
+ * @param field `data` for a message, or `value` for an entry of a bucket
  * @throws CliError
  */
 export function decodeRecordBody(field: string, body: unknown, encoding: unknown = 'utf8'): Buffer {
-  // Only messages have "data". The entries of a bucket have "value".
-  const hint = field === 'data' ? NOT_A_RECORD_HINT : undefined
+  const isOfMessage = field === 'data'
+  const hint = isOfMessage ? NOT_A_RECORD_HINT : undefined
   if (body === undefined) {
     const emptyBodyHint = `for an empty body, write "${field}": ""`
     throw new CliError(`it has no body: "${field}" is missing`, {

@@ -237,7 +237,8 @@ function partition(key: string, count: number): string {
 function split(token: string, delimiter: string): string {
   const parts = delimiter === '' ? [...token] : token.split(delimiter)
   const joined = parts.filter(Boolean).join('.')
-  return joined && token.startsWith(delimiter + delimiter) && delimiter ? `.${joined}` : joined
+  const startsWithTwo = delimiter !== '' && token.startsWith(delimiter + delimiter)
+  return startsWithTwo && joined !== '' ? `.${joined}` : joined
 }
 
 /** Cuts a token into a slice of `firstSize` bytes, followed by slices of `size` bytes. */

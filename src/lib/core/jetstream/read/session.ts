@@ -114,8 +114,9 @@ export class ReadSession {
   }
 
   private async loadIdentity({state: given, retention}: SessionOptions): Promise<void> {
-    // Benchmarks give the retention policy, so that the stream is neither looked up nor checked.
-    if (retention) return
+    // Only benchmarks give the retention policy. Their stream is neither looked up nor checked.
+    const isBenchmark = Boolean(retention)
+    if (isBenchmark) return
     const state = given ?? (await this.retryIfBegun(() => stateIfPermitted(this.api, this.stream)))
     this.identity = state && new StreamIdentity(this.stream, state)
   }
@@ -167,9 +168,11 @@ export class ReadSession {
   async checkAndRefreshState(api = this.api): Promise<void> {
     this.streamCheckedAt = performance.now()
     try {
-      // Messages are compared with a get only if a replacement can have gone unnoticed. A consumer
-      // ends with its stream, and its user may lack the permission for gets.
-      const comparesMessages = this.usesGets || (this.hadOutage && !api.isMinimal)
+      // Comparing messages takes a get, which the user may not be permitted. A consumer ends with
+      // its stream, so it needs this only after an outage, and not with --minimal-requests. Gets do
+      // not fail if the stream is replaced between them, so they always need it.
+      const allowsExtraRequests = !api.isMinimal
+      const comparesMessages = this.usesGets || (this.hadOutage && allowsExtraRequests)
       await this.identity?.check(api, comparesMessages)
       this.isReadingWithoutLeader = false
     } catch (error) {
@@ -189,7 +192,7 @@ export class ReadSession {
     try {
       return await work()
     } catch (error) {
-      if (!this.hasBegun && describeError(error).exitCode !== ExitCode.Unreachable) throw error
+      if (!this.hasBegun && !isConnectionLost(error)) throw error
       await this.waitToRetry(error)
       return this.retry(work)
     }
@@ -271,10 +274,15 @@ export class ReadSession {
   }
 }
 
-/** Whether another attempt cannot help. Only a bug is described with a stack. */
+const isConnectionLost = (error: unknown) => describeError(error).exitCode === ExitCode.Unreachable
+
+/** `describeError` keeps the stack only of an unexpected error. */
+const isBug = (error: unknown) => describeError(error).stack !== undefined
+
+/** Whether another attempt cannot help. */
 const isFinal = (error: unknown): boolean =>
   isDenied(error) ||
   allowsNoConsumer(error) ||
   error instanceof StreamReplacedError ||
   error instanceof OversizedMessageError ||
-  describeError(error).stack !== undefined
+  isBug(error)

@@ -5,6 +5,7 @@ import {type NatsConnection, nuid} from '@nats-io/nats-core'
 import {isDenied} from '#core/base/errors.ts'
 import {type Integer, integerOrZero} from '#core/base/integers.ts'
 import type {Json} from '#core/base/json.ts'
+import {NS_PER_MS} from '#core/base/units.ts'
 import type {JetStreamApi} from '../api/api.ts'
 import {ApiError, hasErrorCode} from '../api/api-error.ts'
 import {Announcement} from '../api/destructive/announcement.ts'
@@ -85,8 +86,8 @@ export async function createConsumer(
   // All messages are selected with the filter `>`, or without a filter. The filter is a part of the
   // request's subject, and a user may be permitted only one form. The first one is that of the Go
   // client, which sends `>` except in benchmarks.
-  const omitsFilter =
-    options.retention !== undefined || connectionsOmittingFilter.has(api.connection)
+  const isBenchmark = options.retention !== undefined
+  const omitsFilter = isBenchmark || connectionsOmittingFilter.has(api.connection)
   const [firstForm, secondForm] = omitsFilter ? [options, filtered] : [filtered, options]
   try {
     return await requestConsumer(api, firstForm)
@@ -125,9 +126,13 @@ async function requestConsumer(
     // Another account or domain (`isForeign`) gets no flow control: when the Go client shares a
     // bucket, it creates no import for the replies to flow control.
     ...(deliver
-      ? {deliver_subject: deliver, flow_control: !api.isForeign, idle_heartbeat: HEARTBEAT_MS * 1e6}
+      ? {
+          deliver_subject: deliver,
+          flow_control: !api.isForeign,
+          idle_heartbeat: HEARTBEAT_MS * NS_PER_MS,
+        }
       : {}),
-    ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * 1e6} : {}),
+    ...(inactiveThreshold ? {inactive_threshold: inactiveThreshold * NS_PER_MS} : {}),
     ack_policy: 'none',
     mem_storage: true,
     // Without this, a stream with a limit for pending acknowledgements would apply it to the
@@ -202,7 +207,7 @@ export async function removeConsumer(
   const timeout = Math.min(api.timeout, REMOVE_MS)
   const remove = (api: JetStreamApi) =>
     deleteConsumer(api, stream, name, Announcement.forOwnData(stream), timeout)
-  // --minimal-requests does not omit this, because the number of consumers can be limited.
+  // With --minimal-requests, `optional` would omit this, but a stream can limit its consumers.
   const request = api.isMinimal ? remove(api.unaborted) : api.unaborted.optional(remove)
   return request.then(() => true, isServerResponse)
 }
