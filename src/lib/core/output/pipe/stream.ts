@@ -176,14 +176,9 @@ export class OutputStream {
 
     // A queue keeps its bytes until they are written. So it gets a copy of a small part, or else
     // the block itself, which is then replaced.
-    if (!this.queue) {
-      this.send(bytes)
-    } else if (bytes.length < BLOCK_BYTES / 4) {
-      this.send(Buffer.from(bytes))
-    } else {
-      this.block = Buffer.allocUnsafe(BLOCK_BYTES)
-      this.send(bytes)
-    }
+    const isSmall = bytes.length < BLOCK_BYTES / 4
+    if (this.queue && !isSmall) this.block = Buffer.allocUnsafe(BLOCK_BYTES)
+    this.send(this.queue && isSmall ? Buffer.from(bytes) : bytes)
   }
 
   private send(bytes: Buffer): void {
