@@ -1,3 +1,7 @@
+// Commands ask servers for their monitoring data through `Servers`, wherever the data comes from.
+// A question names an endpoint and selects servers. Each server then has an answer, or a fault: an
+// error, or no response. This file also has the errors and texts for faults and selections.
+
 import {CliError, ExitCode, LOGIN_FLAGS, UsageError} from '#core/base/errors.ts'
 import {counted} from '#core/output/human.ts'
 import {
@@ -9,7 +13,7 @@ import {
   UNNAMED,
 } from './answer.ts'
 
-/** The monitoring endpoints of servers. */
+/** The monitoring endpoints of servers. `KindFacts` explains the fields. */
 export const REQUEST_KINDS = {
   ACCOUNTZ: {file: 'accounts'},
   CONNZ: {file: 'connections', list: 'connections', total: 'total'},
@@ -34,8 +38,9 @@ export type KindFacts = {
   file: string
   /** Only for a request about an account, which has another subject than those about servers. */
   subject?: string
-  /** For a paged response: the fields with the entries, and with the length of the whole list. */
+  /** For a paged response: the name of its field that has the entries. */
   list?: string
+  /** For a paged response: the name of its field that has the length of the whole list. */
   total?: string
 }
 export type EndpointKind = keyof typeof REQUEST_KINDS
@@ -77,7 +82,7 @@ export type ServerQuestion = {
 export type RequestOutcome = {
   /** One for each server that failed or did not respond. `requireAllServers` reports them. */
   faults: AnswerFault[]
-  /** Number of active or expected servers, selected or not; 0 if unknown. */
+  /** The number of servers that run or are expected to, selected or not; 0 if unknown. */
   active: number
   /**
    * Only for monitoring ports: other servers of the system, for which no address answered. They may
@@ -134,14 +139,14 @@ export async function askOne(servers: Servers, question: ServerQuestion): Promis
 /** `N3: it did not answer; 2 unknown servers did not respond` */
 export function describeFaults(faults: AnswerFault[]): string {
   // Servers that have neither a name nor a response are only counted.
-  const listed = faults.filter(
+  const describable = faults.filter(
     ({server = UNNAMED, problem}) => server !== UNNAMED || problem !== NO_ANSWER,
   )
-  const texts = listed.map(
+  const texts = describable.map(
     ({server = UNNAMED, problem, code}) =>
       `${server}: ${problem}${code === undefined ? '' : ` (${code})`}`,
   )
-  const anonymousCount = faults.length - listed.length
+  const anonymousCount = faults.length - describable.length
   if (anonymousCount > 0) texts.push(`${counted(anonymousCount, 'unknown server')} did not respond`)
   return texts.join('; ')
 }
@@ -153,24 +158,31 @@ export const describeUnchecked = (unchecked: string[] = []): string[] =>
     : []
 
 /** Says how many servers answered, if that is known and some did not respond at all. */
-function describeMissing(faults: AnswerFault[], answered: number | undefined): string {
-  const named = faults.filter(({server}) => server !== undefined)
-  const isSilent = ({server, problem}: AnswerFault) => server === undefined || problem === NO_ANSWER
-  if (answered === undefined || !faults.some(isSilent)) {
+function describeIncompleteResult(
+  faults: AnswerFault[],
+  answeredCount: number | undefined,
+): string {
+  const withName = faults.filter(({server}) => server !== undefined)
+  const hasNotResponded = ({server, problem}: AnswerFault) =>
+    server === undefined || problem === NO_ANSWER
+  if (answeredCount === undefined || !faults.some(hasNotResponded)) {
     return `${counted(faults.length, 'server')} not included: ${describeFaults(faults)}`
   }
-  const details = named.length > 0 ? `: ${describeFaults(named)}` : ''
-  return `${answered} of ${answered + faults.length} servers answered${details}`
+  const details = withName.length > 0 ? `: ${describeFaults(withName)}` : ''
+  return `${answeredCount} of ${answeredCount + faults.length} servers answered${details}`
 }
 
 /**
  * Returns a command's result, or fails with exit code 9 if servers are missing from it.
  *
- * @param answered number of servers in the result, if known
+ * @param answeredCount number of servers in the result, if known
  */
-export function requireAllServers<T>(result: T, faults: AnswerFault[], answered?: number): T {
+export function requireAllServers<T>(result: T, faults: AnswerFault[], answeredCount?: number): T {
   if (faults.length === 0) return result
-  throw new CliError(describeMissing(faults, answered), {exitCode: ExitCode.Partial, result})
+  throw new CliError(describeIncompleteResult(faults, answeredCount), {
+    exitCode: ExitCode.Partial,
+    result,
+  })
 }
 
 /** The error for a request that has only faults. */
@@ -196,14 +208,18 @@ export const noSystemAccount = (): CliError =>
 
 /**
  * @param names all known servers
- * @param silent number of other servers, which did not respond and may match
+ * @param unresponsiveCount number of other servers, which did not respond and may match
  */
-export function noSuchServer(select: ServerSelection, names: string[], silent = 0): CliError {
+export function noSuchServer(
+  select: ServerSelection,
+  names: string[],
+  unresponsiveCount = 0,
+): CliError {
   const known = names.toSorted().join(', ')
-  if (silent > 0) {
+  if (unresponsiveCount > 0) {
     return new CliError(`no server with ${describeSelection(select)} answered`, {
       exitCode: ExitCode.Timeout,
-      hint: `${counted(silent, 'server')} did not answer at all; these answered: ${known}`,
+      hint: `${counted(unresponsiveCount, 'server')} did not answer at all; these answered: ${known}`,
     })
   }
 
@@ -219,10 +235,10 @@ export function noSuchServer(select: ServerSelection, names: string[], silent = 
  * @throws UsageError that lists the servers if there are several
  */
 export async function findOnlyServerName(servers: Servers): Promise<string> {
-  const {answers, active} = await collectAnswers(servers, {kind: 'STATSZ'})
+  const {answers, active: serverCount} = await collectAnswers(servers, {kind: 'STATSZ'})
   const names = answers.map(({server}) => server.name || server.id).toSorted()
   const [only] = names
-  if (only !== undefined && names.length === 1 && active <= 1) return only
+  if (only !== undefined && names.length === 1 && serverCount <= 1) return only
   throw new UsageError('no server given, and there are several', `name one of ${names.join(', ')}`)
 }
 

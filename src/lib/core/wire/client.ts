@@ -1,8 +1,8 @@
-// nats.js runs the loop of attempts and does the handshake, but a `Dialer` chooses each attempt,
-// through the option `reconnectToServer`. For each attempt, nats.js causes these calls, in this
-// order: `chooseServer`, the wait, `runAttempt`, `attachTransport`, and `authenticate` after the
-// INFO. A transport counts as a connection only after the login, so nats.js reports one
-// `disconnect` and one `reconnect` for each outage, however many attempts it takes.
+// A `Client` connects and reconnects. nats.js runs the loop of attempts and does the handshake, but
+// a `Dialer` chooses the server and the times of each attempt. For each attempt, nats.js causes
+// these calls, in this order: `chooseServer`, a wait, `runAttempt`, `attachTransport`, and
+// `authenticate` after the INFO. A transport counts as a connection only after the login, so
+// nats.js reports one `disconnect` and one `reconnect` for an outage, not for each attempt.
 import {
   type Auth,
   ClosedConnectionError,
@@ -58,9 +58,11 @@ export class Client implements TransportOwner, ConnectionOwner {
   /** The protocol violation, or the error in a message handler, that ended the connection. */
   fatalError: Error | undefined
   private readonly dialer: Dialer
-  /** The current or last attempt, and its transport. */
+  /** The current or last attempt. `chooseServer` sets it. */
   private currentAttempt!: Dial
+  /** The transport of the attempt that began last. `attachTransport` sets it. */
   private transport!: Transport
+  /** `runAttempt` starts this timeout, and the first response of the server cancels it. */
   private cancelResponseTimeout = () => {}
 
   constructor({name, timeout, inboxPrefix, requiresTls}: ClientOptions, dialer: Dialer) {
@@ -139,17 +141,17 @@ export class Client implements TransportOwner, ConnectionOwner {
     this.transport = transport
     this.fatalError = undefined
 
-    const passed = (stage: ConnectStage, result: StageResult) => {
+    const onStagePassed = (stage: ConnectStage, result: StageResult) => {
       route.passed?.(stage, result)
       // The host name of an attempt that has timed out may still be resolved.
       if (transport !== this.transport) return
       if (RESPONSE_STAGES.includes(stage)) this.cancelResponseTimeout()
       if (result.info) this.dialer.informed(result.info)
     }
-    return {...route, passed}
+    return {...route, passed: onStagePassed}
   }
 
-  /** If this threw an error, nats.js would close the connection for good. */
+  /** An error only fails the attempt. If it were thrown, nats.js would not try again. */
   private authenticate(nonce?: string): Auth {
     try {
       return this.currentAttempt.authenticate(nonce)

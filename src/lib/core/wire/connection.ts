@@ -1,5 +1,6 @@
-// Everything that we change in nats.js: `super` is nats.js, and each method is overridden only
-// here.
+// This file has our changes to nats.js, in subclasses of two of its classes. Commands use the
+// `Connection`. Its field `protocol` is the `Handler`, which writes and reads the protocol. `super`
+// is always nats.js, because no other file overrides these methods.
 //
 // The server reports a missing permission with an -ERR that names only the subject. If nats.js
 // finds a request or subscription with that subject, that one fails. Otherwise the next
@@ -58,12 +59,12 @@ export type Traffic = {
     payload: Payload | undefined,
     options: PublishOptions | undefined,
   ): void
-  /** `data` starts with `headers` bytes of headers. */
-  received(subject: string, data: Uint8Array, headers: number): void
+  /** `data` has the headers and then the body. */
+  received(subject: string, data: Uint8Array, headersSize: number): void
 }
 
 /** From this size on, copying costs more than a separate write. */
-const LARGE_BYTES = 16 * 1024
+const MIN_UNCOPIED_BYTES = 16 * 1024
 /** The default timeout of nats.js. */
 const DEFAULT_REQUEST_MS = 1000
 
@@ -178,11 +179,9 @@ export class Handler extends BaseHandler {
   private lastReportedRefusal: Error | undefined
   /** The subjects of requests that failed because their inbox was refused. */
   private readonly failedRequestSubjects: string[] = []
-  /**
-   * The number of publications, and of those that the server has processed. A block of framed
-   * operations counts as one. `link` counts the bytes.
-   */
+  /** The number of publications. A call of `sendOperations` or `sendNow` counts as one. */
   sentCount = 0
+  /** How many of them the server has processed, as a later PONG or response has shown. */
   confirmedCount = 0
   /** Whether `close` was called. nats.js counts as closed only some time later. */
   isEnding = false
@@ -231,7 +230,7 @@ export class Handler extends BaseHandler {
       const dialed = super.dial(server)
       // nats.js forgets the limits of the server, which publishing needs while disconnected.
       this.info = info
-      // The owner has the time limits of an attempt.
+      // This is the connect timeout of nats.js. The owner limits the time of an attempt instead.
       this.raceTimer!.cancel()
       return dialed
     })
@@ -254,13 +253,13 @@ export class Handler extends BaseHandler {
       for (const {length} of payloads) bytes += length
       this.notePublication(bytes)
     }
-    if (!this.connected || !payloads.some(({length}) => length >= LARGE_BYTES)) {
+    if (!this.connected || !payloads.some(({length}) => length >= MIN_UNCOPIED_BYTES)) {
       super.sendCommand(command, ...payloads)
       return
     }
 
     // nats.js would copy each large payload into one buffer with its header.
-    flushPending(this)
+    writeBuffered(this)
     const transport = this.transport as Transport
     transport.sendParts([Buffer.from(command as string), ...payloads])
   }
@@ -392,14 +391,14 @@ export function expectRefusal(connection: NatsConnection, subject: string): void
 }
 
 /**
- * Sends framed protocol operations, in order with those of nats.js. Large blocks are not copied.
+ * Sends encoded protocol operations, in order with those of nats.js. Large blocks are not copied.
  */
 export function sendOperations(connection: NatsConnection, bytes: Uint8Array): void {
   const {protocol} = connection as Connection
-  const isLarge = bytes.length >= LARGE_BYTES
-  if (isLarge) flushPending(protocol)
+  const isLarge = bytes.length >= MIN_UNCOPIED_BYTES
+  if (isLarge) writeBuffered(protocol)
   protocol.sendCommand(bytes)
-  if (isLarge) flushPending(protocol)
+  if (isLarge) writeBuffered(protocol)
 }
 
 /**
@@ -420,7 +419,7 @@ export function sendNow(connection: NatsConnection, bytes: Uint8Array): boolean 
 }
 
 /** Writes what nats.js has collected for the next write. It sends no PING. */
-const flushPending = (handler: Handler): void =>
+const writeBuffered = (handler: Handler): void =>
   (handler as unknown as {flushPending(): void}).flushPending()
 
 /** The reporter of the command that uses a connection. */

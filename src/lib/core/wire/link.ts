@@ -1,8 +1,9 @@
-// The link is the way to the server and back. It knows what was sent, confirmed and received,
-// whether it is slow, and whether the server is silent. A server processes operations in order, and
-// sends in order. So a PONG proves that the server has everything that was sent before the PING,
-// and that everything has arrived that the server had for us then. Every flush is a PING, and long
-// transfers add their own.
+// A `Link` is what we know of the network path to the server: how much was sent, confirmed and
+// received, whether the path is slow, and whether the server is silent. A server processes
+// operations in order, and sends in order. So a PONG confirms that the server has everything that
+// was sent before the PING, and that everything has arrived that the server had for us then. Every
+// flush is a PING, and long transfers add their own. A server is also silent while it receives a
+// large message. Then a second connection, the probe, shows whether the server still responds.
 import type {NatsConnection} from '@nats-io/nats-core'
 import type {Probe} from './probe.ts'
 import {Window} from './window.ts'
@@ -12,14 +13,14 @@ export const SMALL_BYTES = 4 * 1024
 /** In bytes per millisecond: 128 kbit/s. Slower links need a longer timeout for large messages. */
 export const MIN_RATE = 16
 /**
- * During an upload, PINGs show progress. One is sent after as much data as the link carries in this
- * time, or after a minimum number of bytes.
+ * During an upload, PINGs show progress. Between two of them is as much data as the link carries in
+ * this time, but at least this many bytes.
  */
-const PING_MS = 10
-const MIN_PING_BYTES = 64 * 1024
-/** During a download, PINGs show whether the link is slow. */
-const SAMPLE_MS = 500
-const SAMPLE_BYTES = 32 * 1024
+const UPLOAD_PING_MS = 10
+const MIN_UPLOAD_PING_BYTES = 64 * 1024
+/** During a download, PINGs show whether the link is slow. They are at least this far apart. */
+const DOWNLOAD_PING_MS = 500
+const DOWNLOAD_PING_BYTES = 32 * 1024
 /** A link is slow if a PONG waits this long behind other data. */
 const SLOW_MS = 1000
 /**
@@ -43,7 +44,7 @@ export type Ping = {
 const createPing = (): Ping => ({sentAt: 0, sentBytes: 0, receivedBytes: 0, answeredAt: undefined})
 
 /** What a link needs of its connection. */
-type Peer = {
+type LinkConnection = {
   isConnected(): boolean
   /** Whether this program has stopped reading. */
   isPaused(): boolean
@@ -58,39 +59,47 @@ type Peer = {
 
 /** Times are in milliseconds, and points in time are those of `performance.now()`. */
 export class Link {
-  readonly peer: Peer
+  readonly peer: LinkConnection
   /** --timeout. */
   readonly timeout: number
   /** The shortest round trip since the last login. */
   roundTrip = 0
-  receivedBytes = 0
-  /** When data last arrived, or when this program was last found not to read. */
-  private activeAt = 0
-  /** Bytes for the server, and those that it is known to have. */
+
+  /** Bytes for the server. The connection adds each publication. */
   sentBytes = 0
+  /** The part of `sentBytes` that the server has confirmed, or that was lost with a connection. */
   private confirmedBytes = 0
+  /** Measures the rate of confirmed bytes. */
   readonly upload = new Window()
+  /** A PING is due after this many sent bytes. Each PONG adapts it to the rate of the upload. */
+  private bytesPerPing = MIN_UPLOAD_PING_BYTES
+
+  receivedBytes = 0
+  /** Measures the rate of received bytes. */
   readonly download = new Window()
-  /** Unanswered PINGs, from the oldest. */
+  /** When nats.js read the INFO of this connection. */
+  private firstDataAt: number | undefined
+  /** When data last arrived. `measureSilentWait` also sets it while this program does not read. */
+  private lastDataAt = 0
+
+  // A PING begins as `nextPing`, so that a wait can refer to it before it is sent. `notePing` moves
+  // it to the end of `unansweredPings`, and `notePong` removes the first of those.
+  private nextPing = createPing()
   private unansweredPings: Ping[] = []
   /** The last PING that was sent, even if it is answered. */
   private lastPing = createPing()
-  /** The PING that will be sent next. A wait can already hold it: `notePing` fills it in. */
-  private nextPing = createPing()
-  /** When the last answered PING was sent. */
-  private caughtUpAt = 0
-  /** When nats.js read the INFO of this connection. */
-  private firstDataAt: number | undefined
-  /** During an upload, a PING is due after this many bytes. */
-  private bytesPerPing = MIN_PING_BYTES
+  /** When the last answered PING was sent. All that the server had for us then has arrived. */
+  private caughtUpUntil = 0
+
   private wasSlow = false
   /** The number of downloads that need to know whether the link is slow. */
-  private speedWatchers = 0
-  /** The second connection, while the server is silent during a long upload. */
+  private speedWatcherCount = 0
+  /** Open from a silence during a long upload until data arrives. */
   private probe: Probe | undefined
+  /** When the user was last told why a wait continues. */
   private explainedAt = -Infinity
 
-  constructor(peer: Peer, timeout: number) {
+  constructor(peer: LinkConnection, timeout: number) {
     this.peer = peer
     this.timeout = timeout
   }
@@ -129,11 +138,11 @@ export class Link {
   }
 
   get isPingDue(): boolean {
-    return this.bytesAfterPing >= this.bytesPerPing
+    return this.bytesWithoutPing >= this.bytesPerPing
   }
 
-  /** Bytes that no answer and no PING follows. */
-  private get bytesAfterPing(): number {
+  /** Sent bytes that are not confirmed, and that no PING on its way will confirm. */
+  private get bytesWithoutPing(): number {
     return (
       this.sentBytes - Math.max(this.confirmedBytes, this.unansweredPings.at(-1)?.sentBytes ?? 0)
     )
@@ -141,8 +150,8 @@ export class Link {
 
   /** Keeps `isSlow` up to date until the returned function is called. */
   watchSpeed(): () => void {
-    this.speedWatchers++
-    return () => void this.speedWatchers--
+    this.speedWatcherCount++
+    return () => void this.speedWatcherCount--
   }
 
   /** To be called for each attempt to connect. What was in flight is lost. */
@@ -158,27 +167,29 @@ export class Link {
 
   /** nats.js answers the INFO with CONNECT and PING at once, so the login takes a round trip. */
   noteLogin(): void {
-    this.roundTrip = this.activeAt - (this.firstDataAt ?? this.activeAt)
+    this.roundTrip = this.lastDataAt - (this.firstDataAt ?? this.lastDataAt)
   }
 
   noteReceived(bytes: number): void {
     const now = performance.now()
     this.receivedBytes += bytes
-    this.activeAt = now
+    this.lastDataAt = now
     this.firstDataAt ??= now
     this.download.add(bytes, now)
     this.endProbe()
 
     const {sentAt, receivedBytes} = this.lastPing
-    const isSampleDue =
-      now - sentAt >= SAMPLE_MS && this.receivedBytes - receivedBytes >= SAMPLE_BYTES
-    if (isSampleDue && this.speedWatchers > 0 && this.unansweredPings.length === 0) this.peer.ping()
+    const isDownloadPingDue =
+      now - sentAt >= DOWNLOAD_PING_MS && this.receivedBytes - receivedBytes >= DOWNLOAD_PING_BYTES
+    if (isDownloadPingDue && this.speedWatcherCount > 0 && this.unansweredPings.length === 0) {
+      this.peer.ping()
+    }
   }
 
   /** The server has answered something that was sent when `this.sentBytes` had this value. */
   noteConfirmed(sentBytes: number, sentAt?: number): void {
     if (sentBytes <= this.confirmedBytes) return
-    this.upload.add(sentBytes - this.confirmedBytes, this.activeAt, sentAt)
+    this.upload.add(sentBytes - this.confirmedBytes, this.lastDataAt, sentAt)
     this.confirmedBytes = sentBytes
   }
 
@@ -197,25 +208,25 @@ export class Link {
     const ping = this.unansweredPings.shift()
     if (!ping) return
 
-    ping.answeredAt = this.activeAt
-    this.caughtUpAt = ping.sentAt
-    this.roundTrip = Math.max(0, Math.min(this.roundTrip, this.activeAt - ping.sentAt))
+    ping.answeredAt = this.lastDataAt
+    this.caughtUpUntil = ping.sentAt
+    this.roundTrip = Math.max(0, Math.min(this.roundTrip, this.lastDataAt - ping.sentAt))
     this.noteConfirmed(ping.sentBytes, ping.sentAt)
-    this.bytesPerPing = Math.max(MIN_PING_BYTES, PING_MS * this.upload.rate)
+    this.bytesPerPing = Math.max(MIN_UPLOAD_PING_BYTES, UPLOAD_PING_MS * this.upload.rate)
   }
 
   /**
    * The PING whose PONG shows that the server has what was sent so far. This may be one that is not
-   * sent yet: most responses arrive before a wait needs it, and otherwise `sendIfUnsent` sends it.
+   * sent yet: most responses arrive before it is needed, and else `sendPingIfUnsent` sends it.
    *
    * @returns undefined if too little data is on its way to matter
    */
   findConfirmingPing(): Ping | undefined {
     if (this.unconfirmed < SMALL_BYTES) return undefined
-    return this.bytesAfterPing < SMALL_BYTES ? this.unansweredPings.at(-1) : this.nextPing
+    return this.bytesWithoutPing < SMALL_BYTES ? this.unansweredPings.at(-1) : this.nextPing
   }
 
-  sendIfUnsent(ping: Ping): void {
+  sendPingIfUnsent(ping: Ping): void {
     if (ping === this.nextPing) this.peer.ping()
   }
 
@@ -224,14 +235,15 @@ export class Link {
    * returns false and makes sure that a PING is on its way, so that a later call can tell.
    */
   checkIfCaughtUp(time: number): boolean {
-    if (this.caughtUpAt >= time) return true
+    if (this.caughtUpUntil >= time) return true
     if ((this.unansweredPings.at(-1)?.sentAt ?? 0) < time) this.peer.ping()
     return false
   }
 
   /**
-   * Milliseconds that the data before the next PING may need to reach the server. A server says
-   * nothing until a message is complete, and the operating system accepts it long before.
+   * The longest time that the data before the oldest unanswered PING may need to reach the server.
+   * Without such a PING, all unconfirmed data counts. The operating system accepts a message at
+   * once, but the server sends nothing until it has all of it.
    */
   get uploadTime(): number {
     const bytes = (this.oldestPing?.sentBytes ?? this.sentBytes) - this.confirmedBytes
@@ -241,14 +253,13 @@ export class Link {
   }
 
   /**
-   * Whether the server has sent nothing for the timeout, although something has waited since
-   * `start`. A long upload excuses the silence, unless the probe that this opens gets no answer
-   * either.
+   * Whether the server has sent nothing for the timeout, although a response was expected. During
+   * the `uploadTime`, that only counts if the probe gets no answer either. This may open the probe.
    */
-  checkIfSilent(start: number): boolean {
+  checkIfSilent(waitStart: number): boolean {
     const {timeout, uploadTime} = this
-    this.probeIfSilent(start)
-    const silence = this.measureSilentWait(start)
+    this.probeIfSilent(waitStart)
+    const silence = this.measureSilentWait(waitStart)
     if (silence < timeout) return false
     return silence >= uploadTime || this.probe?.isUnanswered(timeout / 2) === true
   }
@@ -257,14 +268,14 @@ export class Link {
    * A stuck server must not get all the time that a large message may need. The probe opens after a
    * quarter of the timeout and gets half of it, so that its result can be known at the timeout.
    */
-  probeIfSilent(start: number): void {
+  probeIfSilent(waitStart: number): void {
     const {timeout, peer} = this
     if (this.uploadTime <= timeout || !peer.isConnected()) return
-    if (this.measureSilentWait(start) >= timeout / 4) this.probe ??= peer.probe()
+    if (this.measureSilentWait(waitStart) >= timeout / 4) this.probe ??= peer.probe()
   }
 
   get timeSinceData(): number {
-    return performance.now() - this.activeAt
+    return performance.now() - this.lastDataAt
   }
 
   /** Reports why a wait continues after the timeout. */
@@ -289,11 +300,11 @@ export class Link {
    * For how long the server has sent nothing while a response or a PONG was expected. The time
    * starts again if this program does not read.
    */
-  private measureSilentWait(start: number): number {
+  private measureSilentWait(waitStart: number): number {
     const now = performance.now()
-    if (this.peer.isPaused()) this.activeAt = now
-    const waitsSince = Math.min(start, this.oldestPing?.sentAt ?? start)
-    return now - Math.max(waitsSince, this.activeAt)
+    if (this.peer.isPaused()) this.lastDataAt = now
+    const waitsSince = Math.min(waitStart, this.oldestPing?.sentAt ?? waitStart)
+    return now - Math.max(waitsSince, this.lastDataAt)
   }
 
   private noteIfSlow(): void {
@@ -301,7 +312,7 @@ export class Link {
     if (!ping) return
 
     const bytes = this.receivedBytes - ping.receivedBytes
-    const delay = this.activeAt - ping.sentAt - this.roundTrip
+    const delay = this.lastDataAt - ping.sentAt - this.roundTrip
     if (delay >= SLOW_MS && bytes >= SMALL_BYTES && bytes < FAST_RATE * delay) this.wasSlow = true
   }
 }

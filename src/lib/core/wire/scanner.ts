@@ -69,20 +69,23 @@ export function hasBytes(chunk: Buffer, at: number, bytes: Buffer): boolean {
   return true
 }
 
-type Next = {parse(operation: Buffer): void}
+type OperationParser = {parse(operation: Buffer): void}
 
 /**
  * Splits the received bytes into protocol operations
- * (https://docs.nats.io/reference/reference-protocols/nats-protocol). Messages of `wanted`
- * subscriptions go to `onMessage` without creating an object for each; all other operations go to
- * `next`. Only incomplete operations are copied, once.
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol). Messages for the subscription
+ * IDs in `wantedSids` go to `onMessage`, without creating an object for each. Everything else goes
+ * to `otherOperations`. Bytes are only copied if an operation continues in the next chunk.
  */
 export class Scanner {
-  private readonly next: Next
-  private readonly wanted: {has(sid: number): boolean}
+  private readonly otherOperations: OperationParser
+  private readonly wantedSids: {has(sid: number): boolean}
   private readonly onMessage: (frame: Frame) => void
   private readonly frame = new Frame()
-  /** For the first line of the current message: token n is from `[2 * n]` to `[2 * n + 1]`. */
+  /**
+   * The offsets of the words (tokens) after MSG or HMSG in the first line of the current message.
+   * Token n, counted from 0, begins at `tokenBounds[2 * n]` and ends at `tokenBounds[2 * n + 1]`.
+   */
   private readonly tokenBounds = new Int32Array(2 * MAX_TOKENS)
   /**
    * An operation that the last chunk has left incomplete, of which `filledBytes` have arrived. If
@@ -93,9 +96,13 @@ export class Scanner {
   /** The memory of `partial`, which is reused for all incomplete operations. */
   private partialStorage = Buffer.alloc(0)
 
-  constructor(next: Next, wanted: {has(sid: number): boolean}, onMessage: (frame: Frame) => void) {
-    this.next = next
-    this.wanted = wanted
+  constructor(
+    otherOperations: OperationParser,
+    wantedSids: {has(sid: number): boolean},
+    onMessage: (frame: Frame) => void,
+  ) {
+    this.otherOperations = otherOperations
+    this.wantedSids = wantedSids
     this.onMessage = onMessage
   }
 
@@ -174,7 +181,7 @@ export class Scanner {
     if (letter === 0x68) return this.parseMessage(chunk, at, at + 4, 1)
     const newline = chunk.indexOf(LF, at)
     if (newline < 0) return Infinity
-    this.next.parse(chunk.subarray(at, newline + 1))
+    this.otherOperations.parse(chunk.subarray(at, newline + 1))
     return newline + 1
   }
 
@@ -190,7 +197,7 @@ export class Scanner {
     const {tokenBounds} = this
     // `| 0` lets the JavaScript engine of the executable compile these loops for integers.
     const length = chunk.length | 0
-    let count = 0
+    let tokenCount = 0
     let i = afterName | 0
 
     while (i < length && chunk[i] !== LF) {
@@ -199,23 +206,23 @@ export class Scanner {
         continue
       }
 
-      if (count === MAX_TOKENS) throw notTheProtocol()
-      tokenBounds[2 * count] = i
+      if (tokenCount === MAX_TOKENS) throw notTheProtocol()
+      tokenBounds[2 * tokenCount] = i
 
       // Most bytes need only the first comparison.
       while (i < length && ((chunk[i]! | 0) > SPACE || !isSeparator(chunk[i]!))) i++
-      tokenBounds[2 * count + 1] = i
-      count++
+      tokenBounds[2 * tokenCount + 1] = i
+      tokenCount++
     }
 
     if (i >= length) return Infinity
 
-    const sid = count > 2 ? this.parseInteger(chunk, 1) : -1
-    const size = count > 2 ? this.parseInteger(chunk, count - 1) : -1
-    const headersSize = extraTokens ? this.parseInteger(chunk, count - 2) : 0
-    const hasReply = count === 4 + extraTokens
+    const sid = tokenCount > 2 ? this.parseInteger(chunk, 1) : -1
+    const size = tokenCount > 2 ? this.parseInteger(chunk, tokenCount - 1) : -1
+    const headersSize = extraTokens ? this.parseInteger(chunk, tokenCount - 2) : 0
+    const hasReply = tokenCount === 4 + extraTokens
     if (
-      !(hasReply || count === 3 + extraTokens) ||
+      !(hasReply || tokenCount === 3 + extraTokens) ||
       sid < 0 ||
       size < 0 ||
       size > MAX_SIZE ||
@@ -230,8 +237,8 @@ export class Scanner {
     if (end > length) return end
     if (chunk[end - 2] !== CR || chunk[end - 1] !== LF) throw notTheProtocol()
 
-    if (!this.wanted.has(sid)) {
-      this.next.parse(chunk.subarray(at, end))
+    if (!this.wantedSids.has(sid)) {
+      this.otherOperations.parse(chunk.subarray(at, end))
       return end
     }
 

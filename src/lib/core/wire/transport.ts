@@ -1,6 +1,6 @@
-// Opens the sockets of one attempt, up to the INFO of the server; nats.js then does the login. For
-// plain TCP, the executable uses Bun's own socket, which starts faster. nats.js sends through the
-// transport, but the received data goes to the owner, which passes it on.
+// A `Transport` opens the sockets of one attempt to connect, and reads the INFO of the server. Then
+// nats.js does the login. nats.js sends through the transport, but the received data goes to the
+// owner, which passes it on. For plain TCP, the executable uses Bun's socket, which starts faster.
 //
 // `disconnect` only destroys the stream. When the stream has closed for any reason, or at `close`,
 // `closeAndReport` tells the owner and nats.js. After `discard`, neither of them is told.
@@ -86,7 +86,10 @@ export class Transport implements NatsTransport {
   private onEarlyData?: (received: Buffer) => void
   /** Rejects `readInfo`, if that still waits. */
   private rejectInfo: (error?: Error) => void = () => {}
+  /** Whether `read` of the owner has thrown an error. */
   private hasReadFailed = false
+
+  // `closed` waits for both of these promises.
   private resolveClosed!: (error?: Error) => void
   private readonly whenClosed = new Promise<Error | undefined>((resolve) => {
     this.resolveClosed = resolve
@@ -102,19 +105,19 @@ export class Transport implements NatsTransport {
     this.route = this.owner.attachTransport(this)
     return new Promise((resolve, reject) => {
       this.rejectConnect = reject
-      this.passStages().then(resolve, reject)
+      this.runStages().then(resolve, reject)
     })
   }
 
-  private async passStages(): Promise<void> {
+  private async runStages(): Promise<void> {
     const {server, tls, proxy, passed} = this.route
     try {
       if (proxy) await this.openProxy(proxy)
-      else await this.open(server.address ?? server.host, server.port)
+      else await this.openTcp(server.address ?? server.host, server.port)
 
       // The request for a websocket may have a token, so TLS cannot wait for the INFO.
       const startsWithTls = server.scheme === 'wss' || (server.scheme === 'ws' && tls.required)
-      if (startsWithTls || tls.first) await this.encrypt()
+      if (startsWithTls || tls.first) await this.startTls()
       if (isWebSocket(server)) await this.openWebSocket()
 
       this.stage = 'info'
@@ -125,9 +128,9 @@ export class Transport implements NatsTransport {
         if (tls.required && !info.tls_required && !info.tls_available) throw new NoTlsOffered()
         if (tls.required || info.tls_required) {
           this.verifiesClients = info.tls_verify === true
-          await this.encrypt()
+          await this.startTls()
           // `readInfo` listens to the plain socket, which the TLS socket has now replaced.
-          this.listen()
+          this.listenToStream()
         }
       }
 
@@ -139,6 +142,7 @@ export class Transport implements NatsTransport {
       setImmediate(() => stream.uncork())
     } catch (error) {
       this.discard()
+      // A socket that closes without an error causes a rejection with undefined.
       throw error ?? new ClosedByPeer()
     }
   }
@@ -192,8 +196,11 @@ export class Transport implements NatsTransport {
     this.disconnect()
   }
 
-  /** Opens the TCP connection to the server or the proxy. `EXECUTABLE` is set by the build. */
-  private async open(host: string, port: number): Promise<void> {
+  /**
+   * Opens the TCP connection to the server, in the stages `resolve` and `connect`. To a proxy, the
+   * stage stays `proxy`, so those two are not reported. `EXECUTABLE` is set by the build.
+   */
+  private async openTcp(host: string, port: number): Promise<void> {
     if (this.stage === 'resolve' && isIpAddress(host)) this.stage = 'connect'
 
     if (EXECUTABLE === 'bun' && this.prefersBun()) await this.connectWithBun(host, port)
@@ -229,7 +236,7 @@ export class Transport implements NatsTransport {
     })
   }
 
-  /** Proxies, websockets and TLS load `node:net` anyway. */
+  /** Bun's socket saves loading `node:net`, but proxies, websockets and TLS load that anyway. */
   private prefersBun(): boolean {
     const {proxy, server, tls} = this.route
     return !proxy && !isWebSocket(server) && !tls.required && !tls.first
@@ -242,10 +249,10 @@ export class Transport implements NatsTransport {
     // The libraries for proxies and websockets read from the socket themselves.
     const {connect} = process.getBuiltinModule('node:net')
     const socket = connect(
-      proxy || isWebSocket(server) ? options : {...options, onread: this.reusedBuffer()},
+      proxy || isWebSocket(server) ? options : {...options, onread: this.readIntoOneBuffer()},
     )
 
-    if (this.stage === 'resolve') this.noteAddresses(socket)
+    if (this.stage === 'resolve') this.reportResolvedAddresses(socket)
     return socket
   }
 
@@ -253,7 +260,7 @@ export class Transport implements NatsTransport {
    * Makes the socket read into one buffer. Allocating one for each read takes longer than the read
    * itself.
    */
-  private reusedBuffer(): OnReadOpts {
+  private readIntoOneBuffer(): OnReadOpts {
     return {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
       callback: (size, buffer) => {
@@ -265,7 +272,7 @@ export class Transport implements NatsTransport {
     }
   }
 
-  private noteAddresses(socket: Socket): void {
+  private reportResolvedAddresses(socket: Socket): void {
     const addresses: string[] = []
     socket.on('lookup', (error, address) => {
       if (error) return
@@ -281,7 +288,7 @@ export class Transport implements NatsTransport {
   private async openProxy(proxy: ProxyServer): Promise<void> {
     const {server, passed} = this.route
     this.stage = 'proxy'
-    await this.open(proxy.host, proxy.port)
+    await this.openTcp(proxy.host, proxy.port)
 
     if (proxy.kind === 'HTTP') await openTunnel(this.socket as Socket, proxy, server)
     else await this.openSocks(proxy)
@@ -301,7 +308,7 @@ export class Transport implements NatsTransport {
     })
   }
 
-  private async encrypt(): Promise<void> {
+  private async startTls(): Promise<void> {
     const {certified, tls, passed, duringHandshake} = this.route
     this.stage = 'tls'
     // Servers refuse a name with a trailing dot (RFC 6066, section 3).
@@ -311,13 +318,13 @@ export class Transport implements NatsTransport {
     const {connect: connectTls} = process.getBuiltinModule('node:tls')
     const {withoutInsecureVariable} = await import('./insecure-variable.ts')
     const {delayWriteErrors, writeLargePartsSeparately} = await import('./tls-writes.ts')
-    const given = await tls.options()
+    const userOptions = await tls.options()
     if (this.isClosed) throw new ClosedByPeer()
     const options: TlsOptions & {requestOCSP: boolean} = {
-      ...given,
+      ...userOptions,
       requestOCSP: true,
       // The runtime would pass `servername`, but a certificate may have the name with its dot.
-      checkServerIdentity: (_, peer) => given.checkServerIdentity(certified, peer),
+      checkServerIdentity: (_, peer) => userOptions.checkServerIdentity(certified, peer),
     }
     const plain = this.socket instanceof BunSocket ? this.socket.toDuplex() : this.socket
     const socket = withoutInsecureVariable(() =>
@@ -342,22 +349,22 @@ export class Transport implements NatsTransport {
     const {createWebSocketStream, WebSocket} = await import('ws')
     // For wss://, the socket is encrypted already. The library only has to speak HTTP over it.
     const url = requestUrl(this.route.server).replace(/^wss/, 'ws')
-    const web = new WebSocket(url, {
+    const webSocket = new WebSocket(url, {
       createConnection: () => this.socket as Socket,
       // With compression, servers close the connection after a write above their max_payload.
       perMessageDeflate: false,
     })
 
     // Create the stream within the event, so that no message is lost.
-    web.once('open', () => {
-      this.stream = createWebSocketStream(web)
+    webSocket.once('open', () => {
+      this.stream = createWebSocketStream(webSocket)
       const socket = this.socket as Socket
       // Bytes are counted on the socket, so that a frame that is still arriving is no silence.
       socket.prependListener('data', ({length}) => {
         if (!this.earlyChunks) this.owner.noteReceived(length)
       })
     })
-    await waitForOpen(web, 'open')
+    await waitForOpen(webSocket, 'open')
     this.route.passed?.('websocket', {})
   }
 
@@ -391,12 +398,12 @@ export class Transport implements NatsTransport {
           reject(error)
         }
       }
-      this.listen()
+      this.listenToStream()
     })
   }
 
   /** Handles the data and the end of the current stream. */
-  private listen(): void {
+  private listenToStream(): void {
     const stream: NodeJS.EventEmitter = this.stream!
     let failure: Error | undefined
     stream.on('data', (chunk: Buffer) => this.receive(chunk))
@@ -414,7 +421,7 @@ export class Transport implements NatsTransport {
   }
 
   /**
-   * Gets all data: from `data` events, from `reusedBuffer`, or from the callback of `BunSocket`.
+   * Gets all data: from `data` events, from `readIntoOneBuffer`, or from the callback of `BunSocket`.
    */
   private receive(chunk: Buffer) {
     if (!this.earlyChunks) return this.passToOwner(chunk)

@@ -17,8 +17,8 @@ const CHECK_MS = 50
 /** The confirming PING is sent after a quarter of the wait, and at the latest after this time. */
 const MAX_PING_DELAY_MS = 250
 /** A PONG that takes less than this, besides the round trip, has not waited behind other data. */
-const PROMPT_MS = 100
-/** A wait that ends this soon after the timeout needs no explanation. */
+const MAX_UNDELAYED_PONG_MS = 100
+/** The user is told the reason for a wait when it has lasted this much longer than --timeout. */
 export const NOTICE_MS = 250
 
 /** The time that a server has had to respond. If it outlasts --timeout, the reason is printed. */
@@ -33,8 +33,8 @@ export class ResponseWait {
   private confirmingPing: Ping | undefined
   /** The bytes that the link had received at the start. */
   private receivedBefore = 0
-  /** When a check first found that it outlasts the timeout. */
-  private extendedAt: number | undefined
+  /** When a check first found that the wait outlasts both its own limit and --timeout. */
+  private pastTimeoutSince: number | undefined
 
   /** To be created after the request was sent. */
   constructor(nc: NatsConnection) {
@@ -46,13 +46,13 @@ export class ResponseWait {
     this.start = performance.now()
     this.confirmingPing = this.link.findConfirmingPing()
     this.receivedBefore = this.link.receivedBytes
-    this.extendedAt = undefined
+    this.pastTimeoutSince = undefined
   }
 
   /** Whether the server has had `ms` milliseconds. Call it regularly, because it sends PINGs. */
   exceeds(ms: number): boolean {
     if (this.checkIfOver(ms)) return true
-    this.explainExtension(ms)
+    this.explainIfPastTimeout(ms)
     return false
   }
 
@@ -100,7 +100,7 @@ export class ResponseWait {
     const {link, start, confirmingPing} = this
     const now = performance.now()
     if (confirmingPing && this.isSending && now - start >= findPingDelay(ms)) {
-      link.sendIfUnsent(confirmingPing)
+      link.sendPingIfUnsent(confirmingPing)
       link.probeIfSilent(start)
     }
     if (now < this.findEarliestEnd(ms)) return false
@@ -113,27 +113,28 @@ export class ResponseWait {
     return !needsPong || link.checkIfCaughtUp(this.findEarliestEnd(ms))
   }
 
+  /** When the server has had `ms` milliseconds, counted as in rule 1. */
   private findEarliestEnd(ms: number): number {
     const {link, start, confirmingPing} = this
     // There is no such PING, it is not answered yet, or it was lost with the connection (0).
     if (!confirmingPing?.answeredAt) return start + ms
 
     const {sentAt, answeredAt} = confirmingPing
-    const delay = answeredAt - Math.max(start, sentAt) - link.roundTrip
-    return (delay < PROMPT_MS ? start : answeredAt) + ms
+    const pongDelay = answeredAt - Math.max(start, sentAt) - link.roundTrip
+    return (pongDelay < MAX_UNDELAYED_PONG_MS ? start : answeredAt) + ms
   }
 
-  private explainExtension(ms: number): void {
+  private explainIfPastTimeout(ms: number): void {
     const {link, start} = this
     const now = performance.now()
     // While this program does not read, it waits for the reader of its output.
     if (now - start < Math.max(ms, link.timeout) || link.peer.isPaused()) {
-      this.extendedAt = undefined
+      this.pastTimeoutSince = undefined
       return
     }
 
-    this.extendedAt ??= now
-    if (now - this.extendedAt >= NOTICE_MS) link.explainDelay(this.findReason(ms))
+    this.pastTimeoutSince ??= now
+    if (now - this.pastTimeoutSince >= NOTICE_MS) link.explainDelay(this.findReason(ms))
   }
 
   private findReason(ms: number): string {
@@ -172,15 +173,20 @@ export function explainIfLate<T>(
  * Whether the response to a message is overdue, for benchmarks, which only keep the time of each
  * message. Unlike `ResponseWait`, it always sends a PING first. All times are in milliseconds.
  *
- * @param age the time since the message was last sent
+ * @param sinceLastSent the time since the message was last sent
  * @param limit the time that the server has for the response
- * @param waited the time since the first attempt to send it, for the notice about --timeout
+ * @param sinceFirstSent the time since the first attempt to send it, for the notice about --timeout
  */
-export function isOverdue(nc: NatsConnection, age: number, limit: number, waited = age): boolean {
-  if (age <= limit) return false
+export function isOverdue(
+  nc: NatsConnection,
+  sinceLastSent: number,
+  limit: number,
+  sinceFirstSent = sinceLastSent,
+): boolean {
+  if (sinceLastSent <= limit) return false
 
   const link = getLink(nc)
-  const sentAt = performance.now() - age
+  const sentAt = performance.now() - sinceLastSent
   if (
     link.checkIfCaughtUp(sentAt + limit) ||
     link.checkIfSilent(sentAt) ||
@@ -189,7 +195,7 @@ export function isOverdue(nc: NatsConnection, age: number, limit: number, waited
     return true
   }
 
-  if (age >= limit + NOTICE_MS && waited >= link.timeout + NOTICE_MS) {
+  if (sinceLastSent >= limit + NOTICE_MS && sinceFirstSent >= link.timeout + NOTICE_MS) {
     link.explainDelay('the link or the server is slow')
   }
   return false
