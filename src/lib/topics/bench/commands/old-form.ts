@@ -60,8 +60,8 @@ const OLD_FLAGS: Record<string, FlagShape> = {
 }
 
 /**
- * Flags that select the kind of benchmark, affect the whole command, or describe today's default
- * behaviour.
+ * Flags that are never reported as ignored, although no job takes them. They select the kind of
+ * benchmark, affect the whole command, or describe today's default behaviour.
  */
 const GENERAL_FLAGS = [
   'pub',
@@ -78,15 +78,16 @@ const GENERAL_FLAGS = [
   'nopurge',
 ]
 
-/** Maps old flags to new ones of the same name. The groups below are parts of SUPPORTED_FLAGS. */
-const unchanged = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
-const MESSAGES = unchanged('msgs', 'size')
+const keepNames = (...names: string[]) => Object.fromEntries(names.map((name) => [name, name]))
+
+// These parts of SUPPORTED_FLAGS map the old name of each flag to its new one.
+const MESSAGES = keepNames('msgs', 'size')
 const PUBLISHING = {...MESSAGES, pubsleep: 'sleep'}
-const SUBJECTS = unchanged('multisubject', 'multisubjectmax')
+const SUBJECTS = keepNames('multisubject', 'multisubjectmax')
 /** These only apply to a job that creates its stream or bucket. */
-const STORING = unchanged('storage', 'replicas', 'maxbytes', 'dedupwindow')
-const STREAM = {...PUBLISHING, ...SUBJECTS, ...STORING, ...unchanged('stream', 'purge', 'dedup')}
-const READING = {...MESSAGES, ...unchanged('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
+const CREATION = keepNames('storage', 'replicas', 'maxbytes', 'dedupwindow')
+const STREAM = {...PUBLISHING, ...SUBJECTS, ...CREATION, ...keepNames('stream', 'purge', 'dedup')}
+const READING = {...MESSAGES, ...keepNames('stream', 'purge'), subsleep: 'sleep', multisubject: ''}
 const DURABLE = {
   ...READING,
   consumer: 'consumer',
@@ -112,22 +113,22 @@ const SUPPORTED_FLAGS: {[kind in BenchKindName]?: Record<string, string>} = {
   'js fetch': {...DURABLE, pull: ''},
   'kv put': {
     ...PUBLISHING,
-    ...unchanged('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
+    ...keepNames('storage', 'replicas', 'maxbytes', 'bucket', 'history', 'purge'),
   },
   'kv get': {...MESSAGES, bucket: 'bucket', subsleep: 'sleep'},
 }
 
-/** Kinds that read a stream, and kinds without a subject. */
-const READERS: BenchKindName[] = ['js ordered', 'js consume', 'js fetch']
-const WITHOUT_SUBJECT: BenchKindName[] = [...READERS, 'kv put', 'kv get']
+const STREAM_READERS: BenchKindName[] = ['js ordered', 'js consume', 'js fetch']
+const KINDS_WITHOUT_SUBJECT: BenchKindName[] = [...STREAM_READERS, 'kv put', 'kv get']
 
-const OWN_STREAM = 'benchstream'
+/** The default of --stream. Publishers create only this stream. */
+const BENCH_STREAM = 'benchstream'
 
-/** The old flags on the command line, by name. */
-type GivenFlags = Map<string, string | boolean>
+/** The old flags on the command line, by name. A switch has a boolean, and an option its text. */
+type OldFlagValues = Map<string, string | boolean>
 /** The new flags of a job; `true` for one without a value. */
-type Fields = [name: string, value: string | true][]
-type Job = {kind: BenchKindName; subject?: string; fields: Fields}
+type NewFlags = [name: string, value: string | true][]
+type Job = {kind: BenchKindName; subject?: string; newFlags: NewFlags}
 
 /** The equivalent command line, and notices about it. */
 export type OldFormTranslation = {argv: string[]; notes: string[]}
@@ -144,17 +145,17 @@ export function translateOldForm(
   words: string[],
   globals: Record<string, FlagShape>,
 ): OldFormTranslation {
-  const {given, subject, globalWords} = readOldForm(words, globals)
-  if (given.has('retries')) {
+  const {oldFlags, subject, globalWords} = readOldForm(words, globals)
+  if (oldFlags.has('retries')) {
     throw new UsageError(
       '--retries is no longer supported',
       'omit it: temporary failures are always retried',
     )
   }
 
-  const jobs = createJobs(subject, given)
-  const used = new Set(GENERAL_FLAGS)
-  for (const job of jobs) addFields(job, given, used)
+  const jobs = createJobs(subject, oldFlags)
+  const usedOldFlags = new Set(GENERAL_FLAGS)
+  for (const job of jobs) addSupportedFlags(job, oldFlags, usedOldFlags)
   const sizeNotes: string[] = []
   for (const job of jobs) {
     const wasRaised = raiseSizeForStamp(job)
@@ -162,107 +163,109 @@ export function translateOldForm(
   }
 
   const isPlan = jobs.length > 1
-  if (isPlan && given.has('csv')) {
+  if (isPlan && oldFlags.has('csv')) {
     throw new UsageError(
       '--csv cannot be used with two benchmarks',
       'run the publishers and subscribers separately, or use --json',
     )
   }
 
-  const common: Fields = []
-  if (given.has('csv')) common.push(['csv', String(given.get('csv'))])
-  if (given.has('force')) common.push(['force', true])
+  const commandFlags: NewFlags = []
+  if (oldFlags.has('csv')) commandFlags.push(['csv', String(oldFlags.get('csv'))])
+  if (oldFlags.has('force')) commandFlags.push(['force', true])
 
   // Plans do not show progress.
-  if (given.has('progress') && !isPlan) {
-    common.push([given.get('progress') ? 'progress' : 'no-progress', true])
+  if (oldFlags.has('progress') && !isPlan) {
+    commandFlags.push([oldFlags.get('progress') ? 'progress' : 'no-progress', true])
   }
 
-  const timeout = given.get('jstimeout') ? ['--timeout', String(given.get('jstimeout'))] : []
+  const timeout = oldFlags.get('jstimeout') ? ['--timeout', String(oldFlags.get('jstimeout'))] : []
 
-  const command = isPlan ? ['run', planText(subject, jobs)] : toCommandWords(jobs[0]!)
-  const line = ['bench', ...command, ...asFlags(common)]
-  const unused = [...given.keys()].filter((name) => !used.has(name)).map((name) => `--${name}`)
+  const command = isPlan ? ['run', toPlanText(subject, jobs)] : toCommandWords(jobs[0]!)
+  const line = ['bench', ...command, ...toFlagWords(commandFlags)]
+  const ignoredFlags = [...oldFlags.keys()]
+    .filter((name) => !usedOldFlags.has(name))
+    .map((name) => `--${name}`)
   return {
     argv: [...leading, ...line, ...globalWords, ...timeout],
     notes: [
       `this form is deprecated; running: ${shellLine`nats ${line}`}`,
       ...sizeNotes,
-      ...(unused.length > 0 ? [`ignored: ${unused.join(', ')}`] : []),
+      ...(ignoredFlags.length > 0 ? [`ignored: ${ignoredFlags.join(', ')}`] : []),
     ],
   }
 }
 
-function createJobs(subject: string, given: GivenFlags): Job[] {
-  const pub = readClients(given, 'pub')
-  const sub = readClients(given, 'sub')
-  const is = (name: string) => given.get(name) === true
-  checkCombination(subject, given)
+function createJobs(subject: string, oldFlags: OldFlagValues): Job[] {
+  const pub = readClients(oldFlags, 'pub')
+  const sub = readClients(oldFlags, 'sub')
+  const isOn = (name: string) => oldFlags.get(name) === true
+  checkCombination(subject, oldFlags)
 
-  const job = (
+  const jobOrNone = (
     kind: BenchKindName,
     clients: string | undefined,
-    otherFields: Fields = [],
+    otherFlags: NewFlags = [],
   ): Job[] => {
     if (clients === undefined) return []
-    const jobSubject = WITHOUT_SUBJECT.includes(kind) ? undefined : subject
-    return [{kind, subject: jobSubject, fields: [['clients', clients], ...otherFields]}]
+    const jobSubject = KINDS_WITHOUT_SUBJECT.includes(kind) ? undefined : subject
+    return [{kind, subject: jobSubject, newFlags: [['clients', clients], ...otherFlags]}]
   }
 
-  if (is('request')) return job('service request', pub)
-  if (is('reply')) return job('service serve', sub)
-  if (is('kv')) return [...job('kv put', pub), ...job('kv get', sub)]
-  if (is('js')) {
-    const isBenchStream = (given.get('stream') ?? OWN_STREAM) === OWN_STREAM
-    const readerKind = chooseReader(given)
+  if (isOn('request')) return jobOrNone('service request', pub)
+  if (isOn('reply')) return jobOrNone('service serve', sub)
+  if (isOn('kv')) return [...jobOrNone('kv put', pub), ...jobOrNone('kv get', sub)]
+  if (isOn('js')) {
+    const isBenchStream = (oldFlags.get('stream') ?? BENCH_STREAM) === BENCH_STREAM
+    const readerKind = chooseReader(oldFlags)
 
     // An existing consumer has its own filter.
-    const hasFilter = readerKind !== 'js ordered' && given.has('consumer')
-    const filter = is('multisubject') ? `${subject}.*` : subject
+    const usesExistingConsumer = readerKind !== 'js ordered' && oldFlags.has('consumer')
+    const filter = isOn('multisubject') ? `${subject}.*` : subject
     return [
-      ...job(
-        is('syncpub') ? 'js pub sync' : 'js pub async',
+      ...jobOrNone(
+        isOn('syncpub') ? 'js pub sync' : 'js pub async',
         pub,
         isBenchStream ? [['create', true]] : [],
       ),
-      ...job(readerKind, sub, hasFilter ? [] : [['filter', filter]]),
+      ...jobOrNone(readerKind, sub, usesExistingConsumer ? [] : [['filter', filter]]),
     ]
   }
 
-  if (sub && given.has('subsleep')) {
+  if (sub && oldFlags.has('subsleep')) {
     throw new UsageError(
       '--subsleep is not supported for Core NATS subscribers',
       'use nats bench js consume --sleep',
     )
   }
-  if (pub && sub) return job('pubsub', pub, [['subscribers', sub]])
-  return [...job('pub', pub), ...job('sub', sub)]
+  if (pub && sub) return jobOrNone('pubsub', pub, [['subscribers', sub]])
+  return [...jobOrNone('pub', pub), ...jobOrNone('sub', sub)]
 }
 
 /** Returns the number of publishers or subscribers as it was written, or undefined for none. */
-function readClients(given: GivenFlags, name: 'pub' | 'sub'): string | undefined {
-  const clients = String(given.get(name) ?? '')
+function readClients(oldFlags: OldFlagValues, name: 'pub' | 'sub'): string | undefined {
+  const clients = String(oldFlags.get(name) ?? '')
   return /^0*$/.test(clients) ? undefined : clients
 }
 
 /** @throws UsageError if the flags select no kind of benchmark, or kinds that exclude each other */
-function checkCombination(subject: string, given: GivenFlags): void {
-  const pub = readClients(given, 'pub')
-  const sub = readClients(given, 'sub')
-  const is = (name: string) => given.get(name) === true
+function checkCombination(subject: string, oldFlags: OldFlagValues): void {
+  const pub = readClients(oldFlags, 'pub')
+  const sub = readClients(oldFlags, 'sub')
+  const isOn = (name: string) => oldFlags.get(name) === true
 
   if (!pub && !sub) {
     throw new UsageError('no publishers or subscribers', 'give --pub 1, --sub 1 or both')
   }
-  if (is('js') && is('kv')) throw new UsageError('--js and --kv cannot be combined')
-  if (is('pull') && is('push')) throw new UsageError('--pull and --push cannot be combined')
-  if (!is('request') && !is('reply')) return
+  if (isOn('js') && isOn('kv')) throw new UsageError('--js and --kv cannot be combined')
+  if (isOn('pull') && isOn('push')) throw new UsageError('--pull and --push cannot be combined')
+  if (!isOn('request') && !isOn('reply')) return
 
-  if (is('js') || is('kv')) {
+  if (isOn('js') || isOn('kv')) {
     throw new UsageError('--request and --reply cannot be combined with --js or --kv')
   }
-  const hasRequesters = is('request') || pub
-  const hasResponders = is('reply') || sub
+  const hasRequesters = isOn('request') || pub
+  const hasResponders = isOn('reply') || sub
   if (hasRequesters && hasResponders) {
     throw new UsageError(
       'requesters and responders need separate commands',
@@ -271,57 +274,64 @@ function checkCombination(subject: string, given: GivenFlags): void {
   }
 }
 
-function chooseReader(given: GivenFlags): BenchKindName {
-  if (given.get('pull') === true) return 'js fetch'
-  return given.get('push') === true ? 'js consume' : 'js ordered'
+function chooseReader(oldFlags: OldFlagValues): BenchKindName {
+  if (oldFlags.get('pull') === true) return 'js fetch'
+  return oldFlags.get('push') === true ? 'js consume' : 'js ordered'
 }
 
 /**
- * Adds the given flags that a job supports to its fields, with their new names.
+ * Adds the given flags that a job supports to its `newFlags`, with their new names.
  *
- * @param used collects the old names, over all jobs
+ * @param usedOldFlags collects the old names, over all jobs
  */
-function addFields({kind, fields}: Job, given: GivenFlags, used: Set<string>): void {
+function addSupportedFlags(
+  {kind, newFlags}: Job,
+  oldFlags: OldFlagValues,
+  usedOldFlags: Set<string>,
+): void {
   const supported = SUPPORTED_FLAGS[kind]!
-  const createsStorage = kind === 'kv put' || fields.some(([name]) => name === 'create')
-  for (const [name, value] of given) {
+  const createsStorage = kind === 'kv put' || newFlags.some(([name]) => name === 'create')
+  for (const [name, value] of oldFlags) {
     const newName = supported[name]
-    if (newName === undefined || (name in STORING && !createsStorage)) continue
+    if (newName === undefined || (name in CREATION && !createsStorage)) continue
     // The publisher is the first job. If it has taken --purge, the reader must not purge again.
     const isPurgedByPublisher =
-      name === 'purge' && READERS.includes(kind) && given.has('pub') && used.has('purge')
+      name === 'purge' &&
+      STREAM_READERS.includes(kind) &&
+      oldFlags.has('pub') &&
+      usedOldFlags.has('purge')
     if (isPurgedByPublisher) continue
 
-    used.add(name)
-    if (newName !== '') fields.push([newName, typeof value === 'string' ? value : true])
+    usedOldFlags.add(name)
+    if (newName !== '') newFlags.push([newName, typeof value === 'string' ? value : true])
   }
 
   // The switch --ack has become a value of --acks.
-  if ('ack' in supported && given.has('ack')) {
-    fields.push(['acks', given.get('ack') ? 'explicit' : 'none'])
+  if ('ack' in supported && oldFlags.has('ack')) {
+    newFlags.push(['acks', oldFlags.get('ack') ? 'explicit' : 'none'])
   }
 }
 
 /** Raises a --size that is too small for the stamp of `pubsub`. Returns whether it did. */
-function raiseSizeForStamp({kind, fields}: Job): boolean {
-  const sizeField = fields.find(([name]) => name === 'size')
-  if (kind !== 'pubsub' || !sizeField) return false
+function raiseSizeForStamp({kind, newFlags}: Job): boolean {
+  const sizeFlag = newFlags.find(([name]) => name === 'size')
+  if (kind !== 'pubsub' || !sizeFlag) return false
 
   // An invalid size is left for the command to refuse.
-  const size = parseBytes(String(sizeField[1]))
+  const size = parseBytes(String(sizeFlag[1]))
   if (size === undefined || size >= STAMP_BYTES) return false
-  sizeField[1] = String(STAMP_BYTES)
+  sizeFlag[1] = String(STAMP_BYTES)
   return true
 }
 
-const toCommandWords = ({kind, subject, fields}: Job): string[] => [
+const toCommandWords = ({kind, subject, newFlags}: Job): string[] => [
   ...kind.split(' '),
   ...(subject === undefined ? [] : [subject]),
-  ...asFlags(fields),
+  ...toFlagWords(newFlags),
 ]
 
-const asFlags = (fields: Fields): string[] =>
-  fields.flatMap(([name, value]) => {
+const toFlagWords = (newFlags: NewFlags): string[] =>
+  newFlags.flatMap(([name, value]) => {
     if (value === true) return [`--${name}`]
     return value.startsWith('-') ? [`--${name}=${value}`] : [`--${name}`, value]
   })
@@ -329,12 +339,12 @@ const asFlags = (fields: Fields): string[] =>
 /**
  * The jobs as a plan on one line. They run at the same time, but keys are put before they are read.
  */
-function planText(name: string, jobs: Job[]): string {
+function toPlanText(name: string, jobs: Job[]): string {
   const scalar = (value: string | true) =>
     value === true || /^[\w.]([\w. -]*[\w.])?$/.test(value) ? `${value}` : JSON.stringify(value)
-  const formatJob = ({kind, subject, fields}: Job) => {
-    const subjectFields: Fields = subject === undefined ? [] : [['subject', subject]]
-    const all: Fields = [['kind', kind], ...subjectFields, ...fields]
+  const formatJob = ({kind, subject, newFlags}: Job) => {
+    const subjectFlags: NewFlags = subject === undefined ? [] : [['subject', subject]]
+    const all: NewFlags = [['kind', kind], ...subjectFlags, ...newFlags]
     return `{${all.map(([key, value]) => `${key}: ${scalar(value)}`).join(', ')}}`
   }
   const formatStage = (title: string, members: Job[]) =>
@@ -356,7 +366,7 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
     json: {type: 'boolean', char: 'j'},
   })
 
-  const given: GivenFlags = new Map()
+  const oldFlags: OldFlagValues = new Map()
   const subjects: string[] = []
   const globalWords: string[] = []
   for (const token of readTokens(words, table)) {
@@ -377,17 +387,17 @@ function readOldForm(words: string[], globals: Record<string, FlagShape>) {
     }
 
     if (!(flag.name in OLD_FLAGS)) globalWords.push(...toTypedWords([token], words))
-    else if (token.kind === 'option') given.set(flag.name, value)
-    else setSwitch(given, flag.name, token.isOn)
+    else if (token.kind === 'option') oldFlags.set(flag.name, value)
+    else setSwitch(oldFlags, flag.name, token.isOn)
   }
 
-  return {given, subject: requireOneSubject(subjects), globalWords}
+  return {oldFlags, subject: requireOneSubject(subjects), globalWords}
 }
 
 /** A switch that is off counts as given only if it is on by default. */
-function setSwitch(given: GivenFlags, name: string, isOn: boolean): void {
-  if (isOn || DEFAULT_ON_SWITCHES.includes(name)) given.set(name, isOn)
-  else given.delete(name)
+function setSwitch(oldFlags: OldFlagValues, name: string, isOn: boolean): void {
+  if (isOn || DEFAULT_ON_SWITCHES.includes(name)) oldFlags.set(name, isOn)
+  else oldFlags.delete(name)
 }
 
 function requireOneSubject([subject, ...more]: string[]): string {

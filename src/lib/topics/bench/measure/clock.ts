@@ -1,8 +1,10 @@
-// Times are compared between threads and machines, so all clients use one clock:
+// This file has the clock of benchmarks, exact waits, and the schedule of messages at a rate. Times
+// are compared between threads and machines, so all clients must read the same clock:
 //
 // - `performance.now()` starts with each thread.
 // - `machineClock()` adds `threadOffset`, and is the same in all threads of a process.
-// - `clock()` also adds `coordinatorOffset`, and is the same on all agents.
+// - `clock()` also adds `coordinatorOffset`. It is the same on the coordinator, which started the
+//   benchmark, and on all agents, which run its clients on other machines.
 
 import {setImmediate as nextTurn} from 'node:timers/promises'
 import {delay} from '#core/base/timer.ts'
@@ -12,12 +14,12 @@ import {delay} from '#core/base/timer.ts'
  * suspended between reading the two, so the quickest of some attempts counts.
  */
 function measureThreadOffset(): number {
-  let best = {gap: Infinity, offset: 0}
+  let best = {readingTime: Infinity, offset: 0}
   for (let i = 0; i < 20; i++) {
     const before = Number(process.hrtime.bigint()) / 1e6
     const now = performance.now()
-    const gap = Number(process.hrtime.bigint()) / 1e6 - before
-    if (gap < best.gap) best = {gap, offset: before + gap / 2 - now}
+    const readingTime = Number(process.hrtime.bigint()) / 1e6 - before
+    if (readingTime < best.readingTime) best = {readingTime, offset: before + readingTime / 2 - now}
   }
   return best.offset
 }
@@ -123,7 +125,7 @@ export const MIN_TIMER_INTERVAL_MS = 2
  * says. Clients are spread over the interval.
  */
 export class Pace {
-  private readonly start: number
+  private readonly firstDueAt: number
   private readonly interval: number
   private readonly signal: AbortSignal
   /** When the latest timer of `waitWithTimer` fired. */
@@ -135,19 +137,19 @@ export class Pace {
    */
   constructor(start: number, rate: number, phase: number, signal: AbortSignal) {
     this.interval = 1000 / rate
-    this.start = start + phase * this.interval
+    this.firstDueAt = start + phase * this.interval
     this.signal = signal
   }
 
   /** When a message is to be sent. `index` counts the messages of this client, from 0. */
   dueTime(index: number): number {
-    return this.start + index * this.interval
+    return this.firstDueAt + index * this.interval
   }
 
   /**
-   * When the latency of a message that is sent now starts. That is when it was due, or up to
-   * MAX_TIMER_DELAY_MS later if the client was idle and its timer fired late. Any other delay is
-   * part of the latency, such as a wait for the server.
+   * The time from which the latency of a message counts, if it is sent now. That is when it was
+   * due, or up to MAX_TIMER_DELAY_MS later if the client was idle and its timer fired late. Any
+   * other delay, such as a wait for the server, is part of the latency.
    */
   latencyStart(index: number): number {
     const due = this.dueTime(index)
@@ -156,7 +158,7 @@ export class Pace {
 
   /** The number of messages that are due by now. */
   countDue(): number {
-    return Math.max(0, Math.floor((clock() - this.start) / this.interval) + 1)
+    return Math.max(0, Math.floor((clock() - this.firstDueAt) / this.interval) + 1)
   }
 
   /**

@@ -1,7 +1,7 @@
-// This folder counts and times. Each client has a `Tally` for each run, which becomes its
-// `ClientReport`. The tally also writes its counts to shared memory, so that reading the progress
-// interrupts no client. Reports are sent by agents that can have another version, so the names of
-// their fields must not change.
+// Each client counts its messages and latencies in a `Tally`, one for each run, which then becomes
+// its `ClientReport`. The tally also writes its counts to shared memory, so that reading the
+// progress interrupts no client. Reports are sent by agents that can have another version, so the
+// names of their fields must not change.
 // Latencies are recorded in milliseconds, kept in nanoseconds, and reported in microseconds.
 
 import {
@@ -18,7 +18,7 @@ import type {ClientRecord} from './delivery/records.ts'
 import type {LatencyRecorder} from './latency-timeline.ts'
 
 /** Maximum number of different error messages; others are counted together. */
-const MAX_ERROR_KINDS = 20
+const MAX_ERROR_MESSAGES = 20
 
 /** Totals of some clients in one run. */
 export type Totals = {
@@ -96,10 +96,14 @@ export type ClientReport = GroupMember &
     /** The name of its server, and the round trip to it in milliseconds, when the run began. */
     server?: string
     rtt?: number
+    /** As `Tally.quickestAnswer`. */
     quickest_answer?: number
   }
 
-/** Scheduled messages that were never sent, and how long (ms) they had waited at the end. */
+/**
+ * Messages that were due by the rate, but never sent. `longest` and `shortest` are the milliseconds
+ * for which the first and the last of them had waited at the end of the run.
+ */
 export type Unsent = {count: number; longest: number; shortest: number}
 
 /** An unfinished message counts less than 1. */
@@ -114,6 +118,7 @@ export const sharedCounters = (clients: number): SharedArrayBuffer =>
 
 /** Counts the work of one client in one run, and copies the counts to the shared counters. */
 export class Tally {
+  // Each sent message is counted in `messages`, `errors` or `lost`. Until then it is `unanswered`.
   /** Messages that were sent at least once. */
   sent = 0
   messages = 0
@@ -189,9 +194,11 @@ export class Tally {
     this.ended = now
     counters[this.client + counters.length / 2] = this.errors
     const {message} = describeError(error)
-    const kind =
-      errorMessages.has(message) || errorMessages.size < MAX_ERROR_KINDS ? message : 'other errors'
-    errorMessages.set(kind, (errorMessages.get(kind) ?? 0) + count)
+    const countedAs =
+      errorMessages.has(message) || errorMessages.size < MAX_ERROR_MESSAGES
+        ? message
+        : 'other errors'
+    errorMessages.set(countedAs, (errorMessages.get(countedAs) ?? 0) + count)
   }
 
   /** The messages that all clients on this machine have counted in this run, with partial ones. */
@@ -199,12 +206,12 @@ export class Tally {
     return this.counters.subarray(0, this.counters.length / 2).reduce((sum, count) => sum + count)
   }
 
-  /** For a client that sends: the messages that are still open. */
+  /** For a client that sends: the sent messages that have no outcome yet. */
   get unanswered(): number {
     return Math.max(0, this.sent - this.messages - this.errors - this.lost)
   }
 
-  /** For a client that sends: the parts that make the figures add up to `due` messages. */
+  /** For a client that should have sent `due` messages: how many it did and did not send. */
   summarizeSending(due: number): Required<Pick<Totals, 'sent' | 'not_sent' | 'unanswered'>> {
     const {sent, unanswered} = this
     return {sent, not_sent: Math.max(0, due - sent), unanswered}
@@ -227,7 +234,7 @@ export class Tally {
       redelivered,
       errorMessages: [...this.errorMessages],
       latency: this.latencies.summary(latencyOf),
-      latency_not_measured: this.latencies.problem,
+      latency_not_measured: this.latencies.notMeasuredReason,
       record: this.recorder?.toRecord(),
     }
   }
@@ -248,36 +255,37 @@ export class Latencies {
     numberOfSignificantValueDigits: 3,
   })
   /**
-   * Pairs of a latency and its count: messages that are answered together have the same latency.
-   * Adding many pairs to the histogram at once is faster than adding one after each round trip.
+   * Latencies that are not in the histogram yet, each followed by its count: messages that are
+   * answered together have the same latency. Adding many pairs at once is faster than adding one
+   * after each round trip. The first `pendingLength` elements are in use.
    */
-  private readonly recent = new Float64Array(128)
-  private recentLength = 0
+  private readonly pendingPairs = new Float64Array(128)
+  private pendingLength = 0
   /** Calculates the mean and the standard deviation faster than the histogram. */
-  private readonly spread = new Spread()
+  private readonly statistics = new MeanAndDeviation()
 
   /** Why there is no summary, although latencies were recorded. */
-  problem: string | undefined
+  notMeasuredReason: string | undefined
   /** Also gets each latency. */
   timeline: LatencyRecorder | undefined
 
   record(milliseconds: number, times = 1): void {
-    const {recent, recentLength} = this
-    if (recentLength > 0 && recent[recentLength - 2] === milliseconds) {
-      recent[recentLength - 1]! += times
+    const {pendingPairs, pendingLength} = this
+    if (pendingLength > 0 && pendingPairs[pendingLength - 2] === milliseconds) {
+      pendingPairs[pendingLength - 1]! += times
       return
     }
-    recent[this.recentLength++] = milliseconds
-    recent[this.recentLength++] = times
-    if (this.recentLength === recent.length) this.flush()
+    pendingPairs[this.pendingLength++] = milliseconds
+    pendingPairs[this.pendingLength++] = times
+    if (this.pendingLength === pendingPairs.length) this.flush()
   }
 
-  /** Adds the recent values to the histogram. `record` and `summary` do that if necessary. */
+  /** Adds the pending pairs to the histogram. `record` and `summary` do that if necessary. */
   flush(): void {
-    for (let i = 0; i < this.recentLength; i += 2) {
-      this.storeInHistogram(this.recent[i]!, this.recent[i + 1]!)
+    for (let i = 0; i < this.pendingLength; i += 2) {
+      this.storeInHistogram(this.pendingPairs[i]!, this.pendingPairs[i + 1]!)
     }
-    this.recentLength = 0
+    this.pendingLength = 0
   }
 
   private storeInHistogram(milliseconds: number, times: number): void {
@@ -285,35 +293,35 @@ export class Latencies {
     const nanoseconds = Math.min(Math.round(milliseconds * 1e6), MAX_LATENCY_NS)
     if (nanoseconds >= 0) {
       this.histogram.recordValueWithCount(nanoseconds, times)
-      this.spread.add(times, nanoseconds, 0)
+      this.statistics.add(times, nanoseconds, 0)
       this.timeline?.add(nanoseconds, times)
     } else {
-      this.problem =
+      this.notMeasuredReason =
         'messages seemed to arrive before they were sent, so the clocks of the clients differ'
     }
   }
 
   merge({histogram, count, mean, stddev}: LatencyStats): void {
     this.histogram.add(decodeHistogram(histogram))
-    this.spread.add(count, mean * NS_PER_MICROSECOND, stddev * NS_PER_MICROSECOND)
+    this.statistics.add(count, mean * NS_PER_MICROSECOND, stddev * NS_PER_MICROSECOND)
   }
 
   /** @param of what the latencies measure */
   summary(of: string): LatencyStats | undefined {
     this.flush()
-    const {histogram, spread} = this
+    const {histogram, statistics} = this
     const {totalCount: count, minNonZeroValue: min, maxValue: max} = histogram
-    if (count === 0 || this.problem) return undefined
+    if (count === 0 || this.notMeasuredReason) return undefined
 
     const at = (percentile: number) =>
       histogram.getValueAtPercentile(percentile) / NS_PER_MICROSECOND
-    return withinExtremes({
+    return clampToExtremes({
       of,
       count,
       min: min === Number.MAX_SAFE_INTEGER ? 0 : min / NS_PER_MICROSECOND,
       max: max / NS_PER_MICROSECOND,
-      mean: spread.mean / NS_PER_MICROSECOND,
-      stddev: spread.deviation / NS_PER_MICROSECOND,
+      mean: statistics.mean / NS_PER_MICROSECOND,
+      stddev: statistics.deviation / NS_PER_MICROSECOND,
       p50: at(50),
       p90: at(90),
       p95: at(95),
@@ -326,40 +334,40 @@ export class Latencies {
 }
 
 /** Mean and standard deviation of groups of values (Chan, Golub and LeVeque, 1979). */
-class Spread {
+class MeanAndDeviation {
   mean = 0
   private count = 0
-  private squares = 0
+  private sumOfSquares = 0
 
   add(count: number, mean: number, deviation: number): void {
     const distance = mean - this.mean
     const all = this.count + count
-    this.squares += count * deviation ** 2 + (distance ** 2 * this.count * count) / all
+    this.sumOfSquares += count * deviation ** 2 + (distance ** 2 * this.count * count) / all
     this.mean += (distance * count) / all
     this.count = all
   }
 
   get deviation(): number {
-    return Math.sqrt(this.squares / this.count)
+    return Math.sqrt(this.sumOfSquares / this.count)
   }
 }
 
 /**
- * Histograms are accurate to three digits, extremes are exact: limits the other values to the
- * extremes.
+ * Keeps the mean and the percentiles between `min` and `max`. A histogram is only accurate to three
+ * digits, so its values can be just beyond them.
  */
-function withinExtremes(latency: LatencyStats): LatencyStats {
-  const within = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
+function clampToExtremes(latency: LatencyStats): LatencyStats {
+  const clamp = (value: number) => Math.min(Math.max(value, latency.min), latency.max)
   const {mean, p50, p90, p95, p99, p999, p9999} = latency
   return {
     ...latency,
-    mean: within(mean),
-    p50: within(p50),
-    p90: within(p90),
-    p95: p95 && within(p95),
-    p99: within(p99),
-    p999: within(p999),
-    p9999: within(p9999),
+    mean: clamp(mean),
+    p50: clamp(p50),
+    p90: clamp(p90),
+    p95: p95 && clamp(p95),
+    p99: clamp(p99),
+    p999: clamp(p999),
+    p9999: clamp(p9999),
   }
 }
 
@@ -381,29 +389,31 @@ export function mergeLatencies(latencies: (LatencyStats | undefined)[]): Latency
     min: minOfList(all.map(({min}) => min)),
     max: maxOfList(all.map(({max}) => max)),
   }
-  return summary && withinExtremes({...summary, ...extremes})
+  return summary && clampToExtremes({...summary, ...extremes})
 }
 
 /** The waits of unsent messages are recorded as this many different values at most. */
 const MAX_UNSENT_VALUES = 1000
 
 /**
- * Returns the latencies of a client, including those that unsent messages would have at least.
+ * Returns the latencies of a client, and counts the wait of each unsent message as a latency too.
  * Those were due at even intervals, so their waits fall evenly from `longest` to `shortest`.
+ *
+ * @param unsentOfSenders of the client itself, or for a subscriber of all publishers
  */
-export function includeUnsent({latency, messages}: ClientReport, unsent: Unsent[]) {
-  if (!latency || unsent.length === 0) return latency
+export function includeUnsent({latency, messages}: ClientReport, unsentOfSenders: Unsent[]) {
+  if (!latency || unsentOfSenders.length === 0) return latency
 
   const waits = new Latencies()
   const quickestMs = latency.min / 1000
-  for (const {count, longest, shortest} of unsent) {
+  for (const {count, longest, shortest} of unsentOfSenders) {
     // Some kinds have one latency for a batch of messages.
     const latencyCount = Math.ceil(count * Math.min(1, latency.count / messages))
-    const perValue = Math.ceil(latencyCount / MAX_UNSENT_VALUES)
-    for (let i = 0; i < latencyCount; i += perValue) {
+    const timesPerValue = Math.ceil(latencyCount / MAX_UNSENT_VALUES)
+    for (let i = 0; i < latencyCount; i += timesPerValue) {
       const wait = longest - ((longest - shortest) * i) / latencyCount
       // No message would have been quicker than the quickest one that was sent.
-      waits.record(Math.max(wait, quickestMs), Math.min(perValue, latencyCount - i))
+      waits.record(Math.max(wait, quickestMs), Math.min(timesPerValue, latencyCount - i))
     }
   }
   return mergeLatencies([latency, waits.summary(latency.of)])

@@ -32,7 +32,11 @@ export const MAX_PAYLOAD = 64 * 1024 * 1024
 const MAX_RATE = 1e12
 
 /** Undefined for text that is invalid, or not from 1 to `max`. */
-const parseFrom1 = (text: string, read: typeof parseCount, max: number): number | undefined => {
+const parseFromOneUpTo = (
+  text: string,
+  read: typeof parseCount,
+  max: number,
+): number | undefined => {
   const value = Number(read(text) ?? 0)
   return value >= 1 && value <= max ? value : undefined
 }
@@ -51,12 +55,12 @@ export const positiveCount = (
   numberFlag(
     helpValue,
     `${what}; give a whole number from 1 to ${max}${max >= 10_000 ? ', for example 1000 or 10k' : ''}`,
-    (text) => parseFrom1(text, parseCount, max),
+    (text) => parseFromOneUpTo(text, parseCount, max),
   )({summary})
 
 const defineSizeFlag = (examples: string, max: number) =>
   numberFlag('BYTES', `a size; give a number of bytes from 1 up, for example ${examples}`, (text) =>
-    parseFrom1(text, parseBytes, max),
+    parseFromOneUpTo(text, parseBytes, max),
   )
 export const sizeFlag = defineSizeFlag('128, 1KiB or 64k', MAX_PAYLOAD)
 export const objectSizeFlag = defineSizeFlag('1MiB or 64k', Number.MAX_SAFE_INTEGER)

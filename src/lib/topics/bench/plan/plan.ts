@@ -1,7 +1,7 @@
-// This folder says what to run: the settings of a benchmark, and the flags that they come from.
-// Flags or a job of a plan file become "options", and those become a "plan": the settings with
-// their defaults, and the kind. Plans are printed as JSON, and shares are sent to agents that can
-// have another version, so the names of their fields must not change.
+// The plan of a benchmark says what to run. It has the kind of benchmark, and the settings that
+// this file declares: the values of the flags, or of a job in a plan file, with their defaults.
+// Plans are printed as JSON. Agents, which run clients on other machines, can have another version
+// and get a `Share` for each client. So the names of the fields of both must not change.
 
 import {bytes, duration, goDuration} from '#core/output/human.ts'
 
@@ -82,7 +82,8 @@ export const OWN_CONSUMER = 'nats-bench'
 
 /**
  * The consumer of a subscriber of `js pubsub`: the template, with a number from 1 after its name.
- * Subscribers have consecutive client numbers, so the remainder differs for each of them.
+ * The client numbers of subscribers follow those of the publishers. They are consecutive, so
+ * `client % subscribers` differs for each subscriber.
  */
 export const getSubscriberConsumer = <Config extends {name?: string}>(
   {subscribers = 1}: BenchmarkSettings,
@@ -130,7 +131,7 @@ export type Share = {
   first: number
   count: number
   rate?: number
-  /** The part of an interval that passes before the first message. */
+  /** The wait before the first message, as a fraction of the time between two messages. */
   phase?: number
 }
 

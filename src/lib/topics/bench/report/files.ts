@@ -1,3 +1,6 @@
+// This file saves results as reports: CSV, latency distributions and HTML. Each format has a flag
+// of the same name with the path. The paths are checked before a benchmark runs, and written after.
+
 import {accessSync, constants, lstatSync, realpathSync, statSync} from 'node:fs'
 import {basename, dirname, join, resolve} from 'node:path'
 import {followsGoClient} from '#core/base/compat.ts'
@@ -15,6 +18,7 @@ import type {BenchmarkResult, ComparisonFindings, Run} from '../result/result.ts
 import type {LabelledResult} from '../result/selection.ts'
 
 type Report = {
+  /** Completes the notice `Saved … PATH`. */
   title: string
   /** Returns undefined if there is nothing to write. */
   render(
@@ -52,14 +56,19 @@ export type Reports = {
   /**
    * Writes each file completely or not at all. Returns a sentence about each.
    *
-   * @param json the result of the command, which is printed even if a file cannot be written
+   * @param commandResult the result of the command, which is printed even if a file cannot be written
    * @throws CliError that names the flag and the file
    */
-  write(results: LabelledResult[], json: unknown, findings?: ComparisonFindings): Promise<string[]>
+  write(
+    results: LabelledResult[],
+    commandResult: unknown,
+    findings?: ComparisonFindings,
+  ): Promise<string[]>
 }
 
 /** Reports are readable for all users that the umask allows. */
-const MODE = 0o666
+const FILE_MODE = 0o666
+/** Stands for stdout among the real paths of files, which are absolute. */
 const STDOUT = '-'
 const STDOUT_DESCRIPTOR = 1
 
@@ -71,7 +80,9 @@ const STDOUT_DESCRIPTOR = 1
 export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = false): Reports {
   const files = (Object.keys(REPORTS) as Format[]).flatMap((format) => {
     const path = paths[format]
-    return path === undefined ? [] : [{format, path, target: checkTarget(`--${format}`, path)}]
+    return path === undefined
+      ? []
+      : [{format, path, target: resolveWritableTarget(`--${format}`, path)}]
   })
 
   // Several reports may go to the same pipe or device, except to stdout.
@@ -95,30 +106,30 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
 
   return {
     usesStdout: onStdout !== undefined && !isJson,
-    async write(results, json, findings) {
-      const saved: string[] = []
+    async write(results, commandResult, findings) {
+      const notices: string[] = []
       for (const {format, path} of files) {
         const {title, render}: Report = REPORTS[format]
         const text = await render(results, findings)
         if (text === undefined) {
-          saved.push(`Not saved: ${path}, because no latencies were measured`)
+          notices.push(`Not saved: ${path}, because no latencies were measured`)
           continue
         }
 
         const informIfReplaced = watchReplacement(path, reporter)
         try {
-          writeReport(path, text, MODE)
+          writeReport(path, text, FILE_MODE)
         } catch (error) {
           throw new CliError(
             `--${format}: cannot write ${quote(path)}: ${(error as Error).message}`,
-            {result: json},
+            {result: commandResult},
           )
         }
 
         informIfReplaced()
-        if (format !== onStdout?.format) saved.push(`Saved ${title} ${path}`)
+        if (format !== onStdout?.format) notices.push(`Saved ${title} ${path}`)
       }
-      return saved
+      return notices
     },
   }
 }
@@ -126,7 +137,7 @@ export function prepareReports(paths: ReportPaths, reporter: Reporter, isJson = 
 /**
  * Checks that a path can be written. Returns STDOUT, or the real path, which identifies the file.
  */
-function checkTarget(flag: string, path: string): string {
+function resolveWritableTarget(flag: string, path: string): string {
   const cannot = (why: string) => new UsageError(`${flag}: cannot write ${quote(path)}: ${why}`)
   if (path.includes('\0')) throw cannot('the name is invalid')
 
@@ -198,14 +209,14 @@ const FAULT_COLUMNS: CsvColumn[] = [
   ['NotSent', ({totals}) => totals.not_sent ?? ''],
   ['Unanswered', ({totals}) => totals.unanswered ?? ''],
 ]
-const SENDING: ClientRole[] = ['publisher', 'requester', 'putter']
+const SENDING_ROLES: ClientRole[] = ['publisher', 'requester', 'putter']
 
 /**
- * Renders the figures of each client and run, with the columns of the Go client: senders are P0, P1
- * and so on, receivers S0, S1 and so on. Each run ends with a row `total`; for `pubsub`, a row
- * `publishers` precedes it. `Lost` is not a column of the Go client, and columns for other faults
- * follow it only if there are any. Scripts for the Go client add up all rows, so with
- * NATS_COMPAT=go there are no totals, and an unmeasured loss is an empty cell.
+ * Renders a row for each client and run, with the columns of the Go client. Senders are named P0,
+ * P1 and so on, and receivers S0, S1 and so on. We add the column `Lost`, and columns for other
+ * faults if there are any. Each run ends with a row `total`, which for `pubsub` follows a row
+ * `publishers`. With NATS_COMPAT=go these two rows are left out, because scripts for the Go client
+ * add up all rows, and a loss that was not measured is an empty cell.
  */
 export function toCsv(results: BenchmarkResult[]): string {
   const runs = results.flatMap((result) => result.runs)
@@ -213,13 +224,13 @@ export function toCsv(results: BenchmarkResult[]): string {
   const hasLatency = [...runs, ...clients].some(({latency}) => latency)
   const hasFaults = clients.some((client) => client.errors || client.not_sent || client.unanswered)
   const hasBacklog = runs.some(({backlog}) => backlog !== undefined)
-  const unmeasured = followsGoClient() ? '' : NOT_MEASURED
+  const unmeasuredLossCell = followsGoClient() ? '' : NOT_MEASURED
 
   const columns = [...BASIC_COLUMNS]
   if (hasLatency) columns.push(...LATENCY_COLUMNS)
   columns.push([
     'Lost',
-    ({result, totals}) => (isUnmeasuredLoss(result, 'lost') ? unmeasured : totals.lost),
+    ({result, totals}) => (isUnmeasuredLoss(result, 'lost') ? unmeasuredLossCell : totals.lost),
   ])
   if (hasFaults) columns.push(...FAULT_COLUMNS)
   if (hasBacklog) columns.push(['Backlog', ({backlog}) => backlog ?? ''])
@@ -236,11 +247,11 @@ export function toCsv(results: BenchmarkResult[]): string {
 function listRows(result: BenchmarkResult, run: Run, runIndex: number): CsvRow[] {
   const runNumber = result.runs.length > 1 ? runIndex + 1 : undefined
   const runId = [result.id, result.name, runNumber].filter((part) => part !== undefined).join('-')
-  const count = {P: 0, S: 0}
+  const nextNumber = {P: 0, S: 0}
   const rows = run.clients.map((totals): CsvRow => {
-    const letter = SENDING.includes(totals.role) ? 'P' : 'S'
-    const client = `${letter}${count[letter]}`
-    count[letter]++
+    const letter = SENDING_ROLES.includes(totals.role) ? 'P' : 'S'
+    const client = `${letter}${nextNumber[letter]}`
+    nextNumber[letter]++
     return {result, runId, client, totals}
   })
   if (followsGoClient()) return rows
@@ -249,23 +260,28 @@ function listRows(result: BenchmarkResult, run: Run, runIndex: number): CsvRow[]
   return [...rows, {result, runId, client: 'total', totals: run, backlog: run.backlog}]
 }
 
-/** Lines per halved distance to 100 %: the default of the HdrHistogram tools. */
-const TICKS = 5
-const MICROSECOND = 1000
+/** Lines from 0% to 50%, from 50% to 75%, and so on: the default of the HdrHistogram tools. */
+const LINES_PER_HALF_DISTANCE = 5
+const NS_PER_MICROSECOND = 1000
 
 /**
  * Renders the latencies of all runs in the percentile format of HdrHistogram
  * (`Value Percentile TotalCount 1/(1-Percentile)`). With several results, each has its name in a
  * comment.
  *
- * @param unit nanoseconds per unit of the values
  * @returns undefined if no latencies were measured
  */
-export function toHgrm(results: BenchmarkResult[], unit = MICROSECOND): string | undefined {
+export function toHgrm(
+  results: BenchmarkResult[],
+  nsPerUnit = NS_PER_MICROSECOND,
+): string | undefined {
   const parts = results.flatMap(({name, plan, runs}) => {
     const latency = mergeLatencies(runs.map((run) => run.latency))
     if (!latency) return []
-    const text = decodeHistogram(latency.histogram).outputPercentileDistribution(TICKS, unit)
+    const text = decodeHistogram(latency.histogram).outputPercentileDistribution(
+      LINES_PER_HALF_DISTANCE,
+      nsPerUnit,
+    )
     const title = (name ?? plan.kind).replace(/\s/g, ' ')
     return [results.length > 1 ? `#[${title}: ${latency.of}]\n${text}` : text]
   })

@@ -153,7 +153,7 @@ describe('latencies', () => {
   test('are not measured if one is negative', () => {
     const latencies = record(1, -5, 2)
     expect(latencies.summary('x')).toBeUndefined()
-    expect(latencies.problem).toContain('clocks')
+    expect(latencies.notMeasuredReason).toContain('clocks')
   })
 
   test('can be merged', () => {

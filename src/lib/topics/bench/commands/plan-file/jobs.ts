@@ -1,6 +1,7 @@
-// Reads the jobs of a plan file. The fields of a job are the flags and the argument of its command.
-// A sweep gives some fields several values, and the stage runs once for each combination of them.
-// Errors are collected in the document as faults, each with its offset in the text (`at`).
+// This file reads the jobs of a plan file. A job is one benchmark, and its fields are the flags and
+// the argument of its command. A sweep gives some fields several values, and the stage runs once
+// for each combination of them. Errors in the file are not thrown: the document collects them as
+// faults, each with its offset in the text (`at`).
 
 import {joinWithAnd} from '#core/base/text.ts'
 import type {YamlDocument, YamlEntry} from '#core/documents/yaml.ts'
@@ -12,13 +13,13 @@ import {createPlan} from '../../run/create-plan.ts'
 
 type JobFlag = YamlFlag & {allowNo?: boolean}
 
-const getJobFields = (kind: BenchKindName) =>
+const getJobFlags = (kind: BenchKindName) =>
   new Map(Object.entries(jobFlags(kinds[kind].flags) as unknown as {[name: string]: JobFlag}))
 
 /** Maps each alias to the name of its flag, for example `rate` to `throughput`. */
 const FLAGS_BY_ALIAS = new Map(
   KINDS.flatMap((kind) =>
-    [...getJobFields(kind)].flatMap(([name, {aliases = []}]) =>
+    [...getJobFlags(kind)].flatMap(([name, {aliases = []}]) =>
       aliases.map((alias) => [alias, name] as const),
     ),
   ),
@@ -26,15 +27,18 @@ const FLAGS_BY_ALIAS = new Map(
 
 const listFieldNames = (kind: BenchKindName) => [
   ...Object.keys(kinds[kind].args),
-  ...getJobFields(kind).keys(),
+  ...getJobFlags(kind).keys(),
 ]
 const KNOWN_FIELDS = [
   ...new Set(['kind', ...KINDS.flatMap(listFieldNames), ...FLAGS_BY_ALIAS.keys()]),
 ]
 
 export type JobField = YamlEntry & {
-  /** Set for defaults and the sweep of a stage. They are ignored if the kind lacks the field. */
-  optional?: boolean
+  /**
+   * Whether the field is for several jobs, as a default or in the sweep of a stage. Then a job
+   * whose kind lacks the field ignores it.
+   */
+  isShared?: boolean
   /** Called if the kind has the field. A default or sweep that no job uses is a fault. */
   markUsed?: () => void
 }
@@ -51,19 +55,20 @@ export type JobBenchmark = {
 }
 
 /**
- * Checks the fields of a job, and returns them by the names of their flags.
+ * Checks that some kind has each field, and returns the fields with their aliases resolved.
  *
- * @param others further valid fields
+ * @param what the owner of the fields, for faults: `a job`
+ * @param otherKeys keys that are valid although they are no flags
  */
 export function readJobFields(
   document: YamlDocument,
   entries: Map<string, YamlEntry>,
   what: string,
-  others: string[] = [],
+  otherKeys: string[] = [],
 ) {
   document.checkKeys(
     entries,
-    [...others, ...KNOWN_FIELDS],
+    [...otherKeys, ...KNOWN_FIELDS],
     what,
     'a kind, and the flags and arguments of its command',
   )
@@ -94,7 +99,7 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
   const kind = kindField && document.oneOf(kindField, 'kind', KINDS)
   if (!kind) return undefined
 
-  const {options, given, isValid} = await readJobValues(document, kind, fields)
+  const {options, givenFlags, isValid} = await readJobValues(document, kind, fields)
   if ('subject' in kinds[kind].args && !fields.has('subject')) {
     document.addFault(at, `a job of kind ${kind} needs a subject`)
   }
@@ -103,32 +108,32 @@ export async function planJob(document: YamlDocument, fields: Map<string, JobFie
   if (!isValid) return undefined
   return catchFieldErrors(document, fields, at, () => ({
     plan: createPlan(kind, options, readPayload(options)?.length),
-    words: toAgentWords(kind, given),
+    words: toAgentWords(kind, givenFlags),
     readPayload: () => readPayload(options),
   }))
 }
 
-/** Reads the fields of a job as options for its plan, and as flags for agents. */
+/** Reads the fields of a job as parsed `options` for its plan, and as `givenFlags` for agents. */
 async function readJobValues(
   document: YamlDocument,
   kind: BenchKindName,
   fields: Map<string, JobField>,
 ) {
-  const flags = getJobFields(kind)
+  const flags = getJobFlags(kind)
   const {args} = kinds[kind]
 
-  const given: GivenFlag[] = []
+  const givenFlags: GivenFlag[] = []
   const options: {[name: string]: unknown} = {}
   let isValid = true
   for (const [name, field] of fields) {
     if (name === 'kind') continue
 
-    const {key, keyAt, optional, markUsed} = field
+    const {key, keyAt, isShared, markUsed} = field
     const flag = flags.get(name)
     if (!flag && !(name in args)) {
-      if (optional) continue
+      if (isShared) continue
 
-      document.addFault(keyAt, describeForeignField(kind, name, key))
+      document.addFault(keyAt, describeFieldOfOtherKinds(kind, name, key))
       isValid = false
       continue
     }
@@ -141,16 +146,16 @@ async function readJobValues(
     if (value === undefined || (flag && value === false && !flag.allowNo)) continue
     options[name] = value
     const flagName = flag ? name : undefined
-    given.push(...readGivenValues(document, field, flagName, value))
+    givenFlags.push(...toGivenFlags(document, field, flagName, value))
   }
 
-  return {options, given, isValid}
+  return {options, givenFlags, isValid}
 }
 
 /** @param key the name as it is written, which may be an alias */
-function describeForeignField(kind: BenchKindName, name: string, key: string): string {
-  const others = KINDS.filter((other) => listFieldNames(other).includes(name))
-  return `${kind} has no field ${key}; ${joinWithAnd(others)} ${others.length > 1 ? 'have' : 'has'} it`
+function describeFieldOfOtherKinds(kind: BenchKindName, name: string, key: string): string {
+  const kindsWithField = KINDS.filter((other) => listFieldNames(other).includes(name))
+  return `${kind} has no field ${key}; ${joinWithAnd(kindsWithField)} ${kindsWithField.length > 1 ? 'have' : 'has'} it`
 }
 
 /**
@@ -158,7 +163,7 @@ function describeForeignField(kind: BenchKindName, name: string, key: string): s
  *
  * @param flagName undefined for the subject
  */
-function readGivenValues(
+function toGivenFlags(
   document: YamlDocument,
   field: JobField,
   flagName: string | undefined,
@@ -210,16 +215,16 @@ export const readSweep = (
  * @param jobNames names of the jobs, for the labels
  */
 export function listCombinations(sweepFields: SweepField[], jobNames: string[]): Combination[] {
-  let all: Combination[] = [{values: [], label: ''}]
+  let combinations: Combination[] = [{values: [], label: ''}]
   for (const field of sweepFields) {
     const prefix =
       field.jobIndex === undefined || jobNames.length < 2 ? '' : `${jobNames[field.jobIndex]}.`
-    all = all.flatMap(({values, label}) =>
+    combinations = combinations.flatMap(({values, label}) =>
       field.values.map((value) => ({
         values: [...values, {field, value}],
         label: `${label} ${prefix}${value.key}=${value.text}`,
       })),
     )
   }
-  return all
+  return combinations
 }

@@ -1,7 +1,9 @@
-// Reads a plan file in three phases: its structure (the drafts), the names and number of its
-// stages, and then each job with its defaults and each combination of its sweeps. A phase needs the
-// result of the one before, so it collects all its faults in the document, and then throws them
-// together.
+// This file reads a plan file. A plan has stages, a stage has jobs, and a job is one benchmark. A
+// sweep gives fields several values, and becomes one stage for each combination of them.
+//
+// There are three phases. The first reads the stages and jobs as they are written (the drafts), the
+// second checks the names and number of stages, and the third applies defaults and sweeps. Each
+// phase collects its faults in the document, and throws them together before the next one begins.
 
 import {ExitCode, UsageError} from '#core/base/errors.ts'
 import {findSimilarWord} from '#core/base/flag-words.ts'
@@ -23,11 +25,8 @@ import {
 
 /** Stages run one after the other, the jobs of a stage at the same time. */
 export type PlanFile = {name?: string; stages: PlanStage[]}
-/**
- * `written` is the name in the file; `name` includes the values of a sweep:
- * `sizes size=16 clients=4`.
- */
-export type PlanStage = {name: string; written: string; jobs: PlanJob[]}
+/** `name` is `nameInFile` with the values of a sweep: `sizes size=16 clients=4`. */
+export type PlanStage = {name: string; nameInFile: string; jobs: PlanJob[]}
 export type PlanJob = {name: string; hasDefaultAssertions?: boolean} & JobBenchmark
 
 /** More stages would run for days: the sweep must be wrong. */
@@ -45,27 +44,27 @@ type StageDraft = {name: string; at: number; jobs: JobDraft[]; sweepFields: Swee
 export async function readPlan(text: string, file: string): Promise<PlanFile> {
   const document = new YamlDocument(text, file, 'nats help bench-plans describes plan files')
   const {root} = document
-  const plan = document.entries(root, 'a plan')
-  document.checkKeys(plan, ['name', 'defaults', 'stages'], 'a plan')
+  const topLevel = document.entries(root, 'a plan')
+  document.checkKeys(topLevel, ['name', 'defaults', 'stages'], 'a plan')
 
-  const name = optionalText(document, plan, 'name')
-  const defaults = readJobFields(document, optionalEntries(document, plan, 'defaults'), 'a job')
-  const drafts = readItems(document, plan, 'stages', '- name: first', {
+  const name = optionalText(document, topLevel, 'name')
+  const defaults = readJobFields(document, optionalEntries(document, topLevel, 'defaults'), 'a job')
+  const drafts = requiredItems(document, topLevel, 'stages', '- name: first', {
     what: 'a plan',
     at: root.at,
   }).map((item) => readStage(document, item))
   document.throwFaults()
 
   document.checkNames(drafts, 'stages')
-  const count = sum(
+  const stageCount = sum(
     drafts.map(({sweepFields}) => sweepFields.reduce((size, {values}) => size * values.length, 1)),
   )
 
-  if (count > MAX_STAGES) {
+  if (stageCount > MAX_STAGES) {
     const at = drafts.find(({sweepFields}) => sweepFields.length > 0)?.sweepFields[0]?.at ?? root.at
     document.addFault(
       at,
-      `sweeps produce ${formatNumber(count)} stages, but the maximum is ${formatNumber(MAX_STAGES)}; remove some values`,
+      `sweeps produce ${formatNumber(stageCount)} stages, but the maximum is ${formatNumber(MAX_STAGES)}; remove some values`,
     )
   }
 
@@ -82,7 +81,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
   }
 
   document.throwFaults()
-  limitDefaultAssertions(stages.flatMap(({jobs}) => jobs))
+  dropInapplicableDefaultAssertions(stages.flatMap(({jobs}) => jobs))
   return {name, stages}
 }
 
@@ -90,7 +89,7 @@ export async function readPlan(text: string, file: string): Promise<PlanFile> {
  * Removes an assertion of `defaults` from the jobs that lack its figure. If all jobs lack it, the
  * assertion stays, so that it fails instead of being ignored.
  */
-function limitDefaultAssertions(all: PlanJob[]): void {
+function dropInapplicableDefaultAssertions(all: PlanJob[]): void {
   const plans = all.filter((job) => job.hasDefaultAssertions).map((job) => job.plan)
   for (const plan of plans) {
     plan.assertions &&= plan.assertions.filter((text) => {
@@ -120,16 +119,21 @@ function optionalEntries(
   return entry ? document.entries(entry, name) : new Map()
 }
 
-function readItems(
+/**
+ * The items of the list `name`. Adds a fault if the list is missing or empty.
+ *
+ * @param example a valid list, for the fault
+ */
+function requiredItems(
   document: YamlDocument,
   entries: Map<string, YamlEntry>,
   name: string,
   example: string,
-  {what, at}: {what: string; at: number},
+  owner: {what: string; at: number},
 ): YamlValue[] {
   const entry = entries.get(name)
   if (entry) return document.items(entry, name, example)
-  document.addFault(at, `${what} needs ${name}, a list`)
+  document.addFault(owner.at, `${owner.what} needs ${name}, a list`)
   return []
 }
 
@@ -139,7 +143,7 @@ function readStage(document: YamlDocument, item: YamlValue): StageDraft {
   const at = stage.get('name')?.at ?? item.at
   if (!stage.has('name')) document.addFault(item.at, 'a stage needs a name')
   const name = optionalText(document, stage, 'name') ?? ''
-  const jobs = readItems(document, stage, 'jobs', '- kind: pub', {
+  const jobs = requiredItems(document, stage, 'jobs', '- kind: pub', {
     what: 'a stage',
     at: item.at,
   }).map((job) => readJob(document, job))
@@ -175,33 +179,33 @@ function readJob(document: YamlDocument, item: YamlValue): JobDraft {
  */
 async function expandSweeps(
   document: YamlDocument,
-  {name: written, jobs: drafts, sweepFields}: StageDraft,
+  {name: nameInFile, jobs: drafts, sweepFields}: StageDraft,
   defaults: Map<string, YamlEntry>,
   usedDefaults: Set<string>,
 ): Promise<PlanStage[]> {
   const usedSweepFields = new Set<SweepField>()
-  const names = jobNames(document, drafts)
+  const jobNames = chooseJobNames(document, drafts)
   const defaultFields = [...defaults].map(([name, entry]): [string, JobField] => [
     name,
-    {...entry, optional: true, markUsed: () => usedDefaults.add(name)},
+    {...entry, isShared: true, markUsed: () => usedDefaults.add(name)},
   ])
   const stages: PlanStage[] = []
 
-  for (const {values, label} of listCombinations(sweepFields, names)) {
+  for (const {values, label} of listCombinations(sweepFields, jobNames)) {
     const jobs: PlanJob[] = []
     for (const [i, draft] of drafts.entries()) {
-      const swept = values
+      const sweptFields = values
         .filter(({field}) => field.jobIndex === i || field.jobIndex === undefined)
         .map(({field, value}): [string, JobField] => [
           field.name,
           {
             ...value,
-            optional: field.jobIndex === undefined,
+            isShared: field.jobIndex === undefined,
             markUsed: () => usedSweepFields.add(field),
           },
         ])
       // Later entries replace earlier ones. The job's own sweep comes after that of the stage.
-      const fields = new Map<string, JobField>([...defaultFields, ...swept, ...draft.fields])
+      const fields = new Map<string, JobField>([...defaultFields, ...sweptFields, ...draft.fields])
       // A default that a job replaces counts as used. The offset of a key shows where it is from.
       for (const [name, {keyAt}] of defaults) {
         if (fields.get(name)!.keyAt !== keyAt) usedDefaults.add(name)
@@ -211,9 +215,9 @@ async function expandSweeps(
       const benchmark = await planJob(document, fields, draft.at)
       // This is also true if neither the job nor the defaults have assertions.
       const hasDefaultAssertions = fields.get('assert')?.keyAt === defaults.get('assert')?.keyAt
-      if (benchmark) jobs.push({name: names[i]!, hasDefaultAssertions, ...benchmark})
+      if (benchmark) jobs.push({name: jobNames[i]!, hasDefaultAssertions, ...benchmark})
     }
-    stages.push({name: written + label, written, jobs: runUntilSearchEnds(jobs)})
+    stages.push({name: nameInFile + label, nameInFile, jobs: runUntilSearchEnds(jobs)})
   }
 
   for (const field of sweepFields) {
@@ -245,7 +249,7 @@ function runUntilSearchEnds(jobs: PlanJob[]): PlanJob[] {
 }
 
 /** The name of each job, or its kind, with a number if necessary: `pub 2`. */
-function jobNames(document: YamlDocument, drafts: JobDraft[]): string[] {
+function chooseJobNames(document: YamlDocument, drafts: JobDraft[]): string[] {
   const seen = new Map<string, number>()
   const named = drafts.map(({fields, at}) => {
     const field = fields.get('name')
@@ -267,14 +271,14 @@ const MAX_BYTES = 1 << 20
  *
  * @throws NotFoundError; as readPlan
  */
-export async function loadPlan(plan: string, signal: AbortSignal): Promise<PlanFile> {
-  if (plan.trimStart().startsWith('{')) return readPlan(plan, 'PLAN')
-  const text = await readInputText(plan, {
+export async function loadPlan(argument: string, signal: AbortSignal): Promise<PlanFile> {
+  if (argument.trimStart().startsWith('{')) return readPlan(argument, 'PLAN')
+  const text = await readInputText(argument, {
     maxSize: MAX_BYTES,
     absentCode: ExitCode.NotFound,
     signal,
   })
-  return readPlan(text, plan === '-' ? 'stdin' : plan)
+  return readPlan(text, argument === '-' ? 'stdin' : argument)
 }
 
 /**
@@ -286,10 +290,10 @@ export function selectStages(stages: PlanStage[], names: string[] | undefined): 
   if (!names) return stages
 
   const hasName = (name: string) => (stage: PlanStage) =>
-    stage.name === name || stage.written === name
+    stage.name === name || stage.nameInFile === name
   for (const name of names) {
     if (stages.some(hasName(name))) continue
-    const known = [...new Set(stages.map(({written}) => written))]
+    const known = [...new Set(stages.map(({nameInFile}) => nameInFile))]
     const near = findSimilarWord(name, known)
     throw new UsageError(
       `--stage: there is no stage ${quote(name)}`,

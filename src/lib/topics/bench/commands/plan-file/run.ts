@@ -1,6 +1,8 @@
-// Runs the stages of a plan file. The jobs of a stage are set up one after the other, and then meet
-// at a Rendezvous before each run, so that their runs start together. An endless job, such as a
-// responder, is stopped when the other jobs are done. If a job fails, all others are stopped.
+// This file runs the stages of a plan file. The jobs of a stage are set up one after the other, and
+// then meet at a `Rendezvous` before each run, so that their runs start together. The start is
+// chosen ahead by the `lead`: the milliseconds that a job may need to tell it to all its clients.
+// An endless job, such as a responder, is stopped when the other jobs are done. If a job fails, all
+// others are stopped.
 
 import {CliError, describeError, ExitCode} from '#core/base/errors.ts'
 import {maxOfList} from '#core/base/integers.ts'
@@ -27,8 +29,8 @@ export async function runStages(
 ) {
   const results: BenchmarkResult[] = []
   const failures: CliError[] = []
-  const stepEnded: BenchmarkObserver['stepEnded'] = (step, count) =>
-    reporter.notice(renderStep(step, count))
+  const stepEnded: BenchmarkObserver['stepEnded'] = (step, number) =>
+    reporter.notice(renderStep(step, number))
   for (const [i, stage] of stages.entries()) {
     reporter.notice(
       `Stage ${i + 1} of ${stages.length}: ${stage.name} (${stage.jobs.map(({name}) => name).join(', ')})`,
@@ -70,22 +72,26 @@ function warnOfSlowWorkers(results: BenchmarkResult[]): void {
   }
 }
 
-function combineFailures(failures: CliError[], result: BenchmarkResult[]): CliError | undefined {
+function combineFailures(failures: CliError[], results: BenchmarkResult[]): CliError | undefined {
   const [first] = failures
   if (!first) return undefined
   // A failed assertion keeps its exit code, also in several stages.
-  const isDifferent = failures.every(({exitCode}) => exitCode === ExitCode.Different)
+  const haveOnlyAssertionsFailed = failures.every(({exitCode}) => exitCode === ExitCode.Different)
   const {hint, exitCode} =
-    failures.length === 1 || isDifferent ? first : {hint: undefined, exitCode: ExitCode.Partial}
-  return new CliError(failures.map(({message}) => message).join('\n'), {hint, exitCode, result})
+    failures.length === 1 || haveOnlyAssertionsFailed
+      ? first
+      : {hint: undefined, exitCode: ExitCode.Partial}
+  return new CliError(failures.map(({message}) => message).join('\n'), {
+    hint,
+    exitCode,
+    result: results,
+  })
 }
 
-/**
- * The reasons for stopping a job. Users see the same text, and the code compares their identity.
- */
+/** The two reasons for stopping a job have the same text, and are told apart with `===`. */
 const OTHER_JOB_FAILED = new CliError('stopped with the other jobs of the stage')
 const OTHER_JOBS_DONE = new CliError(OTHER_JOB_FAILED.message)
-const ENDED_EARLY =
+const ENDED_EARLY_WARNING =
   'It ended before the rate search of its stage, so the later steps ran without it'
 
 /** A job that fails before its first run has no result. */
@@ -95,8 +101,8 @@ class RunningStage {
   private readonly stage: PlanStage
   private readonly env: ConfirmedEnvironment
   private readonly rendezvous: Rendezvous
-  private readonly stop = new AbortController()
-  /** Aborted by `stop`, or when the command is interrupted. */
+  private readonly stopJobs = new AbortController()
+  /** Aborted by `stopJobs`, or when the command is interrupted. */
   private readonly signal: AbortSignal
   /** The jobs that have not ended, including those that have not begun. */
   private readonly unfinished: Set<PlanJob>
@@ -105,7 +111,7 @@ class RunningStage {
     this.stage = stage
     this.env = env
     this.rendezvous = new Rendezvous(stage.jobs.length, (lead) => clock() + lead)
-    this.signal = AbortSignal.any([env.signal, this.stop.signal])
+    this.signal = AbortSignal.any([env.signal, this.stopJobs.signal])
     this.unfinished = new Set(stage.jobs)
   }
 
@@ -123,9 +129,9 @@ class RunningStage {
    * @param onSetUp called as soon as the job is ready for its first run, or has ended without one
    */
   private async runJob(job: PlanJob, onSetUp: () => void): Promise<JobOutcome> {
-    const {env, signal, stop, unfinished} = this
+    const {env, signal, stopJobs, unfinished} = this
     const name = `${this.stage.name}: ${job.name}`
-    const participant = joinRuns(this.rendezvous, countCommonStarts(job))
+    const participant = createParticipant(this.rendezvous, countCommonStarts(job))
     const schedule = (lead: number) => {
       onSetUp()
       return participant.waitForStart(lead)
@@ -136,25 +142,27 @@ class RunningStage {
       const {result, failure} = await runAndAssert(task, {...env, signal}, schedule)
 
       const wasStoppedByStage = result.runs.at(-1)?.interrupted && !env.signal.aborted
-      if (wasStoppedByStage) return await concludeStopped(job, {...result, name}, signal.reason)
+      if (wasStoppedByStage) {
+        return await toOutcomeOfStoppedJob(job, {...result, name}, signal.reason)
+      }
 
       const isOtherSearching = [...unfinished].some((other) => other !== job && other.plan.findRate)
-      if (result.incomplete) stop.abort(OTHER_JOB_FAILED)
-      else if (isOtherSearching) result.warnings.push(ENDED_EARLY)
+      if (result.incomplete) stopJobs.abort(OTHER_JOB_FAILED)
+      else if (isOtherSearching) result.warnings.push(ENDED_EARLY_WARNING)
       return {result: {...result, name}, failure: failure && withJobName(name, failure)}
     } catch (error) {
-      stop.abort(OTHER_JOB_FAILED)
+      stopJobs.abort(OTHER_JOB_FAILED)
       return {failure: withJobName(name, error)}
     } finally {
       participant.leave()
       onSetUp()
       unfinished.delete(job)
-      if (!isEndless(job) && [...unfinished].every(isEndless)) stop.abort(OTHER_JOBS_DONE)
+      if (!isEndless(job) && [...unfinished].every(isEndless)) stopJobs.abort(OTHER_JOBS_DONE)
     }
   }
 }
 
-/** An endless job stays in its first run, so the other jobs must not wait for it a second time. */
+/** How often a job waits at the rendezvous. An endless job stays in its first run. */
 function countCommonStarts(job: PlanJob): number {
   const {repeat, warmup} = job.plan
   if (isEndless(job)) return 1
@@ -162,9 +170,10 @@ function countCommonStarts(job: PlanJob): number {
 }
 
 /**
- * The part of one job in a rendezvous. It leaves after its last start: others can have more runs.
+ * Lets one job take part in a rendezvous. It leaves after its last start, because other jobs can
+ * have more runs. Its `leave` may be called more than once.
  */
-function joinRuns(rendezvous: Rendezvous, starts: number) {
+function createParticipant(rendezvous: Rendezvous, starts: number) {
   let startsLeft = starts
   let hasLeft = false
   const leave = () => {
@@ -182,7 +191,7 @@ function joinRuns(rendezvous: Rendezvous, starts: number) {
 }
 
 /** The assertions of a stopped job count only if it was stopped because the others were done. */
-async function concludeStopped(
+async function toOutcomeOfStoppedJob(
   job: PlanJob,
   result: BenchmarkResult & {name: string},
   reason: unknown,
@@ -212,32 +221,33 @@ function withJobName(name: string, error: unknown): CliError {
 
 /** Lets jobs wait for each other, and gives them the same start time. */
 export class Rendezvous {
-  private present: number
+  /** The jobs that have not left. */
+  private participantCount: number
   private waiting: {lead: number; start(time: number): void}[] = []
-  private readonly startTime: (lead: number) => number
+  private readonly chooseStartTime: (lead: number) => number
 
-  /** @param startTime returns the start time, which is announced `lead` milliseconds before */
-  constructor(jobs: number, startTime: (lead: number) => number) {
-    this.present = jobs
-    this.startTime = startTime
+  /** @param chooseStartTime gets the longest lead of the waiting jobs */
+  constructor(participantCount: number, chooseStartTime: (lead: number) => number) {
+    this.participantCount = participantCount
+    this.chooseStartTime = chooseStartTime
   }
 
   /** Waits for all jobs that have not left. Returns their common start time. */
   meet(lead: number): Promise<number> {
     return new Promise((start) => {
       this.waiting.push({lead, start})
-      this.release()
+      this.startIfAllAreWaiting()
     })
   }
 
   leave(): void {
-    this.present--
-    this.release()
+    this.participantCount--
+    this.startIfAllAreWaiting()
   }
 
-  private release(): void {
-    if (this.waiting.length === 0 || this.waiting.length < this.present) return
-    const time = this.startTime(maxOfList(this.waiting.map(({lead}) => lead)))
+  private startIfAllAreWaiting(): void {
+    if (this.waiting.length === 0 || this.waiting.length < this.participantCount) return
+    const time = this.chooseStartTime(maxOfList(this.waiting.map(({lead}) => lead)))
     for (const {start} of this.waiting.splice(0)) start(time)
   }
 }

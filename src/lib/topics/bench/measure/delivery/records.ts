@@ -1,6 +1,8 @@
-// What the clients of `js pubsub` remember about their messages. A message is identified by its
-// publisher and its number, not by its sequence: a stream that loses its data uses sequences again.
-// Each such restart of the sequences begins a new generation.
+// Each client of `js pubsub` has a recorder that remembers its messages. After the run, the records
+// of all clients are compared to find lost messages. A message has a number, which its publisher
+// counts from 0, and a sequence, which the stream gives it. Only publisher and number identify it,
+// because a stream that loses its data uses its sequences again. Each such restart of the sequences
+// begins a new generation.
 import {type Pause, PauseRecorder} from './pauses.ts'
 import {type NumberRange, RangeSet} from './ranges.ts'
 
@@ -11,7 +13,7 @@ export type StoredMessages = {
   isTrimmed: boolean
 }
 
-/** Where the stream stored some messages of a publisher. */
+/** The sequences under which the stream stored some messages of a publisher. */
 export type Segment = {
   numbers: NumberRange
   sequences: NumberRange
@@ -22,8 +24,9 @@ export type Segment = {
 
 export type PublisherRecord = {
   role: 'publisher'
+  /** The numbers of the acknowledged messages. */
   acknowledged: NumberRange[]
-  /** Sent, but neither acknowledged nor refused. */
+  /** The numbers of those that were sent, but neither acknowledged nor refused. */
   unknown: NumberRange[]
   segments: Segment[]
   pauses: Pause[]
@@ -34,6 +37,7 @@ export type SubscriberRecord = {
   received: [publisher: number, numbers: NumberRange[]][]
   /** The delivered sequences of each generation. */
   sequences: NumberRange[][]
+  /** How many messages arrived after a later one of their publisher. */
   outOfOrder: number
   /** Whether the server confirmed that it has nothing more to deliver. */
   isDrained: boolean
@@ -43,8 +47,8 @@ export type SubscriberRecord = {
 export type ClientRecord = PublisherRecord | SubscriberRecord
 
 /**
- * The messages of several publishers alternate in the stream, and each turn is a segment. At this
- * number, neighbours are joined to limit the memory.
+ * A publisher needs a new segment whenever the stream has stored another message between two of its
+ * own. At this many segments, neighbours are joined to limit the memory.
  */
 const MAX_SEGMENTS = 1024
 /**
@@ -61,6 +65,7 @@ export class PublisherRecorder {
   private readonly refused = new RangeSet()
   private segments: Segment[] = []
   private generation = 0
+  /** The sequence of the last acknowledgement that was no duplicate. */
   private latestSequence = 0
 
   constructor(rate?: number) {
@@ -83,7 +88,7 @@ export class PublisherRecorder {
       return
     }
 
-    if (segments.length >= MAX_SEGMENTS) this.segments = joinPairs(segments)
+    if (segments.length >= MAX_SEGMENTS) this.segments = joinNeighbours(segments)
     this.segments.push({
       numbers: [number, number],
       sequences: [sequence, sequence],
@@ -117,7 +122,7 @@ const toCoveringRange = (a: NumberRange, b: NumberRange): NumberRange => [
  * Halves the number of segments, by joining neighbours of a generation into inexact ones. The
  * sequences of lost messages in those can still be found, as gaps in what subscribers received.
  */
-function joinPairs(segments: Segment[]): Segment[] {
+function joinNeighbours(segments: Segment[]): Segment[] {
   const joined: Segment[] = []
   for (const [i, segment] of segments.entries()) {
     const previous = joined.at(-1)
@@ -139,12 +144,11 @@ type Delivered = {sequence: number | bigint; deliveries: number; time: number}
 export class SubscriberRecorder {
   readonly pauses: PauseRecorder
   isDrained = false
-  private readonly received = new Map<number, RangeSet>()
+  private readonly numbersByPublisher = new Map<number, RangeSet>()
   /** The delivered sequences since the last restart; always the last of `generations`. */
   private currentGeneration = new RangeSet()
   private readonly generations = [this.currentGeneration]
-  /** When the newest of the delivered messages was stored. */
-  private latestTime = 0
+  private newestStoredAt = 0
   private outOfOrder = 0
 
   constructor(rate?: number) {
@@ -155,10 +159,10 @@ export class SubscriberRecorder {
     return this.currentGeneration.highest
   }
 
-  /** Returns false if the same stored message was delivered before. */
-  addDelivery({sequence, deliveries, time}: Delivered): boolean {
-    if (time > this.latestTime) {
-      this.latestTime = time
+  /** Records a message by its sequence. Returns false if that was delivered before. */
+  addDelivery({sequence, deliveries, time: storedAt}: Delivered): boolean {
+    if (storedAt > this.newestStoredAt) {
+      this.newestStoredAt = storedAt
       // The newest message so far has an old sequence, so the stream has restarted its sequences.
       if (deliveries === 1 && sequence <= this.currentGeneration.highest) {
         this.currentGeneration = new RangeSet()
@@ -176,24 +180,24 @@ export class SubscriberRecorder {
     return currentGeneration.add(Number(sequence))
   }
 
-  /** Returns false if the message was received before. */
+  /** Records a message by its number. Returns false if it arrived before, with any sequence. */
   addMessage(publisher: number, number: number): boolean {
-    let numbers = this.received.get(publisher)
+    let numbers = this.numbersByPublisher.get(publisher)
     if (!numbers) {
       numbers = new RangeSet()
-      this.received.set(publisher, numbers)
+      this.numbersByPublisher.set(publisher, numbers)
     }
 
-    const isLate = number < numbers.highest
+    const wasOvertaken = number < numbers.highest
     const isNew = numbers.add(number)
-    if (isNew && isLate) this.outOfOrder++
+    if (isNew && wasOvertaken) this.outOfOrder++
     return isNew
   }
 
   toRecord(): SubscriberRecord {
     return {
       role: 'subscriber',
-      received: [...this.received].map(([publisher, {ranges}]) => [publisher, ranges]),
+      received: [...this.numbersByPublisher].map(([publisher, {ranges}]) => [publisher, ranges]),
       sequences: this.generations.map(({ranges}) => ranges),
       outOfOrder: this.outOfOrder,
       isDrained: this.isDrained,

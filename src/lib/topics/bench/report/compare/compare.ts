@@ -1,6 +1,7 @@
-// Compares saved results. `groupResults` decides which belong together, and each result of a group
-// is compared with its first one. A result of --find-rate (a search) has a highest rate, but only
-// one run, so it has its own rules.
+// This file compares saved results. `groupResults` decides which belong together, and each result
+// of a group is compared with the first one, figure by figure. A figure is a measured value, such
+// as the rate, P99 or a count of faults. A result of --find-rate (a search) has a highest rate, but
+// only one run, so it has its own rules. `files` always has one list of results for each file.
 
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import {bytes, formatNumber} from '#core/output/human.ts'
@@ -25,9 +26,9 @@ import {listLeaderWarnings} from './leader.ts'
 import {listOutdated} from './outdated.ts'
 import type {FileResult} from './read.ts'
 
-type Entry = FileResult & {label: string}
+type LabelledEntry = FileResult & {label: string}
 /** Results that are compared with the first one. */
-export type ResultGroup = {title: string; entries: [Entry, ...Entry[]]}
+export type ResultGroup = {title: string; entries: [LabelledEntry, ...LabelledEntry[]]}
 
 /**
  * Groups the results of each file. Files with one result each are compared with the first file.
@@ -39,24 +40,25 @@ export function groupResults(files: FileResult[][]): ResultGroup[] {
   if (!isOneFile && files.every((results) => results.length === 1)) {
     const all = files.flat()
     const title = [...new Set(all.map(({result}) => result.plan.kind))].join(', ')
-    return toGroups(title, toEntries(all, false))
+    return toGroupOrNone(title, toEntries(all, false))
   }
 
   const groups = new Map<string, FileResult[]>()
   for (const results of files) {
     const unique = createUniqueNamer()
-    for (const read of results) {
-      const {name, plan} = read.result
+    for (const fileResult of results) {
+      const {name, plan} = fileResult.result
       const key = isOneFile ? plan.kind : unique(name ?? plan.kind)
-      groups.set(key, [...(groups.get(key) ?? []), read])
+      groups.set(key, [...(groups.get(key) ?? []), fileResult])
     }
   }
 
-  return [...groups].flatMap(([title, reads]) => toGroups(title, toEntries(reads, isOneFile)))
+  return [...groups].flatMap(([title, members]) =>
+    toGroupOrNone(title, toEntries(members, isOneFile)),
+  )
 }
 
-/** One group, or none without entries. */
-const toGroups = (title: string, [first, ...others]: Entry[]): ResultGroup[] =>
+const toGroupOrNone = (title: string, [first, ...others]: LabelledEntry[]): ResultGroup[] =>
   first ? [{title, entries: [first, ...others]}] : []
 
 /** Returns a function that numbers repeated names: `pub`, `pub (2)`. */
@@ -70,11 +72,11 @@ function createUniqueNamer(): (name: string) => string {
 }
 
 /** Labels results with their files, or within one file with their names. */
-function toEntries(reads: FileResult[], isOneFile: boolean): Entry[] {
+function toEntries(members: FileResult[], isOneFile: boolean): LabelledEntry[] {
   const unique = createUniqueNamer()
-  return reads.map((read) => ({
-    ...read,
-    label: unique((isOneFile && read.result.name) || read.file),
+  return members.map((fileResult) => ({
+    ...fileResult,
+    label: unique((isOneFile && fileResult.result.name) || fileResult.file),
   }))
 }
 
@@ -90,7 +92,7 @@ export const labelForReport = (groups: ResultGroup[], isOneFile: boolean): Label
   )
 
 /** Settings whose differences are not reported. */
-const IGNORED_FIELDS = new Set([
+const IGNORED_SETTINGS = new Set([
   'subject',
   'stream',
   'consumer',
@@ -126,8 +128,8 @@ export function listComparisonWarnings({entries}: ResultGroup, isOneFile: boolea
     const kind = result.plan.kind
     const baseKind = first.result.plan.kind
     const settings = listChangedSettings(first.result, result)
-    const plan = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
-    const environment = listDifferences(
+    const planDifferences = kind === baseKind ? settings : [`${kind} instead of ${baseKind}`]
+    const environmentDifferences = listDifferences(
       collectEnvironment(first.result),
       collectEnvironment(result),
     )
@@ -137,9 +139,11 @@ export function listComparisonWarnings({entries}: ResultGroup, isOneFile: boolea
     return [
       ...(isComparable
         ? []
-        : [`${label} is not comparable with ${first.label}: ${plan.join(', ')}`]),
-      ...(environment.length > 0
-        ? [`${label} ran in a different environment than ${first.label}: ${environment.join(', ')}`]
+        : [`${label} is not comparable with ${first.label}: ${planDifferences.join(', ')}`]),
+      ...(environmentDifferences.length > 0
+        ? [
+            `${label} ran in a different environment than ${first.label}: ${environmentDifferences.join(', ')}`,
+          ]
         : []),
     ]
   })
@@ -149,10 +153,10 @@ export function listComparisonWarnings({entries}: ResultGroup, isOneFile: boolea
 /** Names the jobs of plans that are not in all files, so that nothing compares or checks them. */
 export function listUnmatched(groups: ResultGroup[], files: FileResult[][]): string[] {
   return groups.flatMap(({title, entries}) => {
-    const isIn = (reads: FileResult[]) =>
-      reads.some((read) => entries.some(({result}) => result === read.result))
-    const lacking = files.filter((reads) => !isIn(reads)).map((reads) => reads[0]!.file)
-    return lacking.length > 0 ? [`${title} is missing in ${lacking.join(', ')}`] : []
+    const isIn = (ofFile: FileResult[]) =>
+      ofFile.some((fileResult) => entries.some(({result}) => result === fileResult.result))
+    const filesWithoutIt = files.filter((ofFile) => !isIn(ofFile)).map((ofFile) => ofFile[0]!.file)
+    return filesWithoutIt.length > 0 ? [`${title} is missing in ${filesWithoutIt.join(', ')}`] : []
   })
 }
 
@@ -191,7 +195,7 @@ const STREAM_SETTINGS = new Set(['storage', 'replicas', 'history', 'max-bytes'])
 
 function collectSettings({plan, stream}: BenchmarkResult): Facts {
   const facts = Object.entries(describeSettings(plan))
-    .filter(([name]) => !IGNORED_FIELDS.has(name))
+    .filter(([name]) => !IGNORED_SETTINGS.has(name))
     .filter(([name]) => !(stream && STREAM_SETTINGS.has(name)))
   const streamSettings = stream
     ? STREAM_FIELDS.map((name) => [`stream's ${name}`, (stream as Facts)[name]])
@@ -226,10 +230,10 @@ type Verdict = 'better' | 'worse' | 'same' | 'different' | 'unknown'
 /** A figure, compared with that of the first result. */
 type Difference = {first: number; value: number; ratio?: number; verdict: Verdict}
 
-/** Searches that differ by less have found the same rate. */
-const SEARCH_NOISE = 1.1
+/** Two searches have found the same rate if the higher one is within this factor. */
+const MAX_SAME_RATE_RATIO = 1.1
 
-const COMPARED = [
+const COMPARED_FIGURES = [
   'highest_rate',
   'rate',
   'p50',
@@ -239,7 +243,7 @@ const COMPARED = [
   'errors',
   'backlog',
 ] as const satisfies FigureName[]
-/** The table has these only if a result has some. */
+/** Counts of faults that the table only shows if one of the results has such faults. */
 const RARE_FAULTS: FigureName[] = ['not_sent', 'unanswered']
 
 /** Returns undefined if one of the results does not have the figure. */
@@ -279,7 +283,7 @@ function decideVerdict(name: FigureName, before: FigureSummary, after: FigureSum
 
   if (name === 'highest_rate') {
     const values = [before.value, after.value]
-    if (maxOfList(values) <= SEARCH_NOISE * minOfList(values)) return 'same'
+    if (maxOfList(values) <= MAX_SAME_RATE_RATIO * minOfList(values)) return 'same'
   } else if (!isFaultCount(name)) {
     if (Math.min(runsBefore.length, runsAfter.length) < MIN_RUNS) return 'unknown'
     if (
@@ -313,11 +317,13 @@ export const toComparisonJson = (groups: ResultGroup[]) =>
       compared_setting: findComparedSetting(entries[0].result, result),
       /** If false, `lost` is 0 and says nothing, and the verdict of its difference is `unknown`. */
       loss_measured: !isUnmeasuredLoss(result, 'lost'),
-      figures: byName(Object.keys(FIGURES) as FigureName[], (name) => getJsonValue(result, name)),
+      figures: toObjectByFigure(Object.keys(FIGURES) as FigureName[], (name) =>
+        getJsonValue(result, name),
+      ),
       differences:
         i === 0
           ? undefined
-          : byName([...COMPARED, ...RARE_FAULTS], (name) =>
+          : toObjectByFigure([...COMPARED_FIGURES, ...RARE_FAULTS], (name) =>
               getJsonDifference(entries[0].result, result, name),
             ),
     })),
@@ -342,7 +348,7 @@ function getJsonDifference(
   }
 }
 
-const byName = <T>(
+const toObjectByFigure = <T>(
   names: FigureName[],
   of: (name: FigureName) => T | undefined,
 ): {[name in FigureName]?: T} =>
@@ -350,26 +356,29 @@ const byName = <T>(
     names.map((name) => [name, of(name)]).filter(([, value]) => value !== undefined),
   )
 
-/** A table for each sweep, and for each group of the other results. */
+/**
+ * A table for each sweep, which is a stage of a plan file that ran with several values of some
+ * settings, and one for each group of the other results.
+ */
 export function renderComparison(files: FileResult[][]): Text {
-  const results = files.map((reads) => reads.map(({result}) => result))
+  const results = files.map((ofFile) => ofFile.map(({result}) => result))
   // Only a plan file produces several results. A single result is never shown as a sweep.
-  const hasPlanResults = files.some((reads) => reads.length > 1)
-  const names = toEntries(
+  const hasPlanResults = files.some((ofFile) => ofFile.length > 1)
+  const fileLabels = toEntries(
     files.map(([first]) => first!),
     false,
   ).map(({label}) => label)
-  const compared = files.length > 1 ? {files: names, compare: compareRates} : undefined
+  const comparison = files.length > 1 ? {files: fileLabels, compare: compareRates} : undefined
 
   const sweeps = hasPlanResults ? listSweeps(results) : []
   const groups = groupResults(files).flatMap(({title, entries}) =>
-    toGroups(
+    toGroupOrNone(
       title,
       entries.filter(({result}) => !hasPlanResults || !isSwept(result)),
     ),
   )
   return join(
-    [...sweeps.map((sweep) => renderSweep(sweep, compared)), ...groups.map(renderGroup)],
+    [...sweeps.map((sweep) => renderSweep(sweep, comparison)), ...groups.map(renderGroup)],
     '\n\n',
   )
 }
@@ -381,22 +390,22 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   const [first, ...others] = entries
   // A row is shown if any result has the figure. `lost` is also shown to say that it was not
   // measured.
-  const figures = COMPARED.filter((name) =>
+  const figures = COMPARED_FIGURES.filter((name) =>
     entries.some(({result}) => isUnmeasuredLoss(result, name) || summarizeFigure(result, name)),
   )
-  const faults = RARE_FAULTS.filter((name) =>
+  const rareFaults = RARE_FAULTS.filter((name) =>
     entries.some(({result}) => summarizeFigure(result, name)?.value),
   )
   const head = ['Figure', first.label, ...others.flatMap(({label}) => [label, 'Ratio'])]
-  const cell = (name: FigureName, {result}: Entry) => {
+  const cell = (name: FigureName, {result}: LabelledEntry) => {
     const summary = summarizeFigure(result, name)
     // An empty cell for a fault could be read as 0.
-    const isMissingFault = faults.includes(name) && !summary
+    const isMissingFault = rareFaults.includes(name) && !summary
     if (isUnmeasuredLoss(result, name) || isMissingFault) return NOT_MEASURED
     return formatAmount(name, summary?.value)
   }
 
-  const rows = [...figures, ...faults].map((name) => [
+  const rows = [...figures, ...rareFaults].map((name) => [
     name === 'rate' ? 'Rate' : getFigure(name).head,
     cell(name, first),
     ...others.flatMap((entry) => [
@@ -428,7 +437,7 @@ export function renderGroup({title, entries}: ResultGroup): Text {
   return join([table, ...settings, explainVerdicts(entries)], '\n')
 }
 
-function explainVerdicts(entries: Entry[]): string {
+function explainVerdicts(entries: LabelledEntry[]): string {
   if (entries.every(({result}) => result.plan.findRate)) {
     return 'better, worse: the highest rates differ by more than 10%. The other figures are those at that rate.'
   }

@@ -1,3 +1,6 @@
+// This file reads saved results. A file can have any JSON, so each result is checked against a
+// description of its shape, which is put together from small validators.
+
 import {CliError} from '#core/base/errors.ts'
 import {isObject} from '#core/base/json.ts'
 import {parseJsonDocument} from '#core/documents/json-file.ts'
@@ -41,25 +44,29 @@ export async function readResults(file: string, signal: AbortSignal): Promise<Fi
 }
 
 /** Describes the problem of a value at a path; undefined if there is none. */
-type Validator = (value: unknown, at: string) => string | undefined
+type Validator = (value: unknown, path: string) => string | undefined
 
-const is =
+/** @param wanted completes the problem `… is not …` */
+const createValidator =
   (wanted: string, test: (value: unknown) => boolean): Validator =>
-  (value, at) =>
+  (value, path) =>
     test(value)
       ? undefined
-      : `${at || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
+      : `${path || 'it'} is ${value === undefined ? 'missing' : `not ${wanted}`}`
 
-const text = is('a string', (value) => typeof value === 'string')
+const text = createValidator('a string', (value) => typeof value === 'string')
 const isNumber = (value: unknown): value is number => Number.isFinite(value)
-const count = is('a number from 0 up', (value) => isNumber(value) && value >= 0)
-const number = is('a number', isNumber)
-const truth = is('true or false', (value) => typeof value === 'boolean')
-const record = is('an object', isObject)
-const array = is('an array', Array.isArray)
-const positive = is('a number above 0', (value) => isNumber(value) && value > 0)
-const time = is('a time', (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)))
-const histogram = is('an HdrHistogram', (value) => {
+const nonNegative = createValidator('a number from 0 up', (value) => isNumber(value) && value >= 0)
+const number = createValidator('a number', isNumber)
+const boolean = createValidator('true or false', (value) => typeof value === 'boolean')
+const anyObject = createValidator('an object', isObject)
+const anyArray = createValidator('an array', Array.isArray)
+const positive = createValidator('a number above 0', (value) => isNumber(value) && value > 0)
+const time = createValidator(
+  'a time',
+  (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)),
+)
+const histogram = createValidator('an HdrHistogram', (value) => {
   try {
     return decodeHistogram(String(value)).totalCount > 0
   } catch {
@@ -68,51 +75,52 @@ const histogram = is('an HdrHistogram', (value) => {
 })
 
 const oneOf = (...values: string[]) =>
-  is(`one of ${values.join(', ')}`, (value) => values.includes(value as string))
+  createValidator(`one of ${values.join(', ')}`, (value) => values.includes(value as string))
 
 const optional =
   (check: Validator): Validator =>
-  (value, at) =>
-    value === undefined ? undefined : check(value, at)
+  (value, path) =>
+    value === undefined ? undefined : check(value, path)
 
 const nullable =
   (check: Validator): Validator =>
-  (value, at) =>
-    value === null ? undefined : check(value, at)
+  (value, path) =>
+    value === null ? undefined : check(value, path)
 
-const first = (problems: (string | undefined)[]) =>
+const firstProblem = (problems: (string | undefined)[]) =>
   problems.find((problem) => problem !== undefined)
 
 const object =
   (members: Record<string, Validator>): Validator =>
-  (value, at) => {
-    const problem = record(value, at)
+  (value, path) => {
+    const problem = anyObject(value, path)
     if (problem) return problem
 
     const values = value as Record<string, unknown>
-    return first(
+    return firstProblem(
       Object.entries(members).map(([name, check]) =>
-        check(values[name], at ? `${at}.${name}` : name),
+        check(values[name], path ? `${path}.${name}` : name),
       ),
     )
   }
 
 const list =
-  (check: Validator, least = 0): Validator =>
-  (value, at) => {
-    const problem = array(value, at)
+  (check: Validator, minLength = 0): Validator =>
+  (value, path) => {
+    const problem = anyArray(value, path)
     if (problem) return problem
     const elements = value as unknown[]
-    if (elements.length < least) return `${at} is empty`
-    return first(elements.map((element, i) => check(element, `${at}[${i}]`)))
+    if (elements.length < minLength) return `${path} is empty`
+    return firstProblem(elements.map((element, i) => check(element, `${path}[${i}]`)))
   }
 
-const numbers = (check: Validator, ...names: string[]) =>
+/** Members for `object` that all have the same validator. */
+const sameForAll = (check: Validator, ...names: string[]) =>
   Object.fromEntries(names.map((name) => [name, check]))
 
 const totals = {
-  ...numbers(
-    count,
+  ...sameForAll(
+    nonNegative,
     'messages',
     'bytes',
     'seconds',
@@ -122,26 +130,44 @@ const totals = {
     'retries',
     'reconnects',
   ),
-  ...numbers(count, 'lost', 'duplicates', 'redelivered'),
-  ...numbers(optional(count), 'sent', 'not_sent', 'unanswered'),
-  error_messages: list(object({message: text, count})),
+  ...sameForAll(nonNegative, 'lost', 'duplicates', 'redelivered'),
+  ...sameForAll(optional(nonNegative), 'sent', 'not_sent', 'unanswered'),
+  error_messages: list(object({message: text, count: nonNegative})),
   latency: optional(
     object({
       of: text,
       count: positive,
       histogram,
-      p95: optional(count),
-      ...numbers(count, 'min', 'mean', 'max', 'stddev', 'p50', 'p90', 'p99', 'p999', 'p9999'),
+      p95: optional(nonNegative),
+      ...sameForAll(
+        nonNegative,
+        'min',
+        'mean',
+        'max',
+        'stddev',
+        'p50',
+        'p90',
+        'p99',
+        'p999',
+        'p9999',
+      ),
     }),
   ),
 }
 
-const pauses = list(object(numbers(count, 'start', 'duration')))
+const pauses = list(object(sameForAll(nonNegative, 'start', 'duration')))
 const delivery = object({
-  ...numbers(count, 'acknowledged', 'undelivered', 'unknown', 'unknown_delivered', 'out_of_order'),
-  lost_sequences: list(list(count, 2)),
-  lost_sequences_exact: truth,
-  conclusive: truth,
+  ...sameForAll(
+    nonNegative,
+    'acknowledged',
+    'undelivered',
+    'unknown',
+    'unknown_delivered',
+    'out_of_order',
+  ),
+  lost_sequences: list(list(nonNegative, 2)),
+  lost_sequences_exact: boolean,
+  conclusive: boolean,
   ack_pauses: pauses,
   delivery_pauses: pauses,
 })
@@ -155,11 +181,11 @@ const environment = object({
   platform: text,
   arch: text,
   cpu: text,
-  ...numbers(count, 'cpus', 'memory', 'load', 'threads'),
+  ...sameForAll(nonNegative, 'cpus', 'memory', 'load', 'threads'),
 })
 
 const limit = optional(
-  object({by: oneOf(...Object.keys(LIMITS)), reason: text, wanted_rate: optional(count)}),
+  object({by: oneOf(...Object.keys(LIMITS)), reason: text, wanted_rate: optional(nonNegative)}),
 )
 
 const result = object({
@@ -170,14 +196,14 @@ const result = object({
   timed: text,
   plan: object({
     kind: oneOf(...KINDS),
-    clients: count,
-    repeat: count,
-    size: count,
-    rate: optional(count),
-    sleep: optional(count),
-    duration: optional(count),
-    warmup: optional(count),
-    subscribers: optional(count),
+    clients: nonNegative,
+    repeat: nonNegative,
+    size: nonNegative,
+    rate: optional(nonNegative),
+    sleep: optional(nonNegative),
+    duration: optional(nonNegative),
+    warmup: optional(nonNegative),
+    subscribers: optional(nonNegative),
     stream: optional(object({})),
     consumer: optional(object({filter: optional(list(text))})),
     bucket: optional(object({})),
@@ -191,51 +217,55 @@ const result = object({
     version: text,
     cluster: optional(text),
     url: text,
-    jetstream: truth,
-    tls: truth,
-    max_payload: count,
-    rtt: count,
+    jetstream: boolean,
+    tls: boolean,
+    max_payload: nonNegative,
+    rtt: nonNegative,
   }),
-  stream: optional(record),
+  stream: optional(anyObject),
   leader: optional(text),
   runs: list(
     object({
       ...totals,
       started: time,
-      wanted_rate: optional(count),
-      backlog: optional(count),
+      wanted_rate: optional(nonNegative),
+      backlog: optional(nonNegative),
       publishers: optional(object(totals)),
       delivery: optional(delivery),
       clients: list(
         object({
           ...totals,
-          client: count,
+          client: nonNegative,
           role: oneOf(...ROLES),
           agent: optional(text),
           server: optional(text),
         }),
       ),
-      timeline: object({interval_ms: positive, messages: list(count)}),
+      timeline: object({interval_ms: positive, messages: list(nonNegative)}),
       latency_timeline: optional(
-        object({interval_ms: positive, p50: list(nullable(count)), p99: list(nullable(count))}),
+        object({
+          interval_ms: positive,
+          p50: list(nullable(nonNegative)),
+          p99: list(nullable(nonNegative)),
+        }),
       ),
-      interrupted: optional(truth),
+      interrupted: optional(boolean),
     }),
     1,
   ),
-  rate: object(numbers(count, 'min', 'median', 'max')),
+  rate: object(sameForAll(nonNegative, 'min', 'median', 'max')),
   warnings: list(text),
   assertions: optional(list(object({assertion: text}))),
-  incomplete: optional(truth),
-  highest_rate: optional(count),
+  incomplete: optional(boolean),
+  highest_rate: optional(nonNegative),
   limit,
   steps: optional(
     list(
       object({
         wanted_rate: positive,
-        ...numbers(count, 'rate', 'seconds'),
-        ...numbers(optional(count), 'p50', 'p99'),
-        passed: truth,
+        ...sameForAll(nonNegative, 'rate', 'seconds'),
+        ...sameForAll(optional(nonNegative), 'p50', 'p99'),
+        passed: boolean,
         limit,
       }),
     ),
@@ -247,8 +277,8 @@ const result = object({
         id: text,
         clock_offset: number,
         uncertainty: number,
-        clients: list(count),
-        late: optional(count),
+        clients: list(nonNegative),
+        late: optional(nonNegative),
         lost: optional(text),
         environment,
       }),

@@ -1,5 +1,6 @@
-// Draws a line chart as SVG, without scripts. An axis maps a value to a position from 0 to 1, and
-// `toX` and `toY` map a value to pixels. All other numbers in the markup are pixels.
+// This file draws a line chart as SVG, without scripts. An axis has labelled ticks, and maps a
+// value to a position from 0 to 1. `toX` and `toY` map a value to pixels, and all other numbers in
+// the markup are pixels too. A `color` is an index into the colours of the page, counted from 0.
 
 import {formatNumber} from '#core/output/human.ts'
 import {html, type Markup, px} from './markup.ts'
@@ -10,12 +11,12 @@ export type ChartLine = {
   points: Point[]
   color: number
   /** For runs without the median rate. */
-  faint?: boolean
-  /** Draws steps, for means over an interval. */
-  steps?: boolean
-  filled?: boolean
+  isFaint?: boolean
+  /** For means over intervals: the line has the `y` of each point from the previous `x` on. */
+  isStaircase?: boolean
+  isFilled?: boolean
   /** For P50 next to P99. */
-  dotted?: boolean
+  isDotted?: boolean
 }
 
 /** A measurement: a dot, or a cross if it failed. */
@@ -27,6 +28,7 @@ export type Tip = {
   from: number
   to: number
   title: string
+  /** One for each line of the chart. `value` is the text for `y`. */
   values: {label: string; value: string; color: number; y: number}[]
 }
 
@@ -40,6 +42,7 @@ export type Chart = {
   y: ChartAxis
   lines: ChartLine[]
   markers?: ChartMarker[]
+  /** A labelled horizontal line at this value of the vertical axis. */
   goal?: {value: number; label: string} | undefined
   tips?: Tip[]
 }
@@ -49,14 +52,15 @@ type Scale = (value: number) => number
 type Size = {width: number; height: number}
 const MARGIN = {top: 14, right: 18, bottom: 30, left: 58}
 const TIP_WIDTH = 190
-const TIP_LINE = 17
-/** Half the width of a character in a label, roughly, and the least space between two labels. */
-const HALF_CHARACTER = 3.6
+const TIP_LINE_HEIGHT = 17
+/** An estimate for the characters of a label. */
+const HALF_CHARACTER_WIDTH = 3.6
+/** The least space between two labels. */
 const LABEL_GAP = 8
-/** The relative error of floating-point numbers that must not add or remove a mark. */
+/** The relative error of floating-point numbers that must not add or remove a tick. */
 const EPSILON = 1e-9
 
-/** With more lines, the colours repeat with dashes. */
+/** The number of colours. Higher indexes repeat them, with dashed lines. */
 export const COLORS = 8
 
 const getColorClass = (color: number) => `c${color % COLORS}`
@@ -68,8 +72,8 @@ export function drawChart(chart: Chart, {width, height}: Size): Markup {
   const toX = (value: number) => MARGIN.left + x.at(value) * (right - MARGIN.left)
   const toY = (value: number) => bottom - y.at(value) * (bottom - MARGIN.top)
   const gridLines = y.ticks.map(({value, label}) => {
-    const at = px(toY(value))
-    return html`<line class="grid" x1="${MARGIN.left}" x2="${right}" y1="${at}" y2="${at}"/><text x="${MARGIN.left - 8}" y="${at}" dy=".35em" text-anchor="end">${label}</text>`
+    const lineY = px(toY(value))
+    return html`<line class="grid" x1="${MARGIN.left}" x2="${right}" y1="${lineY}" y2="${lineY}"/><text x="${MARGIN.left - 8}" y="${lineY}" dy=".35em" text-anchor="end">${label}</text>`
   })
 
   return html`<svg viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}-t ${id}-d">
@@ -82,49 +86,49 @@ ${tips.map((tip) => drawTip(tip, toX, toY, {width, height}))}
 </svg>`
 }
 
-/** The marks of the horizontal axis, without labels that would overlap. */
+/** The ticks of the horizontal axis, without labels that would overlap. */
 export function renderAxisMarks(
   {ticks}: ChartAxis,
   toX: Scale,
   bottom: number,
   right: number,
 ): Markup[] {
-  const marks: Markup[] = []
+  const drawn: Markup[] = []
   let previousEnd = -Infinity
   for (const {value, label} of ticks) {
-    const at = toX(value)
-    const halfWidth = label.length * HALF_CHARACTER
-    // A label is centred on its mark, unless it would then leave the chart.
-    const wouldOverflow = at + halfWidth > right + MARGIN.right
+    const tickX = toX(value)
+    const halfWidth = label.length * HALF_CHARACTER_WIDTH
+    // A label is centred on its tick, unless it would then leave the chart.
+    const wouldOverflow = tickX + halfWidth > right + MARGIN.right
     const anchor = wouldOverflow ? 'end' : 'middle'
-    const labelStart = wouldOverflow ? at - 2 * halfWidth : at - halfWidth
+    const labelStart = wouldOverflow ? tickX - 2 * halfWidth : tickX - halfWidth
     if (labelStart < previousEnd + LABEL_GAP) continue
 
     previousEnd = labelStart + 2 * halfWidth
-    marks.push(
-      html`<line class="mark" x1="${px(at)}" x2="${px(at)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(at)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`,
+    drawn.push(
+      html`<line class="mark" x1="${px(tickX)}" x2="${px(tickX)}" y1="${bottom}" y2="${bottom + 5}"/><text x="${px(tickX)}" y="${bottom + 20}" text-anchor="${anchor}">${label}</text>`,
     )
   }
-  return marks
+  return drawn
 }
 
 function drawLine(
-  {points, color, faint, steps, filled, dotted}: ChartLine,
+  {points, color, isFaint, isStaircase, isFilled, isDotted}: ChartLine,
   toX: Scale,
   toY: Scale,
   bottom: number,
 ): Markup {
   const moves = points.map(([x, y], i) => {
     if (i === 0) return `M${px(toX(x))} ${px(toY(y))}`
-    return steps ? `V${px(toY(y))}H${px(toX(x))}` : `L${px(toX(x))} ${px(toY(y))}`
+    return isStaircase ? `V${px(toY(y))}H${px(toX(x))}` : `L${px(toX(x))} ${px(toY(y))}`
   })
   const path = moves.join('')
   const [start] = points
   const area =
-    filled &&
+    isFilled &&
     start &&
     html`<path class="area ${getColorClass(color)}" d="${path}V${bottom}H${px(toX(start[0]))}Z"/>`
-  const style = `${faint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${dotted ? ' dotted' : ''}`
+  const style = `${isFaint ? ' faint' : ''}${color >= COLORS ? ' dashed' : ''}${isDotted ? ' dotted' : ''}`
   return html`${area}<path class="line ${getColorClass(color)}${style}" d="${path}"/>`
 }
 
@@ -144,8 +148,8 @@ function drawGoal(
   toY: Scale,
   right: number,
 ): Markup {
-  const at = toY(value)
-  return html`<line class="goal" x1="${MARGIN.left}" x2="${right}" y1="${px(at)}" y2="${px(at)}"/><text class="goal" x="${right}" y="${px(at - 6)}" text-anchor="end">${label}</text>`
+  const lineY = toY(value)
+  return html`<line class="goal" x1="${MARGIN.left}" x2="${right}" y1="${px(lineY)}" y2="${px(lineY)}"/><text class="goal" x="${right}" y="${px(lineY - 6)}" text-anchor="end">${label}</text>`
 }
 
 /** Draws a tip. CSS shows its group `tip` while the pointer is over the invisible area `catch`. */
@@ -164,7 +168,7 @@ function drawTip(
     html`<circle class="dot ${getColorClass(color)}" cx="${px(x)}" cy="${px(y)}" r="4"/>`
 
   const rows = values.map(({label, value, color}, i) => {
-    const y = MARGIN.top + 38 + i * TIP_LINE
+    const y = MARGIN.top + 38 + i * TIP_LINE_HEIGHT
     const name = label.length > 14 ? `${label.slice(0, 13)}…` : label
     return html`${dot(color, boxLeft + 14, y - 4)}<text x="${px(boxLeft + 24)}" y="${y}">${name}</text><text class="value" x="${px(boxLeft + TIP_WIDTH - 10)}" y="${y}" text-anchor="end">${value}</text>`
   })
@@ -172,29 +176,32 @@ function drawTip(
   const dots = values.map(({color, y}) => dot(color, middle, toY(y)))
   const hoverArea = html`<rect class="catch" x="${px(start)}" y="${MARGIN.top}" width="${px(Math.max(1, end - start))}" height="${height - MARGIN.top - MARGIN.bottom}"/>`
   const cursor = html`<line class="cursor" x1="${px(middle)}" x2="${px(middle)}" y1="${MARGIN.top}" y2="${height - MARGIN.bottom}"/>`
-  const box = html`<rect class="box" x="${px(boxLeft)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE}" rx="6"/>`
+  const box = html`<rect class="box" x="${px(boxLeft)}" y="${MARGIN.top}" width="${TIP_WIDTH}" height="${30 + values.length * TIP_LINE_HEIGHT}" rx="6"/>`
   const head = html`<text class="head" x="${px(boxLeft + 10)}" y="${MARGIN.top + 18}">${title}</text>`
   return html`<g class="spot">${hoverArea}<g class="tip">${cursor}${dots}${box}${head}${rows}</g></g>`
 }
 
-/** An axis: its marks, and the position of each value from 0 to 1. */
+/** `at` returns the position of a value: 0 at the start of the axis, and 1 at its end. */
 export type ChartAxis = {ticks: {value: number; label: string}[]; at: Scale}
 
-/** An axis from 0 with about `count` marks at round numbers. It ends at a mark. */
+/** An axis from 0 with about `count` ticks at round numbers. It ends at a tick. */
 export function linearAxis(
   largest: number,
   count: number,
   format: (value: number) => string,
 ): ChartAxis {
   const span = largest > 0 ? largest : 1
-  const rough = span / count
-  const power = 10 ** Math.floor(Math.log10(rough))
-  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= rough * (1 - EPSILON)) ?? 10
+  const roughStep = span / count
+  const power = 10 ** Math.floor(Math.log10(roughStep))
+  const factor = [1, 2, 2.5, 5].find((digit) => digit * power >= roughStep * (1 - EPSILON)) ?? 10
   const step = factor * power
-  const marks = Math.max(1, Math.ceil(span / step - EPSILON))
+  const stepCount = Math.max(1, Math.ceil(span / step - EPSILON))
   return {
-    ticks: Array.from({length: marks + 1}, (_, i) => ({value: i * step, label: format(i * step)})),
-    at: (value) => value / (marks * step),
+    ticks: Array.from({length: stepCount + 1}, (_, i) => ({
+      value: i * step,
+      label: format(i * step),
+    })),
+    at: (value) => value / (stepCount * step),
   }
 }
 
@@ -208,7 +215,7 @@ export function timeAxis(seconds: number, count: number): ChartAxis {
 }
 
 /**
- * A logarithmic axis with marks at 1, 2 and 5 of each power of ten; with more than `maxTicks`,
+ * A logarithmic axis with ticks at 1, 2 and 5 of each power of ten; with more than `maxTicks`,
  * only at the powers.
  */
 export function logAxis(
@@ -224,7 +231,7 @@ export function logAxis(
       (_, i) => 10 ** (from + i),
     )
     const values = powers.flatMap((power) => digits.map((digit) => digit * power))
-    // From the last mark at or below the smallest value to the first at or above the largest.
+    // From the last tick at or below the smallest value to the first at or above the largest.
     const first = values.findLastIndex((value) => value <= smallest * (1 + EPSILON))
     const last = values.findIndex((value) => value >= largest * (1 - EPSILON))
     return values.slice(Math.max(0, first), last < 0 ? values.length : last + 1)
@@ -242,7 +249,7 @@ export function logAxis(
   }
 }
 
-/** The value of a percentile p is 1/(1 - p). */
+/** A percentile p is at 1/(1 - p) on its axis: 99% is at 100, because 1 in 100 is slower. */
 const PERCENTILE_TICKS = [
   {value: 1, label: '0%'},
   {value: 2, label: '50%'},

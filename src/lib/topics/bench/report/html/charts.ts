@@ -1,6 +1,7 @@
-// The charts of the HTML report: rate and latency over time, latency by percentile, and the steps
-// of --find-rate. The page has no scripts, so each chart is cut into areas, and the values that the
-// pointer shows over each area (its tip) are worked out here.
+// This file has the charts of the HTML report: rate and latency over time, latency by percentile,
+// and latency by the rate of each step of --find-rate. A tip is a box with the values of the lines
+// under the pointer. The page has no scripts, so each chart is cut into narrow areas, and the tip
+// of each area is worked out here.
 
 import {maxOfList, minOfList} from '#core/base/integers.ts'
 import type {LatencyStats} from '../../measure/tally.ts'
@@ -40,7 +41,10 @@ const POINTS_PER_NINE = 24
 /** A line with what its tips need. `valueAt` is undefined where the line has no value. */
 type Curve = ChartLine & {label: string; valueAt: (x: number) => number | undefined}
 
-/** The lines of all runs. Those with the median rate are drawn over the others. */
+/**
+ * A curve for each run. Of each result, the run with the median rate is drawn last, over the
+ * others, which are faint and have no tips.
+ */
 const createCurves = (
   shown: ShownResult[],
   getPoints: (run: Run) => Point[],
@@ -54,7 +58,7 @@ const createCurves = (
     return runs.flatMap((run) => {
       const points = getPoints(run)
       return points.length > 1
-        ? {points, color, faint: run !== median, label: name, valueAt: createValueAt(points)}
+        ? {points, color, isFaint: run !== median, label: name, valueAt: createValueAt(points)}
         : []
     })
   })
@@ -92,23 +96,23 @@ function drawWithTips({
   formatTipValue,
   ...chart
 }: ChartWithTips): Markup {
-  const readable = curves.filter(({faint}) => !faint)
+  const medianCurves = curves.filter(({isFaint}) => !isFaint)
   const tips = tipEdges.slice(1).flatMap((to, i): Tip[] => {
     const from = tipEdges[i]!
-    const at = tipMiddle(from, to)
-    const values = readable.flatMap(({label, color, valueAt}) => {
-      const y = valueAt(at)
+    const middle = tipMiddle(from, to)
+    const values = medianCurves.flatMap(({label, color, valueAt}) => {
+      const y = valueAt(middle)
       return y === undefined ? [] : {label, color, y, value: formatTipValue(y)}
     })
     if (values.length === 0) return []
-    return [{from, to, title: tipTitleAt(at), values: values.slice(0, MAX_TIP_VALUES)}]
+    return [{from, to, title: tipTitleAt(middle), values: values.slice(0, MAX_TIP_VALUES)}]
   })
 
   return drawInBothSizes({...chart, lines: curves, tips})
 }
 
 /** Reads a curve in which each point has the value of the interval that ends at it. */
-const readStaircase = (points: Point[]) => (x: number) =>
+const createStaircaseReader = (points: Point[]) => (x: number) =>
   x < points[0]![0] ? undefined : points.find(([at]) => at >= x)?.[1]
 
 const placeTipsInTime = (seconds: number) => ({
@@ -118,22 +122,26 @@ const placeTipsInTime = (seconds: number) => ({
 })
 
 /** A logarithmic axis has no 0. */
-const positive = (value: number) => Math.max(0.001, value)
+const toLogSafe = (value: number) => Math.max(0.001, value)
 
 const latencyAxis = (values: number[], isNarrow: boolean) =>
   logAxis(minOfList(values), maxOfList(values), isNarrow ? 8 : 12, formatLatencyTick)
 
 /** The rate over time; undefined if no run was long enough. */
 export function rateChart(shown: ShownResult[]): Markup | undefined {
-  const curves = createCurves(shown, listRates, readStaircase).map(
-    (curve): Curve => ({...curve, steps: true, filled: !curve.faint && shown.length === 1}),
+  const curves = createCurves(shown, listRates, createStaircaseReader).map(
+    (curve): Curve => ({
+      ...curve,
+      isStaircase: true,
+      isFilled: !curve.isFaint && shown.length === 1,
+    }),
   )
   if (curves.length === 0) return undefined
 
   const seconds = maxOfList(listXValues(curves))
-  const [only] = shown.length === 1 ? shown : []
-  const target = only?.result.runs[0]?.wanted_rate ?? only?.result.plan.rate
-  const max = HEADROOM * maxOfList(listYValues(curves), target)
+  const [singleResult] = shown.length === 1 ? shown : []
+  const target = singleResult?.result.runs[0]?.wanted_rate ?? singleResult?.result.plan.rate
+  const axisTop = HEADROOM * maxOfList(listYValues(curves), target)
   return drawWithTips({
     id: 'rate',
     title: 'Messages per second over time',
@@ -143,7 +151,7 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
     curves,
     axes: (isNarrow) => ({
       x: timeAxis(seconds, isNarrow ? 4 : 10),
-      y: linearAxis(max, isNarrow ? 4 : 6, abbreviateNumber),
+      y: linearAxis(axisTop, isNarrow ? 4 : 6, abbreviateNumber),
     }),
     goal: target ? {value: target, label: `target: ${formatRate(target)}/s`} : undefined,
     ...placeTipsInTime(seconds),
@@ -152,28 +160,28 @@ export function rateChart(shown: ShownResult[]): Markup | undefined {
 }
 
 /**
- * A point with the mean rate at the end of each interval, and one at the start of the first. The
- * timeline has the running total of messages.
+ * A point with the mean rate at the end of each interval, and one at the start of the first.
+ * `timeline.messages[i]` is the total number of messages after `i` intervals.
  */
 export function listRates({timeline, seconds}: Run): Point[] {
   const {messages} = timeline
   const interval = timeline.interval_ms / 1000
-  const lastProgress = messages.indexOf(messages.at(-1) ?? 0)
+  const lastProgressIndex = messages.indexOf(messages.at(-1) ?? 0)
 
   // A client that waits for its first message is timed from then on. Its timeline is then longer
   // than the run, and the zeros at its start are skipped.
-  const isLongerThanRun = lastProgress * interval - interval > seconds
-  const first = isLongerThanRun ? Math.max(0, messages.lastIndexOf(0)) : 0
+  const isLongerThanRun = lastProgressIndex * interval - interval > seconds
+  const startIndex = isLongerThanRun ? Math.max(0, messages.lastIndexOf(0)) : 0
 
   // The line continues to the end of the run, even if no message was done there.
-  const last = Math.max(
-    lastProgress,
-    Math.min(messages.length - 1, first + Math.ceil(seconds / interval)),
+  const endIndex = Math.max(
+    lastProgressIndex,
+    Math.min(messages.length - 1, startIndex + Math.ceil(seconds / interval)),
   )
   const points: Point[] = []
-  for (let i = first + 1; i <= last; i++) {
-    const from = (i - 1 - first) * interval
-    const length = i === last && seconds > from ? Math.min(seconds - from, interval) : interval
+  for (let i = startIndex + 1; i <= endIndex; i++) {
+    const from = (i - 1 - startIndex) * interval
+    const length = i === endIndex && seconds > from ? Math.min(seconds - from, interval) : interval
     // The last interval can be too short for a meaningful rate.
     if (length < interval / 5 && points.length > 0) {
       points.at(-1)![0] += length
@@ -188,8 +196,8 @@ export function listRates({timeline, seconds}: Run): Point[] {
 }
 
 const PERCENTILES = [
-  {name: 'p99', title: 'P99', dotted: false},
-  {name: 'p50', title: 'P50', dotted: true},
+  {name: 'p99', title: 'P99', isDotted: false},
+  {name: 'p50', title: 'P50', isDotted: true},
 ] as const
 
 /** P50 and P99 over time, of the runs with the median rate; undefined if none has them. */
@@ -198,15 +206,15 @@ export function latencyTimeChart(shown: ShownResult[]): Markup | undefined {
     const timeline = medianRun(result)?.run.latency_timeline
     if (!timeline) return []
 
-    return PERCENTILES.flatMap(({name, title, dotted}) =>
+    return PERCENTILES.flatMap(({name, title, isDotted}) =>
       splitAtGaps(timeline[name], timeline.interval_ms / 1000).map(
         (points): Curve => ({
           points,
           color,
-          dotted,
-          steps: true,
+          isDotted,
+          isStaircase: true,
           label: shown.length > 1 ? `${title} ${label}` : title,
-          valueAt: readStaircase(points),
+          valueAt: createStaircaseReader(points),
         }),
       ),
     )
@@ -229,13 +237,16 @@ export function latencyTimeChart(shown: ShownResult[]): Markup | undefined {
   })
 }
 
-/** The steps of a line, in pieces: a line through a gap would hide that nothing was answered. */
+/**
+ * The points of a staircase with one value for each interval. It is split at each null, because a
+ * line through the gap would hide that nothing was answered.
+ */
 export function splitAtGaps(values: (number | null)[], interval: number): Point[][] {
   const pieces: Point[][] = []
   for (const [i, value] of values.entries()) {
     if (value === null) continue
-    if (i === 0 || values[i - 1] === null) pieces.push([[i * interval, positive(value)]])
-    pieces.at(-1)!.push([(i + 1) * interval, positive(value)])
+    if (i === 0 || values[i - 1] === null) pieces.push([[i * interval, toLogSafe(value)]])
+    pieces.at(-1)!.push([(i + 1) * interval, toLogSafe(value)])
   }
   return pieces
 }
@@ -243,13 +254,13 @@ export function splitAtGaps(values: (number | null)[], interval: number): Point[
 /** P50 and P99 of the steps of --find-rate; undefined if no step has them. */
 export function stepChart(shown: ShownResult[]): Markup | undefined {
   const lines = shown.flatMap(({result: {steps = []}, label, color}) =>
-    PERCENTILES.map(({name, title, dotted}) => {
+    PERCENTILES.map(({name, title, isDotted}) => {
       const markers = steps.flatMap((step): ChartMarker[] => {
         const latency = step[name]
         if (latency === undefined) return []
 
         const what = `${formatRate(step.wanted_rate)}/s, ${title} ${formatLatency(latency)}, ${describeOutcome(step)}`
-        const point: Point = [positive(step.wanted_rate), positive(latency)]
+        const point: Point = [toLogSafe(step.wanted_rate), toLogSafe(latency)]
         return [
           {
             point,
@@ -263,7 +274,7 @@ export function stepChart(shown: ShownResult[]): Markup | undefined {
       // Of the steps with the same rate, the line takes the last one.
       const latencyByRate = new Map(markers.map(({point: [rate, latency]}) => [rate, latency]))
       const points = [...latencyByRate].sort(([a], [b]) => a - b)
-      return {points, color, dotted, markers}
+      return {points, color, isDotted, markers}
     }),
   )
   // Crosses are drawn last, because a dot would hide them.
@@ -300,11 +311,11 @@ export function latencyChart(shown: ShownResult[]): Markup | undefined {
   const curves = createCurves(
     shown,
     (run) => (run.latency ? percentilePoints(run.latency) : []),
-    readInterpolated,
+    createInterpolatingReader,
   )
   if (curves.length === 0) return undefined
 
-  const end = maxOfList(listXValues(curves))
+  const largestOneIn = maxOfList(listXValues(curves))
   const descriptions = shown.flatMap(({label, result}) => {
     const measured = medianRun(result)?.run.latency
     if (!measured) return []
@@ -317,26 +328,35 @@ export function latencyChart(shown: ShownResult[]): Markup | undefined {
     title: 'Latency by percentile',
     description: descriptions.join('; '),
     curves,
-    axes: (isNarrow) => ({x: percentileAxis(end), y: latencyAxis(listYValues(curves), isNarrow)}),
-    tipEdges: Array.from({length: TIP_AREAS + 1}, (_, i) => Math.max(10, end) ** (i / TIP_AREAS)),
+    axes: (isNarrow) => ({
+      x: percentileAxis(largestOneIn),
+      y: latencyAxis(listYValues(curves), isNarrow),
+    }),
+    tipEdges: Array.from(
+      {length: TIP_AREAS + 1},
+      (_, i) => Math.max(10, largestOneIn) ** (i / TIP_AREAS),
+    ),
     tipMiddle: (from, to) => Math.sqrt(from * to),
     tipTitleAt: (x) => `P${formatPercentile(x)}`,
     formatTipValue: formatLatency,
   })
 }
 
-/** Latencies in microseconds by 1/(1 - p), up to the number of samples. */
+/**
+ * The latency (µs) of each percentile p. Its x is `oneIn` = 1/(1 - p), because one in so many
+ * samples is slower. So x goes from 1 to the number of samples.
+ */
 function percentilePoints(measured: LatencyStats): Point[] {
   const {count, max} = measured
-  const at = createPercentileReader(measured)
+  const readPercentile = createPercentileReader(measured)
 
   // A single sample is drawn as a level line over the shortest axis, from 0% to 90%.
-  if (count === 1) return [1, 10].map((x): Point => [x, positive(max)])
+  if (count === 1) return [1, 10].map((x): Point => [x, toLogSafe(max)])
 
-  const steps = Math.ceil(Math.log10(count) * POINTS_PER_NINE)
-  return Array.from({length: steps + 1}, (_, i): Point => {
-    const oneIn = count ** (i / steps)
-    return [oneIn, positive(i === steps ? max : at(100 * (1 - 1 / oneIn)))]
+  const segmentCount = Math.ceil(Math.log10(count) * POINTS_PER_NINE)
+  return Array.from({length: segmentCount + 1}, (_, i): Point => {
+    const oneIn = count ** (i / segmentCount)
+    return [oneIn, toLogSafe(i === segmentCount ? max : readPercentile(100 * (1 - 1 / oneIn)))]
   })
 }
 
@@ -347,7 +367,7 @@ const formatPercentile = (oneIn: number) => {
 }
 
 /** Reads a curve between its points, on logarithmic axes. */
-const readInterpolated = (points: Point[]) => (x: number) => {
+const createInterpolatingReader = (points: Point[]) => (x: number) => {
   const next = points.findIndex(([at]) => at >= x)
   const before = points[next - 1]
   const after = points[next]
