@@ -1,10 +1,6 @@
 // This file has our changes to nats.js, in subclasses of two of its classes. Commands use the
 // `Connection`. Its field `protocol` is the `Handler`, which writes and reads the protocol. `super`
 // is always nats.js, because no other file overrides these methods.
-//
-// The server reports a missing permission with an -ERR that names only the subject. If nats.js
-// finds a request or subscription with that subject, that one fails. Otherwise the next
-// `Connection.flush` throws the refusal, unless the subject was passed to `expectRefusal`.
 import {
   ClosedConnectionError,
   type ConnectionOptions,
@@ -30,6 +26,7 @@ import type {Reporter} from '#core/output/reporter.ts'
 import {Link} from './link.ts'
 import {PongWatcher} from './liveness.ts'
 import {Probe} from './probe.ts'
+import {Refusals} from './refusals.ts'
 import {Tap} from './tap.ts'
 import type {Transport, TransportOwner} from './transport.ts'
 import {ResponseWait} from './wait.ts'
@@ -143,17 +140,14 @@ export class Connection extends BaseConnection {
 
   /** Waits for a PONG. Also rejects if the server refused a publication that was sent before it. */
   override async flush(): Promise<void> {
-    const {protocol} = this
-    protocol.pendingFlushes++
+    const {refusals} = this.protocol
+    refusals.pendingFlushes++
     try {
       await super.flush()
     } finally {
-      protocol.pendingFlushes--
+      refusals.pendingFlushes--
     }
-
-    const {refusalForFlush} = protocol
-    protocol.refusalForFlush = undefined
-    if (refusalForFlush) throw refusalForFlush
+    refusals.throwKept()
   }
 }
 
@@ -167,18 +161,9 @@ export class Handler extends BaseHandler {
    */
   readonly tap = new Tap(this)
   readonly link: Link
+  readonly refusals = new Refusals(this)
   /** Hands the request that nats.js has just created to `Connection.request`, which clears it. */
   newRequest: Request | undefined
-  /** The number of calls of `Connection.flush` that have not returned. */
-  pendingFlushes = 0
-  /** A refused publication that the next flush reports. */
-  refusalForFlush: PermissionViolationError | undefined
-  /** Subjects whose refusal is handled by the code that publishes to them. */
-  readonly handledSubjects = new Set<string>()
-  /** The last refusal that nats.js reported to a request or subscription. */
-  private lastReportedRefusal: Error | undefined
-  /** The subjects of requests that failed because their inbox was refused. */
-  private readonly failedRequestSubjects: string[] = []
   /** The number of publications. A call of `sendOperations` or `sendNow` counts as one. */
   sentCount = 0
   /** How many of them the server has processed, as a later PONG or response has shown. */
@@ -201,25 +186,6 @@ export class Handler extends BaseHandler {
     }
     this.link = new Link(peer, connection.options.timeout!)
     this.pongWatcher = new PongWatcher(this.link, () => this.disconnect())
-
-    // Notes which refusals nats.js reports by itself. It calls `handleError(error)` for the
-    // subscriptions, and `handleError(isInboxRefused, error)` for the requests. Both return whether
-    // they have reported the error.
-    for (const list of [this.subscriptions, this.muxSubscriptions]) {
-      const handleInNatsJs = list.handleError.bind(list) as (...args: unknown[]) => boolean
-      list.handleError = (...args: unknown[]) => {
-        const isInboxRefused = args[0] === true
-        if (isInboxRefused) {
-          this.failedRequestSubjects.push(
-            ...this.muxSubscriptions.all().map((one) => one.requestSubject),
-          )
-        }
-
-        const isReported = handleInNatsJs(...args)
-        if (isReported) this.lastReportedRefusal = args.at(-1) as Error
-        return isReported
-      }
-    }
   }
 
   override dial(server: Server): Promise<void> {
@@ -326,19 +292,9 @@ export class Handler extends BaseHandler {
   }
 
   override dispatchStatus(status: Status): void {
-    if (
-      status.type === 'error' &&
-      status.error !== this.lastReportedRefusal &&
-      status.error instanceof PermissionViolationError &&
-      !this.handledSubjects.has(status.error.subject)
-    ) {
-      // The server can refuse both the inbox and the subject of a request, which fails only once.
-      const index = this.failedRequestSubjects.indexOf(status.error.subject)
-      if (index >= 0) {
-        this.failedRequestSubjects.splice(index, 1)
-        return
-      }
-      this.refusalForFlush = status.error
+    if (status.type === 'error' && status.error instanceof PermissionViolationError) {
+      const outcome = this.refusals.add(status.error)
+      if (outcome === 'repeated') return
     }
 
     this.watcher?.status(status)
@@ -350,7 +306,7 @@ export class Handler extends BaseHandler {
    * Whether a refusal belongs to no request or subscription, and no running flush will throw it.
    */
   isUnreported(refusal: Error): boolean {
-    return refusal === this.refusalForFlush && this.pendingFlushes === 0
+    return this.refusals.isKeptWithoutFlush(refusal)
   }
 
   override close(error?: Error): Promise<void> {
@@ -387,7 +343,7 @@ export function noteAnswer(connection: NatsConnection): void {
 /** A refused publication to this subject causes no warning, and fails no flush. */
 export function expectRefusal(connection: NatsConnection, subject: string): void {
   const {protocol} = connection as Connection
-  protocol.handledSubjects.add(subject)
+  protocol.refusals.expectedSubjects.add(subject)
 }
 
 /**
