@@ -160,13 +160,14 @@ export class Client implements TransportOwner, ConnectionOwner {
     }
   }
 
-  /**
-   * nats.js waits first for the transport to connect, and then for the answer to the login. Both
-   * are rejected here. `connectError` is the callback of nats.js for the latter, and is only set
-   * until a login succeeds.
-   */
+  /** Fails the login that nats.js waits for. Undefined once a login has succeeded. */
+  private get rejectLogin(): ((error: Error) => void) | undefined {
+    return this.handler.connectError
+  }
+
+  /** nats.js waits first for the transport to connect, and then for the login. This fails both. */
   private failAttempt(error: Error): void {
-    this.handler.connectError?.(error)
+    this.rejectLogin?.(error)
     this.transport.rejectConnect(error)
     this.transport.disconnect()
   }
@@ -182,21 +183,21 @@ export class Client implements TransportOwner, ConnectionOwner {
   /** Ends the current attempt to connect, or an established connection for good. */
   broken(error: Error): void {
     this.fatalError = error
-    if (this.handler.connectError) this.failAttempt(error)
+    const isConnecting = this.rejectLogin !== undefined
+    if (isConnecting) this.failAttempt(error)
     else this.handler.close(error)
   }
 
   /** Fails a login at once if the server hangs up, without waiting for the timeout. */
   closed(error?: Error): void {
-    this.handler.connectError?.(error ?? new ClosedByPeer())
+    this.rejectLogin?.(error ?? new ClosedByPeer())
   }
 
   /** Handles an error from the server that is neither a refused login nor a refused permission. */
   handleStatus(status: Status): void {
     if (status.type !== 'error' || status.error.name !== 'ProtocolError') return
 
-    const {connectError} = this.handler
-    if (connectError) connectError(status.error)
+    if (this.rejectLogin) this.rejectLogin(status.error)
     else if (!isRecoverable(status.error)) this.broken(status.error)
   }
 }

@@ -192,10 +192,10 @@ export class Handler extends BaseHandler {
     return this.owner.runAttempt(() => {
       this.tap.restart()
       this.link.restart()
-      const {info} = this
+      const {info: previousInfo} = this
       const dialed = super.dial(server)
       // nats.js forgets the limits of the server, which publishing needs while disconnected.
-      this.info = info
+      this.info = previousInfo
       // This is the connect timeout of nats.js. The owner limits the time of an attempt instead.
       this.raceTimer!.cancel()
       return dialed
@@ -214,7 +214,8 @@ export class Handler extends BaseHandler {
 
   override sendCommand(command: string | Uint8Array, ...payloads: Uint8Array[]): void {
     // Other commands, such as SUB, are strings without a payload.
-    if (payloads.length > 0 || typeof command !== 'string') {
+    const isPublication = payloads.length > 0 || typeof command !== 'string'
+    if (isPublication) {
       let bytes = command.length
       for (const {length} of payloads) bytes += length
       this.notePublication(bytes)
@@ -271,6 +272,7 @@ export class Handler extends BaseHandler {
   }
 
   override processMsg(message: MsgArg, data: Uint8Array): void {
+    // Without headers, `hdr` is -1.
     this.traffic?.received(
       new TextDecoder().decode(message.subject),
       data,
@@ -364,7 +366,8 @@ export function sendOperations(connection: NatsConnection, bytes: Uint8Array): v
  */
 export function sendNow(connection: NatsConnection, bytes: Uint8Array): boolean {
   const {protocol} = connection as Connection
-  if (!protocol.connected || protocol.outbound.size() > 0 || protocol.link.isPingDue) {
+  const mustQueue = !protocol.connected || protocol.outbound.size() > 0 || protocol.link.isPingDue
+  if (mustQueue) {
     sendOperations(connection, bytes)
     return false
   }

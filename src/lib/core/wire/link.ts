@@ -37,11 +37,19 @@ export type Ping = {
   /** The counters of the link when it was sent. */
   sentBytes: number
   receivedBytes: number
-  /** Undefined until the PONG arrives; 0 if the connection was lost before. */
+  /** Undefined until the PONG arrives. */
   answeredAt: number | undefined
+  /** Whether its connection has ended, so that no PONG will arrive. */
+  isLost: boolean
 }
 
-const createPing = (): Ping => ({sentAt: 0, sentBytes: 0, receivedBytes: 0, answeredAt: undefined})
+const createPing = (): Ping => ({
+  sentAt: 0,
+  sentBytes: 0,
+  receivedBytes: 0,
+  answeredAt: undefined,
+  isLost: false,
+})
 
 /** What a link needs of its connection. */
 type LinkConnection = {
@@ -158,7 +166,7 @@ export class Link {
   restart(): void {
     this.noteIfSlow()
     this.endProbe()
-    for (const ping of [...this.unansweredPings, this.nextPing]) ping.answeredAt = 0
+    for (const ping of [...this.unansweredPings, this.nextPing]) ping.isLost = true
     this.unansweredPings = []
     this.nextPing = createPing()
     this.confirmedBytes = this.sentBytes
@@ -236,7 +244,8 @@ export class Link {
    */
   checkIfCaughtUp(time: number): boolean {
     if (this.caughtUpUntil >= time) return true
-    if ((this.unansweredPings.at(-1)?.sentAt ?? 0) < time) this.peer.ping()
+    const newestPingAt = this.unansweredPings.at(-1)?.sentAt ?? 0
+    if (newestPingAt < time) this.peer.ping()
     return false
   }
 
@@ -269,9 +278,10 @@ export class Link {
    * quarter of the timeout and gets half of it, so that its result can be known at the timeout.
    */
   probeIfSilent(waitStart: number): void {
-    const {timeout, peer} = this
-    if (this.uploadTime <= timeout || !peer.isConnected()) return
-    if (this.measureSilentWait(waitStart) >= timeout / 4) this.probe ??= peer.probe()
+    const {timeout} = this
+    const isLongUpload = this.uploadTime > timeout
+    if (!isLongUpload || !this.peer.isConnected()) return
+    if (this.measureSilentWait(waitStart) >= timeout / 4) this.probe ??= this.peer.probe()
   }
 
   get timeSinceData(): number {

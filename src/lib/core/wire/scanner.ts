@@ -4,7 +4,10 @@ const TAB = 9
 const LF = 10
 const CR = 13
 const SPACE = 32
-/** After its name, HMSG has a subject, a subscription ID, a reply subject and two sizes. */
+/** The number of words after MSG: subject, subscription ID and size. HMSG has a second size. */
+const MSG_TOKENS = 3
+const HMSG_TOKENS = 4
+/** A reply subject is one more. */
 const MAX_TOKENS = 5
 const MAX_SIZE = 64 * 1024 * 1024
 
@@ -116,7 +119,8 @@ export class Scanner {
     while (at < chunk.length) {
       const end = this.parseOperation(chunk, at)
       if (end > chunk.length) {
-        this.keepPartial(chunk.subarray(at), end === Infinity ? 0 : end - at)
+        const isSizeKnown = end !== Infinity
+        this.keepPartial(chunk.subarray(at), isSizeKnown ? end - at : undefined)
         return
       }
       at = end
@@ -126,12 +130,11 @@ export class Scanner {
   /**
    * Keeps the start of an operation.
    *
-   * @param size of the whole operation; 0 if unknown
+   * @param size of the whole operation, if it is known
    */
-  private keepPartial(part: Buffer, size: number): void {
-    const needed = Math.max(size, part.length)
-    if (this.partialStorage.length < needed) this.partialStorage = Buffer.allocUnsafeSlow(needed)
-    this.partial = this.partialStorage.subarray(0, needed)
+  private keepPartial(part: Buffer, size = part.length): void {
+    if (this.partialStorage.length < size) this.partialStorage = Buffer.allocUnsafeSlow(size)
+    this.partial = this.partialStorage.subarray(0, size)
     this.partial.set(part)
     this.filledBytes = part.length
   }
@@ -154,7 +157,7 @@ export class Scanner {
       // Its size is unknown until its first line is complete.
       const newline = chunk.indexOf(LF, at)
       to = newline < 0 ? chunk.length : newline + 1
-      this.keepPartial(Buffer.concat([partial, chunk.subarray(at, to)]), 0)
+      this.keepPartial(Buffer.concat([partial, chunk.subarray(at, to)]))
       if (newline < 0) return to
     }
 
@@ -177,8 +180,8 @@ export class Scanner {
     // `| 32` turns a letter into lower case. Of what servers send, only MSG begins with m (0x6d),
     // and only HMSG with h (0x68).
     const letter = chunk[at]! | 32
-    if (letter === 0x6d) return this.parseMessage(chunk, at, at + 3, 0)
-    if (letter === 0x68) return this.parseMessage(chunk, at, at + 4, 1)
+    if (letter === 0x6d) return this.parseMessage(chunk, at, at + 'MSG'.length, MSG_TOKENS)
+    if (letter === 0x68) return this.parseMessage(chunk, at, at + 'HMSG'.length, HMSG_TOKENS)
     const newline = chunk.indexOf(LF, at)
     if (newline < 0) return Infinity
     this.otherOperations.parse(chunk.subarray(at, newline + 1))
@@ -189,11 +192,15 @@ export class Scanner {
    * `MSG subject sid [reply] size` or `HMSG subject sid [reply] headers-size size`, followed by the
    * bytes.
    *
-   * @param extraTokens 1 for HMSG, which also has the size of the headers
    * @returns as `parseOperation`
    */
   // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every message
-  private parseMessage(chunk: Buffer, at: number, afterName: number, extraTokens: 0 | 1): number {
+  private parseMessage(
+    chunk: Buffer,
+    at: number,
+    afterName: number,
+    tokensWithoutReply: number,
+  ): number {
     const {tokenBounds} = this
     // `| 0` lets the JavaScript engine of the executable compile these loops for integers.
     const length = chunk.length | 0
@@ -219,10 +226,11 @@ export class Scanner {
 
     const sid = tokenCount > 2 ? this.parseInteger(chunk, 1) : -1
     const size = tokenCount > 2 ? this.parseInteger(chunk, tokenCount - 1) : -1
-    const headersSize = extraTokens ? this.parseInteger(chunk, tokenCount - 2) : 0
-    const hasReply = tokenCount === 4 + extraTokens
+    const hasHeaders = tokensWithoutReply === HMSG_TOKENS
+    const headersSize = hasHeaders ? this.parseInteger(chunk, tokenCount - 2) : 0
+    const hasReply = tokenCount === tokensWithoutReply + 1
     if (
-      !(hasReply || tokenCount === 3 + extraTokens) ||
+      !(hasReply || tokenCount === tokensWithoutReply) ||
       sid < 0 ||
       size < 0 ||
       size > MAX_SIZE ||

@@ -80,8 +80,9 @@ export class Transport implements NatsTransport {
   /** Rejects `connect`, in any stage. */
   rejectConnect: (error: Error) => void = () => {}
   private owner!: TransportOwner
-  /** What has arrived before nats.js starts reading; undefined from then on. */
-  private earlyChunks: Buffer[] | undefined = []
+  /** Whether nats.js has begun to read. Until then, data is kept in `earlyChunks`. */
+  private isReading = false
+  private readonly earlyChunks: Buffer[] = []
   /** Gets everything that has arrived so far, while `readInfo` waits. */
   private onEarlyData?: (received: Buffer) => void
   /** Rejects `readInfo`, if that still waits. */
@@ -150,9 +151,8 @@ export class Transport implements NatsTransport {
   /** nats.js begins to iterate when it is ready for data, which from then on goes to the owner. */
   // biome-ignore lint/correctness/useYield: nats.js would parse yielded chunks, and print errors
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-    const {earlyChunks = []} = this
-    this.earlyChunks = undefined
-    for (const chunk of earlyChunks) this.passToOwner(chunk)
+    this.isReading = true
+    for (const chunk of this.earlyChunks.splice(0)) this.passToOwner(chunk)
     await this.whenClosed
   }
 
@@ -266,7 +266,7 @@ export class Transport implements NatsTransport {
       callback: (size, buffer) => {
         const chunk = buffer.subarray(0, size) as Buffer
         // An early chunk is kept, so it must not stay in the buffer of the next read.
-        this.receive(this.earlyChunks ? Buffer.from(chunk) : chunk)
+        this.receive(this.isReading ? chunk : Buffer.from(chunk))
         return true
       },
     }
@@ -361,7 +361,7 @@ export class Transport implements NatsTransport {
       const socket = this.socket as Socket
       // Bytes are counted on the socket, so that a frame that is still arriving is no silence.
       socket.prependListener('data', ({length}) => {
-        if (!this.earlyChunks) this.owner.noteReceived(length)
+        if (this.isReading) this.owner.noteReceived(length)
       })
     })
     await waitForOpen(webSocket, 'open')
@@ -420,11 +420,9 @@ export class Transport implements NatsTransport {
     })
   }
 
-  /**
-   * Gets all data: from `data` events, from `readIntoOneBuffer`, or from the callback of `BunSocket`.
-   */
+  /** Gets all data: from `data` events, from `readIntoOneBuffer`, or from a `BunSocket`. */
   private receive(chunk: Buffer) {
-    if (!this.earlyChunks) return this.passToOwner(chunk)
+    if (this.isReading) return this.passToOwner(chunk)
     this.earlyChunks.push(chunk)
     this.onEarlyData?.(Buffer.concat(this.earlyChunks))
   }
@@ -433,7 +431,8 @@ export class Transport implements NatsTransport {
     if (this.isClosed || this.hasReadFailed) return
 
     // The bytes of a websocket were counted when they arrived on the socket.
-    this.owner.noteReceived(this.stream === this.socket ? chunk.length : 0)
+    const isFromWebSocket = this.stream !== this.socket
+    this.owner.noteReceived(isFromWebSocket ? 0 : chunk.length)
     try {
       this.owner.read(chunk)
     } catch (error) {

@@ -86,13 +86,14 @@ export class ResponseWait {
 
   /** Whether the data that was sent before the start may still be on its way. */
   private get isSending(): boolean {
-    return this.confirmingPing !== undefined && this.confirmingPing.answeredAt === undefined
+    const ping = this.confirmingPing
+    return ping !== undefined && ping.answeredAt === undefined && !ping.isLost
   }
 
   /** Whether the response may be behind other data from the server. */
   private get isReceiving(): boolean {
-    const {receivedBytes, peer} = this.link
-    return receivedBytes - this.receivedBefore >= SMALL_BYTES || peer.isReceiving()
+    const {link} = this
+    return link.receivedBytes - this.receivedBefore >= SMALL_BYTES || link.peer.isReceiving()
   }
 
   /** Also sends the PINGs, and opens the probe, that a later call needs to decide. */
@@ -109,19 +110,19 @@ export class ResponseWait {
     if (this.isSending) return false
 
     const isBusy = this.isReceiving || link.peer.isPaused()
-    const needsPong = isBusy || ms < link.timeout
-    return !needsPong || link.checkIfCaughtUp(this.findEarliestEnd(ms))
+    const needsLaterPong = isBusy || ms < link.timeout
+    return !needsLaterPong || link.checkIfCaughtUp(this.findEarliestEnd(ms))
   }
 
   /** When the server has had `ms` milliseconds, counted as in rule 1. */
   private findEarliestEnd(ms: number): number {
     const {link, start, confirmingPing} = this
-    // There is no such PING, it is not answered yet, or it was lost with the connection (0).
-    if (!confirmingPing?.answeredAt) return start + ms
+    if (confirmingPing?.answeredAt === undefined) return start + ms
 
     const {sentAt, answeredAt} = confirmingPing
     const pongDelay = answeredAt - Math.max(start, sentAt) - link.roundTrip
-    return (pongDelay < MAX_UNDELAYED_PONG_MS ? start : answeredAt) + ms
+    const isFastLink = pongDelay < MAX_UNDELAYED_PONG_MS
+    return (isFastLink ? start : answeredAt) + ms
   }
 
   private explainIfPastTimeout(ms: number): void {

@@ -2,7 +2,7 @@ import type {NatsConnection} from '@nats-io/nats-core'
 import {beforeEach, expect, test, vi} from 'vitest'
 import {delay} from '#core/base/timer.ts'
 import {formatWaitedTime} from '#core/output/human.ts'
-import {Link} from '#core/wire/link.ts'
+import {getLink, Link} from '#core/wire/link.ts'
 import type {Probe} from '#core/wire/probe.ts'
 import {explainIfLate, ResponseWait} from '#core/wire/wait.ts'
 
@@ -96,4 +96,15 @@ test('work that outlives its connection is not explained', async () => {
   nc.isClosed = () => true
   await Promise.all([explainIfLate(nc, 'an election', delay(3000)), vi.runAllTimersAsync()])
   expect(notices).toEqual([])
+})
+
+test('does not wait for a PING that was lost with its connection', () => {
+  const {nc} = connect({bytes: 30_000, arrival: Infinity})
+  const wait = new ResponseWait(nc)
+  vi.advanceTimersByTime(900)
+  const link = getLink(nc)
+  link.restart()
+  link.noteReceived(100)
+  vi.advanceTimersByTime(100)
+  expect(wait.exceeds(1000)).toBe(true)
 })
